@@ -129,9 +129,10 @@ mod evidence;
 mod plan;
 mod predict;
 
-// Write: files for others, pages and machine-readable formats.
+// Write: repaired metadata, files for others, pages and machine-readable formats.
 #[cfg(feature = "cli")]
 mod export;
+mod recover;
 #[cfg(feature = "cli")]
 mod render;
 
@@ -171,6 +172,7 @@ pub mod internal {
     }
 
     expose!(base, source, record, log, kafka, image, model, query, diff, history, evidence, predict, diagnosis, plan);
+    expose!(recover);
     #[cfg(feature = "cli")]
     expose!(export, render, cli);
     #[cfg(feature = "tui")]

@@ -152,6 +152,8 @@ impl Seeds {
                     .map(|message| format!("[2026-01-01] ERROR\n{message}\n\tat Kafka.main\n").into_bytes())
                     .collect()
             }
+            "recover" => super::recovery::clusters(),
+            "plan_file" => super::recovery::plans(),
             "glob" => texts(GLOBS),
             "filter" => filters(),
             "browser" => texts(SCRIPTS),

@@ -3,6 +3,7 @@
 
 mod cluster;
 pub mod corpus;
+mod recovery;
 pub mod targets;
 mod zip;
 

@@ -1,6 +1,7 @@
 //! One function for each target, with one subject, so that a run is short. What it asserts must hold for any bytes.
 
 use super::cluster;
+pub use super::recovery::{plan_file, recover};
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
 use kraftlens::internal::base::text;
 use kraftlens::internal::diagnosis::DiagnoseOptions;
@@ -41,6 +42,8 @@ pub const ALL: &[Target] = &[
     ("archive", archive),
     ("bundle", bundle),
     ("server_log", server_log),
+    ("recover", recover),
+    ("plan_file", plan_file),
     ("glob", glob),
     ("filter", filter),
     #[cfg(feature = "tui")]
@@ -51,7 +54,7 @@ pub const ALL: &[Target] = &[
 pub const SEPARATOR: &[u8] = b"\n--\n";
 
 /// The input at `SEPARATOR`s.
-fn parts(mut data: &[u8]) -> Vec<&[u8]> {
+pub(crate) fn parts(mut data: &[u8]) -> Vec<&[u8]> {
     let mut parts = Vec::new();
     while let Some(position) =
         memchr::memchr_iter(SEPARATOR[0], data).find(|position| data[*position..].starts_with(SEPARATOR))
@@ -112,7 +115,7 @@ fn small_sample() -> PathBuf {
 }
 
 /// Files by name below a directory of their own, which is empty before.
-fn with_files(files: &[(String, Vec<u8>)], act: impl FnOnce(&Path)) {
+pub(crate) fn with_files(files: &[(String, Vec<u8>)], act: impl FnOnce(&Path)) {
     TEMP_DIR.with(|dir| {
         let inside = dir.path().join("f");
         let _ = std::fs::remove_dir_all(&inside);
@@ -164,7 +167,7 @@ fn read_frames(path: &Path, options: &LogOptions) {
 /// Sound files of any values. A value that begins with zero is a control record behind its key, and an empty one ends a
 /// batch. The bits of `shape` choose the time between batches (two), whether each record has its own batch, whether the
 /// node is known, and how many records are also in a snapshot (four).
-fn make_files(shape: u8, values: &[&[u8]]) -> Vec<(String, Vec<u8>)> {
+pub(crate) fn make_files(shape: u8, values: &[&[u8]]) -> Vec<(String, Vec<u8>)> {
     let is_data = |value: &[u8]| value.first().is_some_and(|first| *first != 0);
     let pause = [60_000, 100, 86_400_000, -1000][usize::from(shape & 3)];
     let (mut offset, mut epoch, mut time) = (Offset(0), Epoch(1), Timestamp(1_767_225_600_000));

@@ -107,7 +107,7 @@ fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u
     let is_paged = console.is_terminal && !common.no_pager && is_finite(&matches);
     let mut pager = Pager::new(&mut *console.out, is_paged);
     common.is_output_discarded.store(common.quiet, Ordering::Relaxed);
-    let outlives_reader = outcome::has_verdict(name) && is_finite(&matches);
+    let outlives_reader = outcome::has_verdict(name) && is_finite(&matches) || name == "apply";
     let mut out = DiscardingWriter { out: &mut pager, is_discarded: &common.is_output_discarded, outlives_reader };
     let mut paged = Console { out: &mut out, err: &mut *console.err, ..*console };
     let answer = match resolved {
@@ -183,7 +183,7 @@ fn is_finite(matches: &ArgMatches) -> bool {
     let Some((name, command)) = matches.subcommand() else {
         return false;
     };
-    name != "shell" && !matches!(command.try_get_one("follow"), Ok(Some(true)))
+    !["shell", "apply"].contains(&name) && !matches!(command.try_get_one("follow"), Ok(Some(true)))
 }
 
 /// Runs the command. Text output starts with any warning about an incomplete state.

@@ -97,7 +97,7 @@ pub(crate) fn finish(result: CommandResult, command: &str, is_strict: bool, err:
 
 /// Whether the exit status of a command is a verdict. Such a command runs to its end even if nobody reads its output.
 pub(crate) fn has_verdict(command: &str) -> bool {
-    ["info", "audit", "verify", "compare", "preflight", "whatif", "diff"].contains(&command)
+    ["info", "audit", "verify", "compare", "preflight", "whatif", "diff", "recover"].contains(&command)
 }
 
 /// The exit status of a command that a closed pipe has stopped.

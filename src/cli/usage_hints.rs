@@ -7,7 +7,7 @@ use clap::Command;
 use std::path::Path;
 
 /// Commands that take several paths, so that a second one is no mistake.
-const MULTI_PATH_COMMANDS: &[&str] = &["audit", "compare", "diff", "info", "verify"];
+const MULTI_PATH_COMMANDS: &[&str] = &["audit", "compare", "diff", "info", "recover", "verify"];
 
 /// A hint, for arguments without the program's own name.
 pub(super) fn hint(program: &Command, args: &[String]) -> Option<String> {
@@ -41,6 +41,9 @@ fn hint_with(program: &Command, args: &[String], exists: &dyn Fn(&str) -> bool) 
             // A path alone is to be browsed.
             None => second.is_some().then(|| format!("there is no command {first}; `kraftlens --help` lists them")),
         };
+    }
+    if first == "apply" {
+        return None;
     }
     if first == "list" {
         let (path, kind) = (second.filter(|second| exists(second))?, third?);

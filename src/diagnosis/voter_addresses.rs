@@ -21,7 +21,7 @@ pub(super) fn check_voter_addresses(cluster: &Cluster, known: &[Cause]) -> Vec<C
         let is_dynamic = cluster.best_node().state().image().quorum().voters().is_some();
         let key = if is_dynamic && file.get(BOOTSTRAP_SERVERS).is_some() { BOOTSTRAP_SERVERS } else { STATIC_VOTERS };
         let endpoints = controller_endpoints(cluster, file);
-        let entries: Vec<_> = addresses(file, key).collect();
+        let entries: Vec<_> = file.addresses(key).collect();
         let mut wrong = entries.iter().filter_map(|&(voter, host, port)| {
             let is_meant = |(id, own, _): &&Endpoint| own == host && voter.is_none_or(|voter| voter == id.to_string());
             let (id, _, actual) = endpoints.iter().find(is_meant)?;
@@ -54,9 +54,9 @@ fn controller_endpoints(cluster: &Cluster, asking: &ServerProperties) -> Vec<End
     let mut endpoints: Vec<Endpoint> = Vec::new();
     for (file, id) in files.filter_map(|file| Some((file, file.node_id()?))) {
         let names = file.get("controller.listener.names").unwrap_or_default();
-        let listeners = ["listeners", "advertised.listeners"].into_iter().flat_map(|key| addresses(file, key));
+        let listeners = ["listeners", "advertised.listeners"].into_iter().flat_map(|key| file.addresses(key));
         let listeners = listeners.filter(|(name, ..)| names.split(',').any(|own| Some(own.trim()) == *name));
-        let own_entry = addresses(file, STATIC_VOTERS).filter(|(voter, ..)| *voter == Some(&*id.to_string()));
+        let own_entry = file.addresses(STATIC_VOTERS).filter(|(voter, ..)| *voter == Some(&*id.to_string()));
         endpoints.extend(listeners.chain(own_entry).map(|(_, host, port)| (id, host.to_owned(), port)));
     }
     let image = cluster.best_node().state().image();
@@ -68,16 +68,4 @@ fn controller_endpoints(cluster: &Cluster, asking: &ServerProperties) -> Vec<End
         }
     }
     endpoints
-}
-
-/// The entries of a setting, `ID@HOST:PORT`, `LISTENER://HOST:PORT` or `HOST:PORT`, as id or listener, host and port.
-fn addresses<'a>(
-    file: &'a ServerProperties,
-    key: &str,
-) -> impl Iterator<Item = (Option<&'a str>, &'a str, u16)> + use<'a> {
-    file.get(key).unwrap_or_default().split(',').filter_map(|entry| {
-        let (rest, port) = entry.trim().rsplit_once(':')?;
-        let (label, host) = rest.split_once('@').or_else(|| rest.split_once("://")).unzip();
-        Some((label, host.unwrap_or(rest), port.parse().ok()?))
-    })
 }

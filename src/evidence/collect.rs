@@ -285,7 +285,11 @@ impl Collector<'_> {
         let Ok(config) = ServerProperties::load(&files, path) else { return };
         let dir = config.log_dirs().first().and_then(|dir| Some(path.with_file_name(dir.file_name()?)));
         let is_new = |dir: &PathBuf| self.is_blank_disk(dir) && nodes.iter().all(|node| node.path() != dir);
-        let Some(dir) = dir.filter(is_new) else { return };
+        // A node with other disks gets its blank ones in `add_configured_disks`.
+        let is_taken = nodes
+            .iter()
+            .any(|node| node.config.as_ref().is_some_and(|own| files.canonical(&own.path) == files.canonical(path)));
+        let Some(dir) = dir.filter(|dir| is_new(dir) && !is_taken) else { return };
         let node = LogDir::read(&dir, self.options).and_then(|dir| Node::load(None, vec![dir], self.options));
         if let (Ok(mut node), Some(_)) = (node, config.node_id()) {
             node.config = Some(config);

@@ -13,6 +13,9 @@ pub(crate) const METADATA_DIR: &str = "__cluster_metadata-0";
 /// the name of every `.snapshot`.
 pub(crate) const MASKED_MARKER: &str = "masked-do-not-restore.snapshot";
 
+/// How the directory begins in which `apply` keeps a log directory's old files. Kafka skips it, and so does a search.
+pub(crate) const BACKUP_DIR_PREFIX: &str = "__cluster_metadata-0.kraftlens-";
+
 /// What a file of a log is, usually according to its name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]

@@ -37,8 +37,8 @@ pub(crate) use directory::side_files::{
     EMPTY_FILE_MESSAGE, LeaderEpochs, QuorumState, SideFileError, SideFiles, is_valid_side_file,
 };
 pub use directory::side_files::{MetaProperties, PartitionMetadata};
+pub(crate) use file::{BACKUP_DIR_PREFIX, MASKED_MARKER, METADATA_DIR, file_name, parse_log_file_offset};
 pub use file::{FileKind, LogFile};
-pub(crate) use file::{MASKED_MARKER, METADATA_DIR, file_name, parse_log_file_offset};
 pub use follow::Divergence;
 pub(crate) use follow::{Follower, LogUpdate};
 pub use moment::Moment;

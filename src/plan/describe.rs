@@ -174,6 +174,10 @@ impl Loss {
 impl Plan {
     /// What matters most, in a sentence. `None` if the steps speak for themselves.
     pub(crate) fn summary(&self, cluster: &Cluster) -> Option<String> {
+        if let Some((plan, nodes)) = cluster.partly_applied_plan() {
+            let nodes = name_every_node(cluster, &nodes);
+            return Some(format!("Do not start any node: recovery plan {plan} is not applied on {nodes} yet."));
+        }
         let stopped = self.steps.iter().find_map(|step| match &step.action {
             Action::Stop { nodes } if nodes.len() > 1 && nodes.len() == cluster.current_nodes().len() => {
                 Some("any node".to_owned())

@@ -15,9 +15,9 @@ pub use planner::plan;
 pub(crate) use simulation::Simulation;
 
 use crate::base::ids::{NodeId, Offset, Uuid};
-use crate::base::problem::{Command, Fix};
+use crate::base::problem::{Code, Command, Fix, Severity};
 use crate::base::text::{sentence, serialize_path, serialize_paths};
-use crate::diagnosis::{DiagnoseOptions, Diagnosis, diagnose};
+use crate::diagnosis::{Cause, DiagnoseOptions, Diagnosis, diagnose};
 use crate::evidence::{Cluster, NodeRef};
 use crate::image::Progress;
 use crate::predict::Loss;
@@ -246,6 +246,19 @@ impl Assessment {
         });
         let note = self.diagnosis.causes.get(index).filter(|cause| !cause.needs_action());
         steps.chain(note.into_iter().flat_map(|cause| &cause.problem.fixes).map(|fix| (fix, None)))
+    }
+
+    /// Whether steps by hand cannot bring the cluster back with all its data, but new metadata may.
+    pub fn needs_recovery(&self) -> bool {
+        let blocks_every_start = |cause: &Cause| {
+            Code::FATAL_CONFIGS.contains(&cause.problem.code) && cause.problem.severity == Severity::Error
+        };
+        if self.cluster.partly_applied_plan().is_some() {
+            return false;
+        }
+        self.plan.safety == Safety::DoNotStart
+            || !self.plan.loss.is_empty()
+            || self.diagnosis.problems().any(blocks_every_start)
     }
 
     /// What to do first, in a sentence. `None` if there is nothing to do.

@@ -27,6 +27,11 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
         handled: Vec::new(),
         plan: Plan::default(),
     };
+    if cluster.partly_applied_plan().is_some() {
+        planner.plan.safety = Safety::DoNotStart;
+        planner.push(Action::Stop { nodes: planner.current.clone() }, None);
+        return planner.plan;
+    }
     let needs_repair = diagnosis.problems().any(|cause| match cause.scope {
         Scope::Quorum | Scope::Files => true,
         Scope::Node if cause.problem.code == Code::REPLACED_VOTER_DIRECTORY => {

@@ -24,6 +24,8 @@ mod predict;
 mod project;
 mod query;
 mod record;
+#[cfg(all(unix, feature = "cli"))]
+mod recover;
 mod render;
 #[path = "../support/mod.rs"]
 mod support;

@@ -10,6 +10,8 @@ mod support;
 mod counts;
 mod demo_day;
 mod diffs;
+#[cfg(unix)]
+mod drills;
 mod goldens;
 mod harness;
 mod histories;

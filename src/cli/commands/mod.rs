@@ -9,6 +9,7 @@ pub(crate) mod history;
 pub(crate) mod list;
 pub(crate) mod preflight;
 pub(crate) mod records;
+pub(crate) mod repair;
 pub(crate) mod share;
 pub(crate) mod shell;
 pub(crate) mod tree;
@@ -40,6 +41,8 @@ pub(super) enum Command {
     Report(share::report::ReportArgs),
     Export(share::export::ExportArgs),
     Bundle(share::bundle::BundleArgs),
+    Recover(repair::recover::RecoverArgs),
+    Apply(repair::apply::ApplyArgs),
     Completions(completions::CompletionsArgs),
     Help(help::HelpArgs),
     #[command(hide = true)]
@@ -83,6 +86,8 @@ impl Command {
             Self::Report(args) => share::report::run(args, common, console),
             Self::Export(args) => share::export::run(args, common, console),
             Self::Bundle(args) => share::bundle::run(args, common, console),
+            Self::Recover(args) => repair::recover::run(args, common, console),
+            Self::Apply(args) => repair::apply::run(args, common, console),
             Self::Completions(args) => completions::run(args, console),
             Self::Help(args) => help::run(args, console),
             Self::Complete(args) => completions::complete(args, common, console),

@@ -28,6 +28,12 @@ impl Code {
     pub const CONFLUENT_SERVER: Self = features::confluent_server::RULE.code();
     pub(crate) const ELR_WITHOUT_FEATURE: Self = features::elr_without_feature::RULE.code();
     pub(crate) const FAILED_ELECTIONS: Self = quorum::failed_elections::RULE.code();
+    /// The rules about dynamic configs that keep nodes from starting, so that no tool can remove them.
+    pub(crate) const FATAL_CONFIGS: [Self; 3] = [
+        configs::connection_limit::RULE.code(),
+        Self::REFUSED_THREAD_COUNT,
+        configs::refused_topic_config::RULE.code(),
+    ];
     pub(crate) const FLAPPING_NODE: Self = brokers::flapping_node::RULE.code();
     pub(crate) const LOST_DIRECTORY: Self = log_dirs::lost_directory::RULE.code();
     pub(crate) const LOST_MAJORITY: Self = quorum::lost_majority::RULE.code();

@@ -1,6 +1,7 @@
 //! Parses the names of directories in a log directory into topic, partition and suffix.
 
 use crate::base::text::named;
+use crate::log::BACKUP_DIR_PREFIX;
 
 /// The topic of the metadata log.
 // Kafka: Topic.CLUSTER_METADATA_TOPIC_NAME.
@@ -45,7 +46,7 @@ impl<'a> DirName<'a> {
     /// Parses a name as Kafka does.
     // Kafka: LocalLog.parseTopicPartitionName, LogManager.loadLogs.
     pub(crate) fn parse(name: &'a str) -> Self {
-        if name == REMOTE_INDEX_CACHE {
+        if name == REMOTE_INDEX_CACHE || name.starts_with(BACKUP_DIR_PREFIX) {
             return Self::Ignored;
         }
         let suffixes = [("-delete", DirSuffix::Delete), ("-future", DirSuffix::Future), ("-stray", DirSuffix::Stray)];

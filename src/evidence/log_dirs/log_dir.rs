@@ -128,6 +128,8 @@ pub struct LogDir {
     pub partitions: Vec<PartitionDir>,
     /// Directories that Kafka would not create here.
     pub unexpected_dirs: Vec<Box<str>>,
+    /// The directories in which `apply` keeps old files, each with the id of its recovery plan.
+    pub repairs: Vec<(String, PathBuf)>,
     /// The metadata log, when it is here.
     pub metadata_dir: Option<PathBuf>,
     /// The broker epoch from `.kafka_cleanshutdown`, if the last shutdown was clean and the release records the epoch.
@@ -155,6 +157,7 @@ impl LogDir {
             identity: read_identity(&storage, &path.join("meta.properties")),
             partitions: partitions.collect(),
             unexpected_dirs: Vec::new(),
+            repairs: Vec::new(),
             metadata_dir: None,
             clean_shutdown: read_clean_shutdown(&storage, path),
             checkpointed: BTreeMap::new(),
@@ -163,6 +166,11 @@ impl LogDir {
         };
         for entry in &entries {
             let name = entry.path.file_name().unwrap_or_default().to_string_lossy();
+            if let Some((plan, _)) =
+                name.strip_prefix(crate::log::BACKUP_DIR_PREFIX).and_then(|rest| rest.split_once('-'))
+            {
+                dir.repairs.push((plan.to_owned(), entry.path.clone()));
+            }
             match DirName::parse(&name) {
                 DirName::Metadata => dir.metadata_dir = Some(entry.path.clone()),
                 // A symlink may point to a file, so report only real directories.
@@ -174,6 +182,7 @@ impl LogDir {
             (a.topic(), a.partition, a.suffix, &a.name).cmp(&(b.topic(), b.partition, b.suffix, &b.name))
         });
         dir.unexpected_dirs.sort();
+        dir.repairs.sort();
         dir.read_offset_checkpoints(&storage);
         dir.find_lost_messages();
         Ok(dir)

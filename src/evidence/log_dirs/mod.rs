@@ -7,7 +7,7 @@ mod log_dir;
 mod reference_state;
 mod summary;
 
-pub(crate) use dir_name::{DirSuffix, METADATA_TOPIC};
+pub(crate) use dir_name::{DirName, DirSuffix, METADATA_TOPIC};
 pub(crate) use log_dir::{IdentityError, LogDir, PartitionDir, TopicIdFile, parse_offset_checkpoint};
 pub(crate) use reference_state::ReferenceState;
 pub use summary::PartitionSummary;

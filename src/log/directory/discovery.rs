@@ -109,7 +109,9 @@ impl DiscoveredDirs {
             entry.kind == EntryKind::Dir || entry.kind == EntryKind::Link && storage.is_dir(&entry.path)
         };
         let (mut dirs, files): (Vec<DirEntry>, Vec<DirEntry>) = entries.into_iter().partition(is_dir);
-        dirs.retain(|entry| !entry.path.ends_with("lost+found"));
+        dirs.retain(|entry| {
+            !entry.path.ends_with("lost+found") && !file_name(&entry.path).starts_with(crate::log::BACKUP_DIR_PREFIX)
+        });
         let count = dirs.len();
         dirs.retain(|entry| {
             // A broker has thousands of partitions, so the name and one lookup have to do.

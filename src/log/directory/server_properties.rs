@@ -70,6 +70,18 @@ impl ServerProperties {
         self.properties.get(key).map(String::as_str)
     }
 
+    /// The entries of a setting, `ID@HOST:PORT`, `LISTENER://HOST:PORT` or `HOST:PORT`, as id or listener, host and port.
+    pub(crate) fn addresses<'a>(
+        &'a self,
+        key: &str,
+    ) -> impl Iterator<Item = (Option<&'a str>, &'a str, u16)> + use<'a> {
+        self.get(key).unwrap_or_default().split(',').filter_map(|entry| {
+            let (rest, port) = entry.trim().rsplit_once(':')?;
+            let (label, host) = rest.split_once('@').or_else(|| rest.split_once("://")).unzip();
+            Some((label, host.unwrap_or(rest), port.parse().ok()?))
+        })
+    }
+
     /// `node.id`, or its older name `broker.id`.
     pub(crate) fn node_id(&self) -> Option<i32> {
         self.get("node.id").or_else(|| self.get("broker.id"))?.trim().parse().ok()

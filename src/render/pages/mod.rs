@@ -7,5 +7,6 @@ pub(crate) mod nodes;
 pub(crate) mod plan;
 pub(crate) mod preflight;
 pub(crate) mod problem;
+pub(crate) mod recovery;
 pub(crate) mod summary;
 pub(crate) mod whatif;

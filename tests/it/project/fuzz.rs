@@ -7,6 +7,9 @@ mod cluster;
 #[allow(unreachable_pub, reason = "the fuzz crate shows it")]
 #[path = "../../../fuzz/src/corpus.rs"]
 mod corpus;
+#[allow(unreachable_pub, reason = "the fuzz crate shows it")]
+#[path = "../../../fuzz/src/recovery.rs"]
+mod recovery;
 #[allow(dead_code, unreachable_pub, reason = "the fuzz crate uses and shows all")]
 #[path = "../../../fuzz/src/targets.rs"]
 mod targets;
@@ -61,7 +64,7 @@ fn every_target_passes_on_seeds_and_mutations() {
         let mutation_count = match *name {
             "report_export" => 10,
             "audit" | "browser" | "bundle" => 30,
-            "archive" | "directory" | "image" => 100,
+            "archive" | "directory" | "image" | "recover" => 100,
             "batches" | "codecs" | "schema" | "side_files" | "filter" | "glob" => 500,
             _ => 5000,
         };

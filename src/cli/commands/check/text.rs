@@ -72,7 +72,14 @@ fn add_info_page(report: &Report<'_>, common: &GlobalArgs, page: &mut Page) {
     } else if shared.paths.iter().all(|path| path != Path::new("-")) {
         page.blank_line();
         let (audit, browse) = (hint(report, &["audit"], &[], common), hint(report, &[], &[], common));
-        page.line(format!("More: -v, `{audit}`, or browse with `{browse}`"), Tone::Dim);
+        if report.clusters.iter().any(Assessment::needs_recovery) && common.at.is_none() {
+            page.line(
+                format!("More: -v, `{audit}`, or plan a repair with `{}`", hint(report, &["recover"], &[], common)),
+                Tone::Dim,
+            );
+        } else {
+            page.line(format!("More: -v, `{audit}`, or browse with `{browse}`"), Tone::Dim);
+        }
     }
 }
 
@@ -139,7 +146,10 @@ fn add_check_page(report: &Report<'_>, assessment: &Assessment, common: &GlobalA
             page.cause(assessment, index, list_hint(report, assessment, cause, common))
         }
     }
-    let is_wanted = !problems.is_empty() || !hidden.is_empty() || command == CheckCommand::Compare;
+    let is_wanted = assessment.cluster.partly_applied_plan().is_some()
+        || !problems.is_empty()
+        || !hidden.is_empty()
+        || command == CheckCommand::Compare;
     let steps = (is_wanted && !assessment.plan.has_only_fixes())
         .then(|| render::step_rows(assessment, &|index| shown.iter().any(|(own, _)| *own == index)));
     let plan = [render::loss_rows(assessment), steps.unwrap_or_default()].concat();
@@ -147,6 +157,16 @@ fn add_check_page(report: &Report<'_>, assessment: &Assessment, common: &GlobalA
         page.blank_line();
         page.line_if(assessment.plan.summary(&assessment.cluster).filter(|_| is_wanted), Some(Tone::Heading));
         page.rows(plan);
+    }
+    if assessment.needs_recovery() && common.at.is_none() {
+        page.blank_line();
+        let recover = hint(report, &["recover"], &[], common);
+        page.line(
+            format!(
+                "`{recover}` plans a repair that keeps the data on the disks. It needs the directories of all nodes."
+            ),
+            Tone::Heading,
+        );
     }
     if command == CheckCommand::Verify {
         page.checked_files(assessment);

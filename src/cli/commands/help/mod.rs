@@ -18,10 +18,11 @@ pub(crate) struct HelpArgs {
 }
 
 /// The commands on the first screen.
-const GROUPS: [(&str, &[&str]); 4] = [
+const GROUPS: [(&str, &[&str]); 5] = [
     ("Look", &["info", "list", "records", "history", "cat", "growth", "shell"]),
     ("Check", &["audit", "verify", "compare", "preflight", "whatif", "diff", "explain"]),
     ("Share", &["bundle", "report", "export"]),
+    ("Repair", &["recover", "apply"]),
     ("More", &["completions", "help"]),
 ];
 
@@ -30,7 +31,7 @@ const SHELL_COMMANDS: [&str; 3] = ["ls", "find", "tree"];
 
 const INTRODUCTION: &str = "\
 Inspect the metadata of an Apache Kafka (KRaft) cluster, even when it is down.
-kraftlens needs no running Kafka and never changes a file that it reads.
+kraftlens needs no running Kafka. Only `apply` changes Kafka's files.
 
 Usage: kraftlens [OPTIONS] PATH              browse it
        kraftlens COMMAND [OPTIONS] ...

@@ -27,7 +27,7 @@ fn check_outside_inputs(out: &Path, assessed: &Assessed) -> Result<(), Failure> 
     check_outside(out, inputs)
 }
 
-fn check_outside<'a>(out: &Path, mut inputs: impl Iterator<Item = &'a Path>) -> Result<(), Failure> {
+pub(super) fn check_outside<'a>(out: &Path, mut inputs: impl Iterator<Item = &'a Path>) -> Result<(), Failure> {
     let absolute = std::path::absolute(out)?;
     let existing = absolute.ancestors().find(|path| Files::Disk.size(path).is_some()).unwrap_or(&absolute);
     let existing = Files::Disk.canonical(existing);

@@ -27,7 +27,7 @@ const BUILTINS: [(&str, &str, &str); 6] = [
 ];
 
 /// Commands that are not available at the prompt.
-const UNAVAILABLE: [&str; 5] = ["shell", "help", "completions", "complete", "pages"];
+const UNAVAILABLE: [&str; 7] = ["recover", "apply", "shell", "help", "completions", "complete", "pages"];
 
 /// Our shell over one state.
 pub(super) struct NativeShell<'a> {

@@ -149,7 +149,7 @@ fn check_voter_addresses(context: &Context<'_>, file: &ServerProperties) -> Opti
             names.join(", ")
         ),
         fix: "make these names resolve to the controllers (DNS or /etc/hosts) until there is a leader: then each \
-              controller writes its new address by itself"
+              controller writes its new address by itself. If that is impossible, use `kraftlens recover`"
             .to_owned(),
     })
 }

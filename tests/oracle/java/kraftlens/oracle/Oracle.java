@@ -43,6 +43,7 @@ public final class Oracle {
             case "large" -> large(Path.of(operands.get(0)), operands.subList(1, operands.size()));
             case "node" -> LiveNode.run(Path.of(operands.get(0)), Integer.parseInt(operands.get(1)), System.out);
             case "start" -> LoneController.run(Path.of(operands.get(0)), System.out);
+            case "messages" -> Messages.run(operands.get(0), operands.subList(1, operands.size()), System.out);
             case "features" -> features(Path.of(operands.get(0)));
             case "elections" -> elections(Path.of(operands.get(0)));
             case "goldens" -> new Goldens(Path.of(operands.get(0)), Path.of(operands.get(1)))

@@ -1,0 +1,3 @@
+#![no_main]
+
+libfuzzer_sys::fuzz_target!(init: kraftlens_fuzz::one_thread(), |data: &[u8]| kraftlens_fuzz::targets::plan_file(data));

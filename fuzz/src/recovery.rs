@@ -1,0 +1,223 @@
+//! The targets of `recover` and `apply`, and their seeds.
+
+use super::targets::{SEPARATOR, make_files, parts, with_files};
+use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
+use kraftlens::internal::evidence::{Evidence, collect};
+use kraftlens::internal::image::State;
+use kraftlens::internal::log::LogOptions;
+use kraftlens::internal::log::writer::{BatchWriter, segment_name};
+use kraftlens::internal::predict::Startup;
+use kraftlens::internal::record::{RecordBuilder, fields, record};
+use kraftlens::internal::recover::{self, DiskPlan, NoteCode, RecoverOptions, Recovery, RecoveryPlan};
+use std::path::{Component, Path};
+
+const NODES: [u8; 2] = [1, 2];
+const TOPICS: [(&str, Uuid); 3] = [("t", Uuid([1; 16])), ("t", Uuid([2; 16])), ("u", Uuid([3; 16]))];
+
+/// A partition directory, from three bytes.
+struct Dir {
+    node: u8,
+    topic: usize,
+    partition: u8,
+    suffix: &'static str,
+    /// The leader epoch of each message.
+    epochs: Vec<i32>,
+}
+
+impl Dir {
+    fn new(bytes: &[u8]) -> Self {
+        let steps = (0..bytes[1] % 5).map(|index| i32::from(bytes[2] >> (2 * index) & 3));
+        let epochs = steps.scan(0, |epoch, step| Some(std::mem::replace(epoch, *epoch + step)));
+        Self {
+            node: NODES[usize::from(bytes[0] & 1)],
+            topic: usize::from(bytes[0] >> 1 & 3) % TOPICS.len(),
+            partition: bytes[0] >> 3 & 3,
+            suffix: ["", "", "", "", ".1-stray", ".2-stray", ".3-delete", ".4-future"][usize::from(bytes[0] >> 5)],
+            epochs: epochs.collect(),
+        }
+    }
+
+    fn path(&self, suffix: &str) -> String {
+        format!("{}/data/{}-{}{suffix}", self.node, TOPICS[self.topic].0, self.partition)
+    }
+
+    fn segment(&self) -> Vec<u8> {
+        let mut segment = Vec::new();
+        for (offset, epoch) in self.epochs.iter().enumerate() {
+            let batch = BatchWriter::new(Offset(offset as i64), Epoch(*epoch), Timestamp(0));
+            batch.record(None, Some(&TOPICS[self.topic].1.0)).write(&mut segment);
+        }
+        segment
+    }
+
+    fn files(&self) -> [(String, Vec<u8>); 3] {
+        let starts = self.epochs.iter().enumerate().filter(|(index, epoch)| !self.epochs[..*index].contains(epoch));
+        let starts: Vec<String> = starts.map(|(offset, epoch)| format!("{epoch} {offset}\n")).collect();
+        [
+            (segment_name(Offset(0)), self.segment()),
+            ("partition.metadata".into(), format!("version: 0\ntopic_id: {}", TOPICS[self.topic].1).into()),
+            ("leader-epoch-checkpoint".into(), format!("0\n{}\n{}", starts.len(), starts.concat()).into()),
+        ]
+        .map(|(name, bytes)| (format!("{}/{name}", self.path(self.suffix)), bytes))
+    }
+
+    /// Whether the leader of the repaired partition has all its messages, or the plan says that it has not.
+    fn is_kept_or_announced(&self, root: &Path, state: &State, recovery: &Recovery) -> bool {
+        let (name, id) = TOPICS[self.topic];
+        let announces = |code, subject: &str| {
+            recovery.notes.iter().any(|note| note.code == code && note.items.iter().any(|item| item.subject == subject))
+        };
+        let Some(topic) = state.image().topics().by_id(id) else {
+            return [NoteCode::DeletedTopic, NoteCode::NameTaken]
+                .iter()
+                .any(|code| announces(*code, &format!("topic:{name}")));
+        };
+        let partition = topic.partition(self.partition.into()).expect("a topic keeps all its partitions");
+        assert!(self.epochs.iter().all(|epoch| partition.leader_epoch().0 > *epoch));
+        let leader = format!("{}/data/{name}-{}", partition.leader(), self.partition);
+        let segment = std::fs::read(root.join(leader).join(segment_name(Offset(0)))).expect("the leader has a log");
+        segment.starts_with(&self.segment())
+            || announces(NoteCode::DivergedMessages, &format!("partition:{name}-{}", self.partition))
+    }
+}
+
+fn node_files(node: u8, is_dynamic: bool) -> [(String, Vec<u8>); 2] {
+    let voters = if is_dynamic { "bootstrap.servers=h:1,h:2" } else { "voters=1@h:1,2@h:2" };
+    let config = format!(
+        "node.id={node}\nprocess.roles=broker,controller\nlog.dirs=data\nlisteners=C://h:{node}\n\
+         controller.listener.names=C\ncontroller.quorum.{voters}\n"
+    );
+    let identity = format!("version=1\nnode.id={node}\ncluster.id=c\ndirectory.id={}\n", Uuid([node; 16]));
+    [(format!("{node}/server.properties"), config.into()), (format!("{node}/data/meta.properties"), identity.into())]
+}
+
+/// Whatever `recover` writes reads back without damage and is predicted to start, and no message is lost unannounced.
+///
+/// The first part has the options, the shape of the metadata files and three bytes for each partition directory. The
+/// others are the records of node 1; node 2 has some of them.
+pub fn recover(data: &[u8]) {
+    let parts = parts(data);
+    let Some(([choices, shape, dirs @ ..], values)) = parts.split_first().map(|(first, rest)| (*first, rest)) else {
+        return;
+    };
+    let is_set = |bit: u8| choices >> bit & 1 == 1;
+    let options = RecoverOptions {
+        undelete: Vec::from_iter(is_set(0).then(|| "t".to_owned())),
+        keep: Vec::from_iter(is_set(1).then_some(TOPICS[0].1)),
+        release: is_set(2).then(|| "4.4".to_owned()),
+        lost: Vec::from_iter(is_set(3).then_some(3)),
+        ..RecoverOptions::default()
+    };
+    let mut dirs: Vec<Dir> = dirs.chunks_exact(3).take(8).map(Dir::new).collect();
+    dirs.sort_by_key(|dir| dir.path(dir.suffix));
+    dirs.dedup_by_key(|dir| dir.path(dir.suffix));
+    let mut files: Vec<_> = dirs.iter().flat_map(Dir::files).collect();
+    for (node, values) in NODES.into_iter().zip([values, &values[..values.len().min(usize::from(choices >> 5))]]) {
+        files.extend(node_files(node, is_set(4)));
+        let metadata = make_files(shape & !8, values).into_iter();
+        files.extend(metadata.map(|(name, bytes)| (format!("{node}/data/__cluster_metadata-0/{name}"), bytes)));
+    }
+    with_files(&files, |root| {
+        let read = || collect(&[root.into()], &[], &LogOptions::default());
+        let Ok(recovery) = recover::recover(&read(), &Evidence::default(), &options) else { return };
+        assert_eq!(RecoveryPlan::parse(&recovery.plan.to_bytes()).expect("its own file"), recovery.plan);
+        if !apply(&recovery.plan, root) {
+            return;
+        }
+        let clusters = read().clusters;
+        assert_eq!(clusters.iter().map(|cluster| cluster.nodes.len()).collect::<Vec<_>>(), [NODES.len()]);
+        for node in &clusters[0].nodes {
+            assert!(!node.defects().is_damaged(), "{:?}", node.defects());
+            assert!(Startup::predict(node).events.is_empty());
+        }
+        let state = clusters[0].best_node().state();
+        for dir in dirs.iter().filter(|dir| !dir.epochs.is_empty()) {
+            assert!(dir.is_kept_or_announced(root, state, &recovery), "{}: {:?}", dir.path(dir.suffix), recovery.notes);
+        }
+    });
+}
+
+#[cfg(all(unix, feature = "tui"))]
+fn apply(plan: &RecoveryPlan, root: &Path) -> bool {
+    for node in NODES {
+        let dirs = [root.join(format!("{node}/data"))];
+        let repair = recover::apply::NodeRepair::open(plan, node.into(), &dirs).expect("nothing has changed");
+        let steps = repair.steps().into_iter().filter(|step| *step != recover::apply::Step::Sync);
+        steps.for_each(|step| repair.take(&step).expect("the disk has room"));
+    }
+    true
+}
+
+#[cfg(not(all(unix, feature = "tui")))]
+fn apply(_: &RecoveryPlan, _: &Path) -> bool {
+    false
+}
+
+/// No name in a plan that is accepted leads outside its log directory. The input is also tried with a valid checksum.
+pub fn plan_file(data: &[u8]) {
+    let signed = serde_json::from_slice::<RecoveryPlan>(data).map(|plan| plan.to_bytes()).unwrap_or_default();
+    for plan in [data, &signed].into_iter().filter_map(|bytes| RecoveryPlan::parse(bytes).ok()) {
+        let mut names = vec![plan.snapshot_name()];
+        for disk in &plan.disks {
+            names.extend(disk.files.keys().chain(&disk.set_aside).chain(&disk.restore).cloned());
+            names.extend(disk.renames().map(|(_, name)| name));
+        }
+        for name in names {
+            assert_eq!(Path::new(&name).components().collect::<Vec<_>>(), [Component::Normal(name.as_ref())]);
+        }
+    }
+}
+
+/// Seeds for [`plan_file`].
+pub fn plans() -> Vec<Vec<u8>> {
+    let disk = DiskPlan {
+        files: [("meta.properties".into(), "version=1\n".into())].into(),
+        set_aside: vec!["t-0".into(), "..-1".into()],
+        restore: vec!["t-0.1-stray".into()],
+        ..DiskPlan::default()
+    };
+    let disks = vec![disk];
+    let plan = RecoveryPlan {
+        cluster_id: "c".into(),
+        end_offset: 1,
+        epoch: 1,
+        metadata_version: 33,
+        disks,
+        snapshot: vec![1],
+    };
+    vec![serde_json::to_vec(&plan).expect("plain data"), plan.to_bytes()]
+}
+
+/// Seeds for [`recover()`].
+pub fn clusters() -> Vec<Vec<u8>> {
+    let id = TOPICS[0].1;
+    let broker = |id: i32| record("RegisterBrokerRecord", 3).set("BrokerId", id).set("Fenced", false);
+    let partition = record("PartitionRecord", 0).set("TopicId", id).set("PartitionId", 0).set("LeaderEpoch", 3);
+    let config = record("ConfigRecord", 0).set("ResourceType", 2).set("ResourceName", "t").set("Name", "retention.ms");
+    let start = [
+        record("FeatureLevelRecord", 0).set("Name", "metadata.version").set("FeatureLevel", 25),
+        broker(1),
+        broker(2),
+        record("TopicRecord", 0).set("Name", "t").set("TopicId", id),
+        partition.set("Replicas", [1, 2]).set("Isr", [1, 2]).set("Leader", 1),
+        config.set("Value", "1000"),
+    ];
+    let endings: [Vec<RecordBuilder>; 4] = [
+        vec![record("ProducerIdsRecord", 0).set("NextProducerId", 1000), record("ZkMigrationStateRecord", 0)],
+        vec![record("RemoveTopicRecord", 0).set("TopicId", id)],
+        vec![broker(3), record("PartitionChangeRecord", 0).set("TopicId", id).set("PartitionId", 0).set("Isr", [2])],
+        vec![
+            record("UserScramCredentialRecord", 0).set("Name", "a").set("Mechanism", 1).set("Iterations", 4096),
+            record("ClientQuotaRecord", 0).set("Entity", [fields().set("EntityType", "user")]).set("Key", "k"),
+        ],
+    ];
+    let dirs = [0x00, 3, 0x04, 0x01, 4, 0x01, 0xc1, 2, 0, 0x8c, 2, 1, 0x22 | 8, 0, 0];
+    let mut seeds = vec![[&[0x14, 0][..], &dirs].concat()];
+    for (ending, choices) in endings.iter().zip([0xe0, 0x13, 0x88, 0x10]) {
+        let values = start.iter().chain(ending).map(|record| record.to_bytes().expect("known fields"));
+        seeds.push(
+            [[&[choices, 0x34][..], &dirs].concat()].into_iter().chain(values).collect::<Vec<_>>().join(SEPARATOR),
+        );
+    }
+    seeds
+}

@@ -1,0 +1,86 @@
+//! `apply`: carries out one node's part of a recovery plan, or takes it back.
+
+use crate::cli::args::global::GlobalArgs;
+use crate::cli::outcome::{CommandResult, usage};
+use crate::cli::output::console::Console;
+use clap::Args;
+use std::path::PathBuf;
+
+/// Carry out a recovery plan on one stopped node
+///
+/// This is the only command that changes Kafka's files. It refuses if Kafka is running, or if the directories have
+/// changed since the plan was made. It deletes nothing: old files move to a directory inside the log directory. After
+/// an interruption, run it again. Start no node before the plan is applied on all of them.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kraftlens apply repair.plan --node 1 /var/lib/kafka
+  kraftlens apply repair.plan --node 4 /disk1/kafka /disk2/kafka --yes
+  kraftlens apply repair.plan --node 1 /var/lib/kafka --undo")]
+pub(crate) struct ApplyArgs {
+    /// The file that `kraftlens recover --out` saved
+    plan: PathBuf,
+
+    /// All of the node's log.dirs, and its metadata.log.dir
+    #[arg(required = true, value_name = "LOG_DIR")]
+    dirs: Vec<PathBuf>,
+
+    /// The node's node.id
+    #[arg(long, value_name = "ID")]
+    node: i32,
+
+    /// Put the old files back; only while no node has started
+    #[arg(long)]
+    undo: bool,
+
+    /// Do not ask
+    #[arg(short, long)]
+    yes: bool,
+}
+
+#[cfg(not(unix))]
+pub(crate) fn run(_: &ApplyArgs, _: &GlobalArgs, _: &mut Console<'_>) -> CommandResult {
+    Err(usage("apply needs Linux or another Unix, where it can take Kafka's lock"))
+}
+
+#[cfg(unix)]
+pub(crate) fn run(args: &ApplyArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    use super::refuse;
+    use crate::cli::outcome::Outcome;
+    use crate::cli::output::progress::spinner;
+    use crate::recover::RecoveryPlan;
+    use crate::recover::apply::NodeRepair;
+    use crate::render::pages::recovery::{apply_page, apply_result_page};
+    use std::io::IsTerminal as _;
+
+    let bytes = crate::source::Files::Disk.head(&args.plan, u64::MAX);
+    let plan = match RecoveryPlan::parse(&bytes.map_err(|error| crate::Error::io(error, &args.plan))?.0) {
+        Ok(plan) => plan,
+        Err(refusal) => return refuse(&refusal, console),
+    };
+    let repair = match spinner("checking").wrap(|| NodeRepair::open(&plan, args.node, &args.dirs)) {
+        Ok(repair) => repair,
+        Err(refusal) => return refuse(&refusal, console),
+    };
+    let steps = if args.undo { repair.undo_steps() } else { repair.steps() };
+    if !steps.is_empty() {
+        console.show(&apply_page(&plan, args.node, &repair, args.undo))?;
+        console.out.flush()?;
+        if !args.yes {
+            if common.quiet || !std::io::stdin().is_terminal() {
+                return Err(usage("nothing was changed: without a terminal to ask on, add --yes"));
+            }
+            write!(console.err, "\nType yes to continue: ")?;
+            if std::io::stdin().lines().next().transpose()?.is_none_or(|answer| answer.trim() != "yes") {
+                writeln!(console.err, "Nothing was changed.")?;
+                return Ok(Outcome::failed());
+            }
+        }
+        if let Err(refusal) = spinner("moving files").wrap(|| steps.iter().try_for_each(|step| repair.take(step))) {
+            return refuse(&refusal, console);
+        }
+        writeln!(console.out)?;
+    }
+    console.show(&apply_result_page(&plan, args.node, args.undo))?;
+    Ok(Outcome::default())
+}

@@ -1,0 +1,177 @@
+//! `recover`: plans new metadata for a cluster that does not come back.
+
+use super::refuse;
+use crate::base::ids::Uuid;
+use crate::base::text::shell_quote;
+use crate::cli::args::global::GlobalArgs;
+use crate::cli::args::node_config::read_all_server_properties;
+use crate::cli::commands::share::check_outside;
+use crate::cli::outcome::{CommandResult, Failure, Outcome, usage};
+use crate::cli::output::console::Console;
+use crate::cli::output::progress::spinner;
+use crate::evidence::collect;
+use crate::export::{OutputFile, OutputOptions};
+use crate::recover::{Alternative, Note, RecoverOptions, Repaired, SourceCopy, recover};
+use crate::render::formats::json;
+use crate::render::pages::recovery::recovery_page;
+use crate::source::Files;
+use clap::{Args, ValueEnum};
+use serde::Serialize;
+use std::io::Write as _;
+use std::path::PathBuf;
+
+/// Plan how to bring a dead cluster back, with its data
+///
+/// Stop all nodes first. The plan fits the best copy of the metadata to the partitions on the disks, and says what is
+/// lost or guessed. Nothing changes until `kraftlens apply`. Exits with 1 if anything may be lost.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kraftlens recover bundles/ --out repair.plan
+  kraftlens recover /mnt/node-* --lost 3 --undelete orders")]
+pub(crate) struct RecoverArgs {
+    /// The log directories or exact bundles of all nodes
+    #[arg(required = true, value_name = "PATH")]
+    paths: Vec<PathBuf>,
+
+    /// Save the plan for `apply`; it contains secrets
+    #[arg(long, value_name = "PLAN")]
+    out: Option<PathBuf>,
+
+    /// Replace PLAN if it exists
+    #[arg(long, requires = "out")]
+    force: bool,
+
+    /// A node that will never return with its disks
+    #[arg(long, value_name = "ID", value_delimiter = ',')]
+    lost: Vec<i32>,
+
+    /// Bring back a deleted topic, by name or id
+    #[arg(long, value_name = "TOPIC")]
+    undelete: Vec<String>,
+
+    /// Of two topics with one name, keep this one
+    #[arg(long, value_name = "TOPIC_ID", allow_hyphen_values = true)]
+    keep: Vec<Uuid>,
+
+    /// Remove this dynamic config wherever it is set
+    #[arg(long, value_name = "KEY")]
+    drop_config: Vec<String>,
+
+    /// The Kafka release, if no feature level is left
+    #[arg(long, value_name = "VERSION")]
+    release: Option<String>,
+
+    /// Keep the retention of outdated metadata
+    #[arg(long)]
+    keep_retention: bool,
+
+    /// An older copy of the metadata to consider
+    #[arg(long, value_name = "PATH")]
+    backup: Vec<PathBuf>,
+
+    /// Start from this copy instead of the best one
+    #[arg(long, value_name = "PATH")]
+    source: Option<PathBuf>,
+
+    /// A node's file, unless it is beside its data
+    #[arg(long, value_name = "FILE")]
+    server_properties: Vec<PathBuf>,
+
+    /// List every object
+    #[arg(short, long)]
+    verbose: bool,
+
+    /// Output format
+    #[arg(short = 'o', long, value_enum, default_value_t = Format::Text)]
+    format: Format,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Format {
+    Text,
+    Json,
+}
+
+/// The document of `-o json`.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+struct Document<'a> {
+    /// The checksum by which `apply` names the plan.
+    plan_id: String,
+    /// A simpler way that loses nothing; null if there is none.
+    alternative: Option<Alternative>,
+    /// The copy that the plan starts from; null if no metadata is left.
+    source: &'a Option<SourceCopy>,
+    /// The cluster afterwards.
+    cluster: &'a Repaired,
+    /// What is lost, may come back, is guessed, is changed and remains, in this order.
+    notes: &'a [Note],
+}
+
+pub(crate) fn run(args: &RecoverArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    if common.untrusted || common.as_kafka || common.assume_compatible || common.schema.is_some() {
+        return Err(usage(
+            "recover only writes intact records that it knows: leave out the options that change how files are read",
+        ));
+    }
+    let options = RecoverOptions {
+        undelete: args.undelete.clone(),
+        keep: args.keep.clone(),
+        drop_configs: args.drop_config.clone(),
+        release: args.release.clone(),
+        lost: args.lost.clone(),
+        keep_retention: args.keep_retention,
+        source: args.source.clone(),
+    };
+    let configs = read_all_server_properties(&args.server_properties)?;
+    let progress = spinner("planning");
+    let evidence = common.leak_on_exit(collect(&args.paths, &configs, &common.options()));
+    let mut backups = collect(&args.backup, &[], &common.options());
+    backups.unreadable.append(&mut backups.ignored);
+    evidence.ignored.iter().for_each(|error| common.note(format!("ignored {error}")));
+    let create = |out: &PathBuf| -> Result<OutputFile, Failure> {
+        let nodes = evidence.clusters.iter().chain(&backups.clusters).flat_map(|cluster| &cluster.nodes);
+        let dirs = nodes.flat_map(|node| node.log_dirs.iter().map(|dir| &*dir.path).chain([node.log.path()]));
+        let files = args
+            .paths
+            .iter()
+            .chain(&args.backup)
+            .chain(&args.server_properties)
+            .filter(|path| Files::Disk.is_file(path));
+        check_outside(out, dirs.chain(files.map(PathBuf::as_path)))?;
+        Ok(OutputFile::create(out, OutputOptions { replace: args.force, has_secrets: true })?)
+    };
+    let file = args.out.as_ref().map(create).transpose()?;
+    let planned = recover(&evidence, &backups, &options).map(|recovery| (recovery.alternative(&evidence), recovery));
+    drop(progress);
+    let (alternative, recovery) = match planned {
+        Ok(planned) => planned,
+        Err(refusal) => return refuse(&refusal, console),
+    };
+    if let Some(mut file) = file {
+        file.write_all(&recovery.plan.to_bytes()).map_err(|error| file.error(error))?;
+        file.commit()?;
+    }
+    match args.format {
+        Format::Text => {
+            let paths = args.paths.iter().map(|path| path.to_string_lossy()).collect::<Vec<_>>();
+            let audit =
+                common.command_line(&["audit"].into_iter().chain(paths.iter().map(AsRef::as_ref)).collect::<Vec<_>>());
+            let saved = args.out.as_ref().map(|path| shell_quote(&path.to_string_lossy()).into_owned());
+            console.show(&recovery_page(&recovery, alternative, &audit, saved.as_deref(), args.verbose))?;
+        }
+        Format::Json => {
+            let (source, cluster, notes) = (&recovery.source, &recovery.outcome, &*recovery.notes);
+            json::print(&Document { plan_id: recovery.plan.id(), alternative, source, cluster, notes }, console.out)?;
+        }
+    }
+    Ok(Outcome { negative: recovery.has_losses(), ..Outcome::default() })
+}
+
+#[cfg(test)]
+#[test]
+fn schema_matches_types() {
+    crate::cli::json_schemas::check_schema::<Document<'static>>("recover");
+}

@@ -1,0 +1,370 @@
+//! Carries out one node's part of a plan. This is the only code that changes Kafka's files.
+//!
+//! Each log directory gets a backup directory. The new files are first written to its `new`; after that, every step is
+//! one rename: old entries move to its `old`, and new ones into their place. `meta.properties` leaves first and returns
+//! last, so that Kafka cannot start in between. No journal is kept: where the entries are shows which steps are done.
+
+#![allow(clippy::disallowed_methods, reason = "this changes the real disk, so it has to see the real disk")]
+
+use super::disk::{META_PROPERTIES, checksums, combine, listing_checksum, summarize, unreadable};
+use super::notes::{Reason, Refusal};
+use super::{DiskPlan, RecoveryPlan};
+use crate::base::bytes::crc32c;
+use crate::evidence::log_dirs::LogDir;
+use crate::kafka::levels;
+use crate::log::{BACKUP_DIR_PREFIX, LogOptions, METADATA_DIR, ServerProperties};
+use itertools::Itertools as _;
+use rustix::fs::{FlockOperation, fcntl_lock};
+use std::collections::BTreeMap;
+use std::fs::{self, File, Metadata, OpenOptions, Permissions};
+use std::io::{self, Write as _};
+use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _, PermissionsExt as _, fchown};
+use std::path::{Path, PathBuf};
+
+/// One change to the disk. A kill between two of them, or within one, leaves a state from which both directions work.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Step {
+    /// Write the new files for the log directory with this index into its backup directory.
+    Stage(usize),
+    /// Rename the first path to the second, which does not exist.
+    Rename(PathBuf, PathBuf),
+    /// Make the renames so far durable.
+    Sync,
+    /// Remove what was staged for the log directory with this index.
+    Unstage(usize),
+}
+
+/// One node's log directories, locked and checked against a plan.
+#[derive(Debug)]
+pub struct NodeRepair<'a> {
+    plan: &'a RecoveryPlan,
+    targets: Vec<Target<'a>>,
+    _locks: Vec<Lock>,
+}
+
+#[derive(Debug)]
+struct Target<'a> {
+    plan: &'a DiskPlan,
+    dir: PathBuf,
+    backup: PathBuf,
+}
+
+/// Kafka's own lock on a log directory.
+// Kafka: FileLock uses fcntl, which flock does not see.
+#[derive(Debug)]
+struct Lock {
+    _file: File,
+    created: Option<PathBuf>,
+}
+
+impl Lock {
+    fn take(dir: &Path) -> Result<Self, Refusal> {
+        let path = dir.join(".lock");
+        let is_new = !exists(&path);
+        let fail = |error| {
+            Reason::WriteFailed.refuse(
+                format!("{}: {error}", path.display()),
+                "give a log directory, and run as Kafka's user or as root",
+            )
+        };
+        let file = OpenOptions::new().write(true).create_new(is_new).open(&path).map_err(fail)?;
+        if let Err(error) = fcntl_lock(&file, FlockOperation::NonBlockingLockExclusive) {
+            let message = format!("{} is locked, so Kafka is running there ({error})", dir.display());
+            return Err(Reason::Running
+                .refuse(message, "stop all nodes, keep them from restarting, and run `kraftlens recover` again"));
+        }
+        if is_new {
+            // After a kill it stays, and Kafka has to be able to open it.
+            copy_owner(&file, dir, &dir.join(META_PROPERTIES), 0o666).map_err(fail)?;
+        }
+        Ok(Self { _file: file, created: is_new.then_some(path) })
+    }
+}
+
+impl Drop for Lock {
+    fn drop(&mut self) {
+        self.created.iter().for_each(|path| _ = fs::remove_file(path));
+    }
+}
+
+fn exists(path: &Path) -> bool {
+    path.symlink_metadata().is_ok()
+}
+
+/// Gives a new file the owner and mode of `model`, or else of the log directory, limited to the bits of `mask`.
+fn copy_owner(file: &File, dir: &Path, model: &Path, mask: u32) -> io::Result<()> {
+    let (own, known) = (file.metadata()?, model.metadata());
+    let is_known = known.is_ok();
+    let wanted: Metadata = known.or_else(|_| dir.metadata())?;
+    if (own.uid(), own.gid()) != (wanted.uid(), wanted.gid()) {
+        // An empty volume often belongs to root, while Kafka's user writes through its group.
+        fchown(file, Some(wanted.uid()), Some(wanted.gid()))
+            .or_else(|error| if is_known { Err(error) } else { Ok(()) })?;
+    }
+    file.set_permissions(Permissions::from_mode(wanted.mode() & mask))
+}
+
+fn read_checksums(dir: &Path) -> Result<BTreeMap<String, u32>, Refusal> {
+    let options = LogOptions::default();
+    let dir = LogDir::read(dir, &options).map_err(|error| unreadable(dir, error.kind()))?;
+    // Any directory at all would pass for an empty disk.
+    if let Some(name) = dir.unexpected_dirs.iter().find(|name| dir.is_empty() && ***name != *"lost+found") {
+        let message = format!("{} is not a log directory: it contains {name}", dir.path.display());
+        return Err(Reason::Changed.refuse(message, "give the directories that log.dirs and metadata.log.dir name"));
+    }
+    checksums(&dir, &summarize(&dir, &options)?, &options)
+}
+
+impl Target<'_> {
+    fn is_staged(&self) -> bool {
+        exists(&self.backup.join("new"))
+    }
+
+    /// Where an entry is kept in a part of the backup directory. A partition's file has no directory of its own there.
+    fn kept(&self, part: &str, name: &str) -> PathBuf {
+        const MAX_NAME: usize = 255;
+        let flat =
+            if name.len() > MAX_NAME { format!("{:08x}", crc32c(name.as_bytes())) } else { name.replace('/', ".") };
+        self.backup.join(part).join(flat)
+    }
+
+    /// What moves into the log directory, and under which name. A directory gets its new file before its new name.
+    fn arrivals(&self) -> Vec<(PathBuf, String)> {
+        let files = self.plan.files.keys().map(String::as_str).filter(|name| *name != META_PROPERTIES);
+        let staged = files.chain(self.plan.has_metadata.then_some(METADATA_DIR)).chain([META_PROPERTIES]);
+        let staged = staged.map(|name| (self.kept("new", name), name.to_owned()));
+        staged.chain(self.plan.renames().map(|(from, name)| (self.dir.join(from), name))).collect()
+    }
+
+    /// The arrivals that have happened.
+    fn arrived(&self) -> BTreeMap<String, PathBuf> {
+        let is_staged = self.is_staged();
+        self.arrivals()
+            .into_iter()
+            .filter(|(from, _)| is_staged && !exists(from))
+            .map(|(from, name)| (name, from))
+            .collect()
+    }
+
+    /// The names that move out of the log directory if they exist.
+    fn departures(&self) -> impl Iterator<Item = &str> {
+        let files = self.plan.files.keys().filter(|name| *name != META_PROPERTIES);
+        [META_PROPERTIES, METADATA_DIR].into_iter().chain(files.chain(&self.plan.set_aside).map(String::as_str))
+    }
+
+    /// Checks that taking back the steps so far would give the directory that the plan was made for.
+    fn check(&self, plan: &RecoveryPlan, mut sums: BTreeMap<String, u32>) -> Result<(), Refusal> {
+        let (old, arrived) = (self.backup.join("old"), self.arrived());
+        let links = [self.dir.join(METADATA_DIR), self.backup.clone(), self.backup.join("new"), old.clone()];
+        if let Some(link) = links.iter().find(|path| path.is_symlink()) {
+            return Err(
+                Reason::Unsupported.refuse(format!("{} is a link", link.display()), "put the directory itself there")
+            );
+        }
+        let fresh = listing_checksum([(&*plan.snapshot_name(), plan.snapshot.len() as u64)]);
+        if arrived.contains_key(METADATA_DIR) && sums.get(METADATA_DIR) != Some(&fresh) {
+            let message = format!("this plan was applied to {}, and Kafka has started on it since", self.dir.display());
+            let hint = "going back now would lose data; if the cluster is still broken, stop it and run `kraftlens recover` again";
+            return Err(Reason::Started.refuse(message, hint));
+        }
+        let moved: Vec<_> = arrived.iter().filter_map(|(name, from)| Some((from, sums.remove(name)?))).collect();
+        let renamed = moved.into_iter().filter(|(from, _)| from.parent() == Some(&self.dir));
+        let mut before = if exists(&old) { read_checksums(&old)? } else { BTreeMap::new() };
+        before.extend(
+            renamed.map(|(from, sum)| (from.file_name().unwrap_or_default().to_string_lossy().into_owned(), sum)),
+        );
+        let count = before.len() + sums.len();
+        before.extend(sums);
+        if before.len() != count || combine(&before) != self.plan.checksum {
+            let message = format!(
+                "{} has changed since the plan was made, or is not a disk of node {}",
+                self.dir.display(),
+                self.plan.node
+            );
+            let hint =
+                "check --node; if a node has run since, undo this plan on the others and run `kraftlens recover` again";
+            return Err(Reason::Changed.refuse(message, hint));
+        }
+        Ok(())
+    }
+
+    fn stage(&self, plan: &RecoveryPlan) -> io::Result<()> {
+        let (identity, metadata) = (self.dir.join(META_PROPERTIES), self.dir.join(METADATA_DIR));
+        // Where there is no old metadata, a partition shows how Kafka creates directories.
+        let mut entries = fs::read_dir(&self.dir)?.filter_map(|entry| Some(entry.ok()?.path()));
+        let sibling = entries.find(|path| path.join("partition.metadata").is_file());
+        let dir_model = sibling.filter(|_| !exists(&metadata)).unwrap_or(metadata);
+        let create_dir = |path: &Path| {
+            fs::create_dir_all(path)?;
+            copy_owner(&File::open(path)?, &self.dir, &dir_model, 0o2777)
+        };
+        let write = |path: &Path, content: &[u8], model: &Path, mask: u32| {
+            let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path)?;
+            copy_owner(&file, &self.dir, model, mask)?;
+            file.write_all(content)?;
+            file.sync_all()
+        };
+        let partial = self.backup.join("partial");
+        self.remove_partial()?;
+        [&self.backup, &self.backup.join("old"), &partial].into_iter().try_for_each(|path| create_dir(path))?;
+        if !self.plan.files.contains_key(META_PROPERTIES) {
+            write(&partial.join(META_PROPERTIES), &fs::read(&identity)?, &identity, 0o666)?;
+        }
+        for (name, text) in &self.plan.files {
+            write(&self.kept("partial", name), text.as_bytes(), &self.dir.join(name), 0o666)?;
+        }
+        if self.plan.has_metadata {
+            create_dir(&partial.join(METADATA_DIR))?;
+            // It has secrets, so others may not read it.
+            write(&partial.join(METADATA_DIR).join(plan.snapshot_name()), &plan.snapshot, &dir_model, 0o660)?;
+            File::open(partial.join(METADATA_DIR))?.sync_all()?;
+        }
+        File::open(&partial)?.sync_all()?;
+        fs::rename(partial, self.backup.join("new"))
+    }
+
+    fn remove_partial(&self) -> io::Result<()> {
+        let partial = self.backup.join("partial");
+        if exists(&partial) { fs::remove_dir_all(partial) } else { Ok(()) }
+    }
+
+    /// Removes only what `stage` wrote: `old` has to be empty by now.
+    fn unstage(&self) -> io::Result<()> {
+        if self.is_staged() {
+            fs::rename(self.backup.join("new"), self.backup.join("partial"))?;
+        }
+        self.remove_partial()?;
+        [self.backup.join("old"), self.backup.clone()].iter().filter(|path| exists(path)).try_for_each(fs::remove_dir)
+    }
+
+    fn sync(&self) -> io::Result<()> {
+        let dirs = [self.backup.join("old"), self.backup.join("new"), self.backup.clone(), self.dir.clone()];
+        dirs.iter().filter(|path| exists(path)).try_for_each(|path| File::open(path)?.sync_all())
+    }
+}
+
+impl<'a> NodeRepair<'a> {
+    /// Locks all log directories of a node until the result is dropped, and finds each in the plan.
+    ///
+    /// # Errors
+    /// When Kafka is running or has run, or the directories are not exactly those that the plan was made for.
+    pub fn open(plan: &'a RecoveryPlan, node: i32, dirs: &[PathBuf]) -> Result<Self, Refusal> {
+        // Kafka: LogManager.loadLogs skips every directory of the metadata topic, but must be able to parse its name.
+        // It knows -stray since 3.7.
+        let suffix = if plan.metadata_version >= levels::CONTROLLERS_REGISTER { "stray" } else { "future" };
+        let id = plan.id();
+        let mut open: Vec<_> = plan.disks.iter().enumerate().filter(|(_, disk)| disk.node == node).collect();
+        let distinct =
+            dirs.iter().map(|dir| dir.canonicalize().unwrap_or_else(|_| dir.clone())).sorted().dedup().count();
+        if open.len() != dirs.len() || distinct != dirs.len() {
+            let (message, hint) = match open.iter().map(|(_, disk)| &disk.name).join(", ") {
+                _ if open.is_empty() => {
+                    let ids = plan.disks.iter().map(|disk| disk.node).dedup().join(", ");
+                    (format!("the plan has no node {node}"), format!("it has the nodes {ids}"))
+                }
+                names => (
+                    format!("node {node} has these log directories in the plan: {names}"),
+                    "give each of them once".to_owned(),
+                ),
+            };
+            return Err(Reason::Incomplete.refuse(message, hint));
+        }
+        let locks = dirs.iter().map(|dir| Lock::take(dir)).collect::<Result<_, _>>()?;
+        let mut targets = Vec::new();
+        for dir in dirs {
+            let sums = read_checksums(dir)?;
+            // Nothing else shows whose an empty disk is.
+            let config = ServerProperties::read(&dir.join("../server.properties")).ok().filter(|_| sums.is_empty());
+            if let Some(other) = config.and_then(|file| file.node_id()).filter(|other| *other != node) {
+                let message = format!("the server.properties beside {} is that of node {other}", dir.display());
+                return Err(Reason::Changed.refuse(message, "check --node"));
+            }
+            let target = |(index, disk): &(usize, &'a DiskPlan)| Target {
+                plan: disk,
+                dir: dir.clone(),
+                backup: dir.join(format!("{BACKUP_DIR_PREFIX}{id}-{index}-{suffix}")),
+            };
+            let name = dir.canonicalize().unwrap_or_default();
+            let fit = |entry: &(usize, &'a DiskPlan)| {
+                (exists(&target(entry).backup), entry.1.checksum == combine(&sums), name.ends_with(&entry.1.name))
+            };
+            let best = open.iter().copied().max_set_by_key(fit);
+            if best.iter().any(|entry| fit(entry).1 && entry.1.has_metadata != best[0].1.has_metadata) {
+                let message = format!("{} could be any of the empty disks of node {node}", dir.display());
+                return Err(Reason::Inconsistent.refuse(message, "format them, and run `kraftlens recover` again"));
+            }
+            let chosen = target(&best[0]);
+            chosen.check(plan, sums)?;
+            open.retain(|(index, _)| *index != best[0].0);
+            targets.push(chosen);
+        }
+        Ok(Self { plan, targets, _locks: locks })
+    }
+
+    /// Each log directory, with its part of the plan and its backup directory.
+    pub fn targets(&self) -> impl Iterator<Item = (&Path, &DiskPlan, &Path)> {
+        self.targets.iter().map(|target| (&*target.dir, target.plan, &*target.backup))
+    }
+
+    /// The steps that are left to apply the plan. Empty if it is applied.
+    pub fn steps(&self) -> Vec<Step> {
+        let mut phases: [Vec<Step>; 5] = Default::default();
+        for (index, target) in self.targets.iter().enumerate() {
+            let arrived = target.arrived();
+            phases[0].extend((!target.is_staged()).then_some(Step::Stage(index)));
+            for name in
+                target.departures().filter(|name| !arrived.contains_key(*name) && exists(&target.dir.join(name)))
+            {
+                let step = Step::Rename(target.dir.join(name), target.kept("old", name));
+                phases[if name == META_PROPERTIES { 1 } else { 2 }].push(step);
+            }
+            for (from, name) in target.arrivals().into_iter().filter(|(_, name)| !arrived.contains_key(name)) {
+                phases[if name == META_PROPERTIES { 4 } else { 3 }].push(Step::Rename(from, target.dir.join(name)));
+            }
+        }
+        with_syncs(phases)
+    }
+
+    /// The steps that take back all that was applied. Empty if nothing was.
+    pub fn undo_steps(&self) -> Vec<Step> {
+        let mut phases: [Vec<Step>; 5] = Default::default();
+        for (index, target) in self.targets.iter().enumerate() {
+            let arrived = target.arrived();
+            for (from, name) in target.arrivals().into_iter().rev().filter(|(_, name)| arrived.contains_key(name)) {
+                phases[usize::from(name != META_PROPERTIES)].push(Step::Rename(target.dir.join(name), from));
+            }
+            for name in target.departures().filter(|name| exists(&target.kept("old", name))) {
+                phases[if name == META_PROPERTIES { 3 } else { 2 }]
+                    .push(Step::Rename(target.kept("old", name), target.dir.join(name)));
+            }
+            phases[4].extend(exists(&target.backup).then_some(Step::Unstage(index)));
+        }
+        with_syncs(phases)
+    }
+
+    /// Takes one step.
+    ///
+    /// # Errors
+    /// When the disk refuses. Nothing is lost then.
+    pub fn take(&self, step: &Step) -> Result<(), Refusal> {
+        let (path, result) = match step {
+            Step::Stage(index) => (&self.targets[*index].backup, self.targets[*index].stage(self.plan)),
+            Step::Unstage(index) => (&self.targets[*index].backup, self.targets[*index].unstage()),
+            Step::Rename(_, to) if exists(to) => (to, Err(io::ErrorKind::AlreadyExists.into())),
+            Step::Rename(from, to) => (from, fs::rename(from, to)),
+            Step::Sync => (&self.targets[0].dir, self.targets.iter().try_for_each(Target::sync)),
+        };
+        let hint =
+            "nothing is lost. Do not start this node; remove the cause and run the same command again, or add --undo";
+        result.map_err(|error| Reason::WriteFailed.refuse(format!("{}: {error}", path.display()), hint))
+    }
+}
+
+/// No step of one phase may reach the disk before those of the phase before it.
+fn with_syncs(phases: [Vec<Step>; 5]) -> Vec<Step> {
+    phases
+        .into_iter()
+        .filter(|steps| !steps.is_empty())
+        .flat_map(|steps| steps.into_iter().chain([Step::Sync]))
+        .collect()
+}

@@ -1,0 +1,305 @@
+//! Chooses the copy of the metadata to start from, and finds what that copy lacks.
+
+use super::disk::Dirs;
+use super::notes::{NoteCode, Notes, Reason, Refusal};
+use super::topics::Definition;
+use super::{RecoverOptions, SourceCopy};
+use crate::base::ids::{Epoch, Offset, Uuid};
+use crate::base::problem::{Code, Defect, Severity};
+use crate::diff::{Action, Selection, diff};
+use crate::evidence::{Cluster, Evidence, ForkKind, IncompleteState, LogEnd, Node, first_difference, overlap};
+use crate::image::{Change, Image, Records, State};
+use crate::log::BaseSnapshot;
+use crate::model::{Id, Kind};
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
+use std::sync::Arc;
+
+/// How far the new snapshot is above every known offset, and above every known epoch.
+const OFFSET_MARGIN: i64 = 1000;
+pub(super) const EPOCH_MARGIN: i32 = 10;
+
+/// One copy of the metadata.
+pub(super) struct Candidate<'a> {
+    pub node: &'a Node,
+    has_damaged_header: bool,
+    /// The point up to which no record is missing.
+    complete_until: LogEnd,
+    /// The topics on the disks that its log deletes. Only known for heads.
+    pub deleted: BTreeMap<Uuid, Definition>,
+    /// How many of the topics on the disks it has or deletes.
+    known_topics: usize,
+}
+
+/// All copies of the metadata.
+pub(super) struct Copies<'a> {
+    /// The copies that no other one continues, the source first.
+    pub heads: Vec<Candidate<'a>>,
+    /// The others, the newest first.
+    pub older: Vec<Candidate<'a>>,
+    pub split_brain: Option<SplitBrain<'a>>,
+    topics_on_disks: usize,
+    is_chosen: bool,
+    highest_epoch: Epoch,
+}
+
+/// Two sides that each had a controller, and so may have given one leader epoch to two brokers.
+pub(super) struct SplitBrain<'a> {
+    cluster: &'a Cluster,
+    /// The last state that they share, if a log still has it.
+    common: Option<State>,
+}
+
+impl SplitBrain<'_> {
+    pub(super) fn separates(&self, one: &Node, other: &Node) -> bool {
+        let side = |node: &Node| {
+            let has_node = |index: &usize| std::ptr::eq(&*self.cluster.nodes[*index], node);
+            self.cluster.histories.iter().position(|history| history.nodes.iter().any(has_node))
+        };
+        side(one) != side(other) || !one.has_records() || !other.has_records()
+    }
+
+    pub(super) fn last_common_epoch(&self, topic: Uuid, partition: i32) -> Option<Epoch> {
+        Some(self.common.as_ref()?.image().topics().by_id(topic)?.partition(partition)?.leader_epoch())
+    }
+}
+
+/// Whether a defect keeps records out of a node's state, or is a record that was left out.
+fn affects_state(node: &Node, defect: &Defect) -> bool {
+    let file = defect.location.file.as_deref();
+    let is_in_base = file.is_some() && file == node.log.snapshot().map(|snapshot| &**snapshot.path());
+    let last = defect.lost.as_ref().and_then(|lost| lost.offsets).map(|(_, last)| last);
+    let is_replayed = file.is_some_and(|file| node.log.has_segment(file))
+        && (last.is_none() && defect.code < Code::BadFrame
+            || last.or(defect.location.offset).is_none_or(|offset| offset >= node.log.apply_from()));
+    let is_missing = matches!(defect.code, Code::MissingEnd | Code::StateBeforeUnknown | Code::BadArchive);
+    let is_serious = defect.severity == Severity::Error || defect.lost.is_some() || defect.code == Code::LeftoverBytes;
+    is_serious && defect.code.is_damage() && (is_in_base || is_replayed || is_missing)
+}
+
+/// The defects that cost a node records, and the records that it has but cannot apply.
+fn losses_and_conflicts(node: &Node) -> (Vec<&Defect>, Vec<&Defect>) {
+    let defects = node.defects().stored().iter().filter(|defect| affects_state(node, defect));
+    defects.partition(|defect| defect.code < Code::UnknownTopic)
+}
+
+impl<'a> Candidate<'a> {
+    fn new(node: &'a Node, has_damaged_header: bool) -> Self {
+        let is_in_segment = |defect: &&Defect| {
+            defect.code == Code::MissingEnd
+                || defect.code != Code::StateBeforeUnknown
+                    && defect.location.file.as_deref().is_some_and(|file| node.log.has_segment(file))
+        };
+        let complete_until = if has_damaged_header || !losses_and_conflicts(node).0.iter().all(is_in_segment) {
+            (Epoch(-1), Offset(0))
+        } else {
+            let end = node.contiguous_end();
+            let epoch = node.log.batch_at_offset(end.plus(-1)).map(|batch| batch.header().epoch);
+            (epoch.max(node.log.snapshot().and_then(|file| file.kind().epoch())).unwrap_or(Epoch(-1)), end)
+        };
+        Self { node, has_damaged_header, complete_until, deleted: BTreeMap::new(), known_topics: 0 }
+    }
+
+    pub(super) fn image(&self) -> &'a Image {
+        self.node.state().image()
+    }
+
+    /// Whether both come from one cluster's life, and not from before and after formatting.
+    fn is_related(&self, other: &Self) -> bool {
+        let shares_topic = self.image().topics().iter().any(|own| other.image().topics().by_id(own.id()).is_some());
+        shares_topic || overlap(&self.node.log, &other.node.log).common_records > 0
+    }
+
+    /// Whether `other` has all that this copy has.
+    pub(super) fn precedes(&self, other: &Self) -> bool {
+        let end = self.node.log_end();
+        let has_same_damage = self.complete_until == other.complete_until && self.complete_until.1 > Offset(0);
+        (end <= other.complete_until || has_same_damage && end <= other.node.log_end())
+            && first_difference(&self.node.log, &other.node.log).is_none()
+            && self.is_related(other)
+    }
+
+    fn find_topics(&mut self, dirs: &Dirs<'_>) {
+        let image = self.image();
+        let unknown = dirs.by_topic.keys().filter(|id| image.topics().by_id(**id).is_none()).count();
+        if let Some(Ok(log)) = (unknown > 0).then(|| self.node.log.reopen(None, BaseSnapshot::History).map(Arc::new)) {
+            State::read_with_changes(Arc::clone(&log), &mut |_, change| {
+                if let Change::TopicRemoved { before, configs } = change
+                    && dirs.by_topic.contains_key(&before.id())
+                    && image.topics().by_id(before.id()).is_none()
+                {
+                    let definition = Definition::new(Records::from_log(&log), before, configs.as_deref());
+                    self.deleted.insert(before.id(), definition);
+                }
+            });
+        }
+        self.known_topics = dirs.by_topic.len() - unknown + self.deleted.len();
+    }
+
+    fn check_understood(&self) -> Result<(), Refusal> {
+        let state = self.node.state();
+        let has_unknown_fields = state.defects().counts().any(|(code, ..)| code == Code::UnknownTag);
+        if has_unknown_fields || IncompleteState::from_state(state).is_some() {
+            let message = format!("{} has records that kraftlens does not understand", self.node.path().display());
+            let hint = "a repair would drop what they mean; `kraftlens audit -v` shows them, and a newer kraftlens may know them";
+            return Err(Reason::Unsupported.refuse(message, hint));
+        }
+        Ok(())
+    }
+}
+
+impl<'a> Copies<'a> {
+    pub(super) fn choose(
+        evidence: &'a Evidence,
+        backups: &'a Evidence,
+        dirs: &Dirs<'_>,
+        options: &RecoverOptions,
+    ) -> Result<Self, Refusal> {
+        let (mut all, mut highest_epoch) = (Vec::new(), Epoch(0));
+        for cluster in evidence.clusters.iter().chain(&backups.clusters) {
+            for (index, node) in cluster.nodes.iter().enumerate() {
+                if node.log.is_masked() {
+                    let message = format!("{} is masked: its secrets are gone", node.path().display());
+                    return Err(Reason::Masked.refuse(message, "make an exact bundle of this node"));
+                }
+                let voted = node.log.side_files().quorum_state.as_ref();
+                highest_epoch = highest_epoch.max(voted.map_or(Epoch(0), |file| file.leader_epoch));
+                let has_damaged_header = cluster.damaged_headers.contains_key(&index);
+                all.extend(node.has_records().then(|| Candidate::new(node, has_damaged_header)));
+            }
+        }
+        let is_chosen =
+            |copy: &Candidate<'_>| options.source.as_ref().is_some_and(|path| copy.node.log.path().starts_with(path));
+        if let Some(path) = options.source.as_ref().filter(|_| all.iter().filter(|copy| is_chosen(copy)).count() != 1) {
+            let message = format!("--source {} is not exactly one of the copies", path.display());
+            return Err(Reason::UnusedOption.refuse(message, "give the directory of one node or backup, as in PATH"));
+        }
+        all.sort_by_cached_key(|copy| {
+            let damage = Reverse(losses_and_conflicts(copy.node).1.len());
+            Reverse((is_chosen(copy), copy.complete_until, damage, copy.node.log_end()))
+        });
+        let (mut heads, mut older) = (Vec::<Candidate<'_>>::new(), Vec::new());
+        for mut copy in all {
+            if heads.iter().any(|head| copy.precedes(head)) {
+                older.push(copy);
+            } else {
+                copy.check_understood()?;
+                copy.find_topics(dirs);
+                heads.push(copy);
+            }
+        }
+        heads.sort_by_key(|copy| Reverse((is_chosen(copy), copy.known_topics)));
+        let split_brain = evidence.clusters.iter().find_map(|cluster| {
+            let forks = cluster.forks.iter().filter(|fork| matches!(fork.kind, ForkKind::SplitBrain | ForkKind::Reset));
+            let last = forks.map(|fork| fork.last_common).min()?;
+            let reopen = |node: &Arc<Node>| node.log.reopen(Some(last?), BaseSnapshot::Newest).ok();
+            let common = cluster.nodes.iter().find_map(reopen).map(|log| State::read(Arc::new(log)));
+            Some(SplitBrain { cluster, common })
+        });
+        let (topics_on_disks, is_chosen) = (dirs.by_topic.len(), options.source.is_some());
+        Ok(Self { heads, older, split_brain, topics_on_disks, is_chosen, highest_epoch })
+    }
+
+    pub(super) fn source(&self) -> Option<&Candidate<'a>> {
+        self.heads.first()
+    }
+
+    pub(super) fn image(&self) -> Option<&'a Image> {
+        self.source().map(Candidate::image)
+    }
+
+    /// The states of the source, and of the other heads that know a topic on the disks.
+    pub(super) fn relevant_images(&self) -> impl Iterator<Item = &'a Image> {
+        let others = self.heads.iter().skip(1).filter(|copy| copy.known_topics > 0);
+        self.source().into_iter().chain(others).map(Candidate::image)
+    }
+
+    /// Whether the metadata of the topics on the disks is gone, as after formatting all nodes.
+    pub(super) fn knows_no_topic(&self) -> bool {
+        self.source().is_none_or(|source| source.known_topics == 0 && self.topics_on_disks > 0)
+    }
+
+    /// Whether the disks have topics that the source knows nothing of.
+    pub(super) fn lacks_topics(&self) -> bool {
+        self.source().is_none_or(|source| source.known_topics < self.topics_on_disks)
+    }
+
+    /// The end offset and the epoch of the new snapshot.
+    pub(super) fn next_position(&self) -> Result<(Offset, Epoch), Refusal> {
+        let copies = self.heads.iter().chain(&self.older).filter(|copy| !copy.has_damaged_header);
+        let ends = copies.map(|copy| copy.node.log_end());
+        let (epoch, end) = ends.fold((self.highest_epoch, Offset(0)), |max, own| (max.0.max(own.0), max.1.max(own.1)));
+        if end.0 > i64::MAX / 2 || epoch.0 > i32::MAX / 2 {
+            let message = format!("a copy has reached offset {end} or epoch {epoch}, which must be damage");
+            return Err(Reason::Inconsistent.refuse(message, "`kraftlens verify` shows the file: move it away"));
+        }
+        Ok((end.plus(OFFSET_MARGIN), Epoch(epoch.0 + EPOCH_MARGIN)))
+    }
+
+    pub(super) fn describe(&self) -> Option<SourceCopy> {
+        let source = self.source()?;
+        let why = match self.heads.get(1) {
+            _ if self.is_chosen => "--source names it",
+            Some(next) if next.known_topics < source.known_topics => "no other copy knows as many topics",
+            Some(_) => "no other copy is complete up to a later epoch and offset",
+            None if self.older.is_empty() => "it is the only copy",
+            None => "it has all that the other copies have",
+        };
+        let reason =
+            format!("{why}; it knows {} of the {} topics on the disks", source.known_topics, self.topics_on_disks);
+        let last = source.image().provenance();
+        let path = source.node.path().display().to_string();
+        Some(SourceCopy { path, offset: last.offset, epoch: last.epoch, time: last.time, reason })
+    }
+
+    /// Announces what the source cannot read or apply.
+    pub(super) fn note_damage(&self, notes: &mut Notes) {
+        let Some(source) = self.source() else { return };
+        let (losses, conflicts) = losses_and_conflicts(source.node);
+        for (code, defects) in [(NoteCode::MissingRecords, losses), (NoteCode::SkippedRecord, conflicts)] {
+            defects.into_iter().for_each(|defect| notes.add(code, &defect.location, &defect.summary));
+        }
+        if source.node.state().open_transaction().is_some() {
+            notes.add(NoteCode::SkippedRecord, "the last transaction", "it never ended");
+        }
+    }
+
+    /// Announces what the other heads changed and the source did not. Returns whether a config is among it.
+    pub(super) fn note_differences(&self, kept_topics: &BTreeSet<Uuid>, notes: &mut Notes) -> bool {
+        let Some((source, others)) = self.heads.split_first() else { return false };
+        let mut has_config = false;
+        for other in others {
+            let is_related = source.is_related(other);
+            let from = first_difference(&source.node.log, &other.node.log).unwrap_or(source.complete_until.1);
+            let from = if is_related { from.min(source.complete_until.1) } else { Offset(0) };
+            let origin = |copy: &Candidate<'_>, record: Option<_>| copy.node.log.origin(record?);
+            let Ok(()) = diff(source.node.state(), other.node.state(), &Selection::default(), &mut |difference| {
+                let is_announced = match difference.id {
+                    Id::Topic(id) => !kept_topics.contains(&id) && difference.action != Action::Removed,
+                    _ => matches!(
+                        difference.kind(),
+                        Kind::Config | Kind::Acl | Kind::Scram | Kind::Quota | Kind::Token | Kind::Feature
+                    ),
+                };
+                let code = if difference.action == Action::Removed {
+                    let own = origin(source, difference.before_record);
+                    let is_own_change = own.is_some_and(|own| own.offset >= from && !own.in_snapshot);
+                    (is_related && !is_own_change).then_some(NoteCode::NotInOtherCopy)
+                } else {
+                    let is_old = origin(other, difference.after_record).is_some_and(|own| own.offset < from);
+                    let is_restored = matches!(&difference.id, Id::Config(resource, _)
+                        if source.image().topics().by_name(&resource.name).is_none()
+                            && other.image().topics().by_name(&resource.name).is_some_and(|topic| kept_topics.contains(&topic.id())));
+                    (!is_old && !is_restored).then_some(NoteCode::OnlyInOtherCopy)
+                };
+                if let Some(code) = code.filter(|_| is_announced) {
+                    has_config |= is_related && difference.kind() == Kind::Config;
+                    notes.add(code, difference.notation(), other.node.path().display());
+                }
+                Ok::<(), Infallible>(())
+            });
+        }
+        has_config
+    }
+}

@@ -1,0 +1,197 @@
+//! The log directories as a repair finds them: their partitions, and a checksum that shows later changes.
+
+use super::notes::{NoteCode, Notes, Reason, Refusal};
+use crate::base::bytes::{crc32c, crc32c_append};
+use crate::base::ids::{Epoch, Offset, Uuid};
+use crate::evidence::log_dirs::{IdentityError, LogDir, PartitionDir, PartitionSummary, TopicIdFile};
+use crate::evidence::{Evidence, Node};
+use crate::log::{BACKUP_DIR_PREFIX, LogOptions, METADATA_DIR};
+use rayon::prelude::*;
+use std::collections::BTreeMap;
+use std::fmt::Display;
+use std::path::{Path, PathBuf};
+
+pub(super) const META_PROPERTIES: &str = "meta.properties";
+
+/// One log directory.
+pub(super) struct Disk<'a> {
+    pub node_id: i32,
+    pub node: &'a Node,
+    pub dir: &'a LogDir,
+    /// One for each of `dir.partitions`.
+    pub summaries: Vec<PartitionSummary>,
+}
+
+/// One partition directory.
+#[derive(Clone, Copy)]
+pub(super) struct Replica<'a> {
+    /// An index into the disks.
+    pub disk_index: usize,
+    pub disk: &'a Disk<'a>,
+    pub dir: &'a PartitionDir,
+    pub log: &'a PartitionSummary,
+}
+
+/// The directories of one topic, by partition.
+pub(super) type TopicDirs<'a> = BTreeMap<i32, Vec<Replica<'a>>>;
+
+/// All partition directories.
+#[derive(Default)]
+pub(super) struct Dirs<'a> {
+    pub by_topic: BTreeMap<Uuid, TopicDirs<'a>>,
+    pub without_id: Vec<Replica<'a>>,
+}
+
+impl Replica<'_> {
+    pub(super) fn broker(&self) -> i32 {
+        self.disk.node_id
+    }
+
+    pub(super) fn path(&self) -> PathBuf {
+        self.disk.dir.path.join(&*self.dir.name)
+    }
+
+    pub(super) fn has_messages(&self) -> bool {
+        self.log.end_offset > self.log.start_offset
+    }
+
+    /// How far its log got. Of two replicas, the greater one has all that was acknowledged.
+    pub(super) fn progress(&self) -> (Option<Epoch>, Offset) {
+        // After retention has removed every batch, only the list of epochs shows who wrote the last one.
+        let is_expired = self.log.start_offset > Offset(0) && !self.dir.has_lost_messages;
+        let listed = self.log.epochs.iter().rfind(|(_, start)| is_expired && *start <= self.log.end_offset);
+        (self.log.last_epoch.or(listed.map(|(epoch, _)| *epoch)), self.log.end_offset)
+    }
+
+    /// The epoch of its last batch, if its list of epochs denies that. A leader on older metadata cuts that list.
+    // Checked with Kafka 4.4.0: the followers of such a leader truncate their logs over and over, and writes time out.
+    pub(super) fn unlisted_epoch(&self) -> Option<Epoch> {
+        let is_listed =
+            |last: &Epoch| self.log.epochs.iter().any(|(epoch, start)| epoch == last && *start < self.log.end_offset);
+        self.log.last_epoch.filter(|last| last.0 >= 0 && !is_listed(last))
+    }
+
+    pub(super) fn highest_epoch(&self) -> Option<Epoch> {
+        self.log.epochs.iter().map(|(epoch, _)| *epoch).chain(self.log.last_epoch).max()
+    }
+}
+
+pub(super) fn unreadable(path: &Path, reason: impl Display) -> Refusal {
+    let hint = "give the log directories themselves, or a `kraftlens bundle` of each node, as a user who may read them";
+    Reason::Unreadable.refuse(format!("{}: {reason}", path.display()), hint)
+}
+
+pub(super) fn read_disks(evidence: &Evidence) -> Result<Vec<Disk<'_>>, Refusal> {
+    let mut disks = Vec::new();
+    for node in evidence.clusters.iter().flat_map(|cluster| &cluster.nodes) {
+        let mut paths = node.log_dirs.iter().map(|dir| &*dir.path).chain([node.path()]);
+        if let Some(path) = paths.find(|path| has_unfinished_repair(path, node.log.options())) {
+            let message = format!("`kraftlens apply` was interrupted in {}", path.display());
+            return Err(Reason::Inconsistent.refuse(message, "run it again there, with or without --undo"));
+        }
+        for dir in &node.log_dirs {
+            let Some(node_id) = dir.node_id().or(node.id().map(|id| id.0)) else {
+                let message = format!("{}: no meta.properties shows which node this is", dir.path.display());
+                return Err(Reason::Incomplete.refuse(message, "put the node's server.properties beside it"));
+            };
+            if dir.omits_messages {
+                return Err(unreadable(&dir.path, "this copy lacks the segments of its partitions"));
+            }
+            disks.push(Disk { node_id, node, dir, summaries: summarize(dir, node.log.options())? });
+        }
+    }
+    disks.sort_by_key(|disk| (disk.node_id, disk.dir.path.file_name(), disk.dir.directory_id()));
+    Ok(disks)
+}
+
+/// Whether some of a directory's entries may be in a backup directory, where a repair would not see them.
+fn has_unfinished_repair(dir: &Path, options: &LogOptions) -> bool {
+    let Ok(files) = options.storage(dir) else { return false };
+    let is_backup =
+        |path: &&PathBuf| path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(BACKUP_DIR_PREFIX));
+    let entries = files.list(dir).unwrap_or_default();
+    entries.iter().filter(is_backup).any(|backup| files.is_file(&backup.join("new").join(META_PROPERTIES)))
+}
+
+pub(super) fn summarize(dir: &LogDir, options: &LogOptions) -> Result<Vec<PartitionSummary>, Refusal> {
+    if let Err(IdentityError::Unread(reason)) = &dir.identity {
+        return Err(unreadable(&dir.path.join(META_PROPERTIES), reason));
+    }
+    let read = |partition: &PartitionDir| {
+        let path = dir.path.join(&*partition.name);
+        match &partition.topic_id {
+            TopicIdFile::Unread(reason) => Err(unreadable(&path, reason)),
+            _ => PartitionSummary::read(&path, options).map_err(|reason| unreadable(&path, reason)),
+        }
+    };
+    dir.partitions.par_iter().map(read).collect()
+}
+
+pub(super) fn index_partitions<'a>(disks: &'a [Disk<'a>], notes: &mut Notes) -> Result<Dirs<'a>, Refusal> {
+    let mut dirs = Dirs::default();
+    for (disk_index, disk) in disks.iter().enumerate() {
+        for (dir, log) in disk.dir.partitions.iter().zip(&disk.summaries) {
+            let replica = Replica { disk_index, disk, dir, log };
+            match dir.valid_topic_id().filter(|id| *id != Uuid::ZERO) {
+                Some(id) => dirs.by_topic.entry(id).or_default().entry(dir.partition).or_default().push(replica),
+                None if !replica.has_messages() => dirs.without_id.push(replica),
+                None if dir.suffix.is_some() => notes.add(NoteCode::UnknownDirectory, replica.path().display(), ""),
+                None => {
+                    let message = format!("{} has messages, but no topic id", replica.path().display());
+                    let hint =
+                        "copy partition.metadata from another directory of this topic, or move the directory away";
+                    return Err(Reason::Inconsistent.refuse(message, hint));
+                }
+            }
+        }
+        for old in disk.dir.repairs.iter().map(|(_, backup)| backup.join("old")) {
+            let Ok(dir) = LogDir::read(&old, disk.node.log.options()) else { continue };
+            for partition in dir.partitions.iter().filter(|partition| partition.has_messages()) {
+                notes.add(NoteCode::SetAsideEarlier, old.join(&*partition.name).display(), "");
+            }
+        }
+    }
+    Ok(dirs)
+}
+
+/// A checksum for each entry of a log directory that a plan depends on. A bundle gives the same as its directory.
+pub(super) fn checksums(
+    dir: &LogDir,
+    summaries: &[PartitionSummary],
+    options: &LogOptions,
+) -> Result<BTreeMap<String, u32>, Refusal> {
+    let files = options.storage(&dir.path).map_err(|error| unreadable(&dir.path, error.kind()))?;
+    let partitions = dir.partitions.iter().zip(summaries);
+    let mut sums: BTreeMap<String, u32> = partitions
+        .map(|(dir, log)| {
+            (
+                dir.name.to_string(),
+                checksum(&(dir.valid_topic_id(), log.start_offset, log.end_offset, log.last_epoch, log.newest_segment)),
+            )
+        })
+        .collect();
+    if let Ok((bytes, _)) = files.head(&dir.path.join(META_PROPERTIES), 1 << 20) {
+        sums.insert(META_PROPERTIES.to_owned(), crc32c(&bytes));
+    }
+    let metadata = dir.path.join(METADATA_DIR);
+    if files.is_dir(&metadata) {
+        let mut paths = files.list(&metadata).map_err(|error| unreadable(&metadata, error))?;
+        paths.retain(|path| path.extension().is_some_and(|extension| extension == "log" || extension == "checkpoint"));
+        let sizes = paths.iter().filter_map(|path| Some((path.file_name()?.to_str()?, files.size(path)?)));
+        sums.insert(METADATA_DIR.to_owned(), listing_checksum(sizes));
+    }
+    Ok(sums)
+}
+
+/// The checksum of a metadata directory with segments and snapshots of these names and sizes.
+pub(super) fn listing_checksum<'a>(files: impl IntoIterator<Item = (&'a str, u64)>) -> u32 {
+    checksum(&files.into_iter().collect::<BTreeMap<_, _>>())
+}
+
+pub(super) fn combine(sums: &BTreeMap<String, u32>) -> u32 {
+    sums.iter().fold(0, |crc, (name, sum)| crc32c_append(crc32c_append(crc, name.as_bytes()), &sum.to_be_bytes()))
+}
+
+fn checksum(value: &impl serde::Serialize) -> u32 {
+    crc32c(&serde_json::to_vec(value).unwrap_or_default())
+}

@@ -1,0 +1,168 @@
+//! Brings a dead cluster back with its data: rebuilds the metadata, fits it to the partition directories, and gives
+//! every node one new snapshot. `docs/recovery.md` is the runbook.
+//!
+//! [`recover`] only reads. Whatever it cannot keep or has to guess becomes a [`Note`], and whatever it cannot do safely
+//! a [`Refusal`].
+
+#[cfg(all(unix, feature = "cli"))]
+pub mod apply;
+mod copies;
+mod disk;
+mod nodes;
+mod notes;
+mod plan_file;
+mod replicas;
+mod snapshot;
+mod topics;
+mod verify;
+
+pub use notes::{Note, NoteCode, NoteItem, Reason, Refusal, Section};
+pub use plan_file::{DiskPlan, RecoveryPlan};
+
+use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};
+use crate::diagnosis::{DiagnoseOptions, Scope};
+use crate::evidence::Evidence;
+use crate::plan::{Safety, assess};
+use copies::Copies;
+use nodes::Nodes;
+use notes::Notes;
+use serde::Serialize;
+use std::path::PathBuf;
+
+/// What only the operator knows.
+#[derive(Clone, Debug, Default)]
+pub struct RecoverOptions {
+    /// Names or ids of deleted topics to bring back.
+    pub undelete: Vec<String>,
+    /// Of several topics with one name, the one to keep.
+    pub keep: Vec<Uuid>,
+    /// Keys of dynamic configs to remove from all resources.
+    pub drop_configs: Vec<String>,
+    /// The release or metadata.version to use if no copy has a feature level.
+    pub release: Option<String>,
+    /// Nodes that will never return with their disks.
+    pub lost: Vec<i32>,
+    /// Whether the retention in outdated metadata is known to be right.
+    pub keep_retention: bool,
+    /// The copy to start from, instead of the best one.
+    pub source: Option<PathBuf>,
+}
+
+/// A repair, and what the operator has to know before applying it.
+#[derive(Debug)]
+pub struct Recovery {
+    /// The copy that it starts from; `None` if no metadata is left.
+    pub source: Option<SourceCopy>,
+    /// The size of the repaired cluster.
+    pub outcome: Repaired,
+    /// By section, losses first.
+    pub notes: Vec<Note>,
+    /// What `apply` needs.
+    pub plan: RecoveryPlan,
+}
+
+/// The copy of the metadata that a repair starts from.
+#[derive(Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct SourceCopy {
+    /// Where it is.
+    pub path: String,
+    /// Its last offset.
+    pub offset: Offset,
+    /// The epoch of that offset.
+    pub epoch: Epoch,
+    /// When that record was written. Later changes are unknown.
+    pub time: Timestamp,
+    /// Why it was chosen, for people.
+    pub reason: String,
+}
+
+/// The cluster after a repair.
+#[derive(Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct Repaired {
+    /// The level of metadata.version.
+    pub metadata_version: i16,
+    /// Whether the voters are in the metadata (KIP-853).
+    pub is_dynamic: bool,
+    /// The node ids of the controllers.
+    pub voters: Vec<i32>,
+    /// The node ids of the brokers.
+    pub brokers: Vec<i32>,
+    /// The number of topics.
+    pub topics: usize,
+    /// The number of partitions.
+    pub partitions: usize,
+}
+
+/// A simpler way than a repair with new metadata.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum Alternative {
+    /// Start the nodes as they are.
+    PlainStart,
+    /// Follow the steps of `audit`.
+    ByHand,
+}
+
+impl Recovery {
+    /// Whether anything is or may be lost.
+    pub fn has_losses(&self) -> bool {
+        self.notes.iter().any(|note| note.section == Section::Lost)
+    }
+
+    /// A way without this repair that loses nothing, according to the diagnosis of the same files.
+    pub fn alternative(&self, evidence: &Evidence) -> Option<Alternative> {
+        let [cluster] = evidence.clusters.as_slice() else { return None };
+        let is_requested = |note: &Note| matches!(note.code, NoteCode::DroppedConfig | NoteCode::LostNode);
+        if self.has_losses() || self.notes.iter().any(is_requested) {
+            return None;
+        }
+        let assessment = assess(cluster.clone(), &DiagnoseOptions::default(), &())?;
+        if assessment.needs_recovery() || assessment.plan.safety != Safety::Safe || !assessment.plan.loss.is_empty() {
+            return None;
+        }
+        match assessment.diagnosis.worst_severity() {
+            None => Some(Alternative::PlainStart),
+            Some(_) => {
+                assessment.diagnosis.problems().any(|cause| cause.scope != Scope::State).then_some(Alternative::ByHand)
+            }
+        }
+    }
+}
+
+/// Plans the repair of the nodes in `evidence`. `backups` only supply further copies of the metadata. The same input
+/// always gives the same plan.
+///
+/// # Errors
+/// When no safe repair is possible with these files and options.
+pub fn recover(evidence: &Evidence, backups: &Evidence, options: &RecoverOptions) -> Result<Recovery, Refusal> {
+    if let Some(error) = evidence.unreadable.iter().chain(&backups.unreadable).next() {
+        return Err(Reason::Unreadable.refuse(error, "a repair has to see every file: make it readable"));
+    }
+    let mut notes = Notes::default();
+    let disks = disk::read_disks(evidence)?;
+    let dirs = disk::index_partitions(&disks, &mut notes)?;
+    let copies = Copies::choose(evidence, backups, &dirs, options)?;
+    let features = snapshot::feature_levels(&copies, options, &mut notes)?;
+    let position = copies.next_position()?;
+    let mut nodes = Nodes::new(&disks, &copies, features.level.level, position, options, &mut notes)?;
+    let topics = topics::fit(&copies, &dirs, &mut nodes, options, &mut notes)?;
+    let content = snapshot::Content { copies: &copies, nodes: &nodes, topics: &topics, features: &features };
+    let snapshot = content.write(position, options, &mut notes)?;
+    let outcome = Repaired {
+        metadata_version: features.level.level,
+        is_dynamic: !nodes.voter_endpoints.is_empty(),
+        voters: nodes.controllers.clone(),
+        brokers: nodes.brokers.clone(),
+        topics: topics.len(),
+        partitions: topics.iter().map(|topic| topic.partitions.len()).sum(),
+    };
+    let plan = nodes.into_plan(position, features.level.level, snapshot)?;
+    verify::check(&plan, &outcome, &mut notes)?;
+    let notes = notes.finish();
+    Ok(Recovery { source: copies.describe(), outcome, notes, plan })
+}

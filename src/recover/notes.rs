@@ -1,0 +1,172 @@
+//! What a repair announces, and why it refuses.
+
+use serde::Serialize;
+use std::collections::BTreeMap;
+use std::fmt::Display;
+
+/// What kind of news a note is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum Section {
+    /// The repaired cluster does not have it, or may not.
+    Lost,
+    /// It may come back although somebody removed it.
+    Unwanted,
+    /// The files do not show it, so it was guessed.
+    Guessed,
+    /// The repair changes it.
+    Changed,
+    /// The repair does not mend it.
+    Remaining,
+}
+
+macro_rules! note_codes {
+    ($($section:ident $code:ident $message:literal;)*) => {
+        /// What a note is about.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+        #[cfg_attr(test, derive(schemars::JsonSchema))]
+        #[serde(rename_all = "kebab-case")]
+        pub enum NoteCode {
+            $(#[doc = $message] $code,)*
+        }
+
+        impl NoteCode {
+            fn note(self, items: Vec<NoteItem>) -> Note {
+                match self {
+                    $(Self::$code => Note { section: Section::$section, code: self, message: $message, items },)*
+                }
+            }
+        }
+    };
+}
+
+note_codes! {
+    Lost NoReplica "No disk has these partitions. They come back empty.";
+    Lost ShortLog "The brokers once had these messages, but all logs now end before them.";
+    Lost LastReplica "No replica that was in sync has its messages. Any newer than these are lost.";
+    Lost UnknownReplicas "These nodes are lost or empty, and the metadata is too old to show what only they had.";
+    Lost DivergedMessages "These replicas have messages that the new leader lacks. Their directories are set aside.";
+    Lost DeletedTopic "These topics were deleted, and their directories are set aside. --undelete brings one back.";
+    Lost NameTaken "These topics give way to another with the same name. Their directories are set aside.";
+    Lost UnknownDirectory "These directories have messages but no topic id, and stay out of use.";
+    Lost SetAsideEarlier "An earlier plan set these aside, and this one does not use them. Its `apply --undo` puts them back.";
+    Lost GroupOffsets "Group offsets may be gone. Set them before the consumers start.";
+    Lost NoMetadata "No metadata of this cluster is left: all configs, ACLs, users, quotas and tokens are gone.";
+    Lost MissingRecords "These records cannot be read. Whatever configs, ACLs, users or quotas they set are gone.";
+    Lost LaterChanges "The disks are newer than the metadata. Configs, ACLs, users, quotas and features set since are gone.";
+    Lost OnlyInOtherCopy "Another copy has these objects, or other values for them. --source starts from that copy.";
+    Unwanted RevokedAccess "These may have been revoked in records that are missing. Check them before clients connect.";
+    Unwanted NotInOtherCopy "Another copy lacks these objects, so they may have been removed.";
+    Unwanted StrayTopic "These topics were out of use on all disks, and may have been deleted on purpose.";
+    Guessed AdoptedTopic "Only the disks have these topics. Their configs and partition counts are unknown, so they keep all messages.";
+    Guessed AdoptedPartition "Only the disks have these partitions. Their replicas are where the data is.";
+    Guessed FeatureLevels "The feature levels of the old cluster are unknown.";
+    Guessed BrokerList "No metadata lists the brokers. The partitions of any broker that was not given are missing.";
+    Guessed VoterAddress "No server.properties shows where these voters listen. They keep their old addresses.";
+    Changed RetentionOff "Retention may be outdated or removed, so it is turned off here. Set it again, or use --keep-retention.";
+    Changed UncleanElectionOff "Unclean elections are turned off here, since they could elect a replica that is behind.";
+    Changed DroppedConfig "These configs are removed.";
+    Changed SkippedRecord "These records cannot be applied, and are left out.";
+    Changed RestoredTopic "These topics come from another copy, or from before their deletion.";
+    Changed LostNode "These nodes are removed. They must never start with their old disks.";
+    Changed Voters "The voters are written with these directory ids and addresses.";
+    Changed Identity "These log directories get a new identity in meta.properties.";
+    Changed Replicas "These partitions get other replicas, or stop their reassignment.";
+    Changed ReplicaBehind "These replicas are behind or empty, and copy from the new leader.";
+    Changed RestoredDirectory "These directories are put back in use.";
+    Changed EpochList "The leader-epoch-checkpoint of these directories contradicts their log, and is replaced.";
+    Changed UnusedDirectory "These directories are not needed, and are set aside.";
+    Remaining UnprovenLevel "No drill has passed at this metadata.version. Try the plan on a copy first.";
+    Remaining Problem "The repaired cluster still has these problems.";
+}
+
+/// One thing that the operator has to know, and all that it applies to.
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct Note {
+    /// What kind of news it is.
+    pub section: Section,
+    /// What it is about.
+    pub code: NoteCode,
+    /// The same for people.
+    pub message: &'static str,
+    /// Never empty.
+    pub items: Vec<NoteItem>,
+}
+
+/// What a note applies to.
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct NoteItem {
+    /// An object such as `partition:orders-3`, or a path.
+    pub subject: String,
+    /// More about it, for people; may be empty.
+    pub detail: String,
+}
+
+#[derive(Default)]
+pub(super) struct Notes(BTreeMap<NoteCode, Vec<NoteItem>>);
+
+impl Notes {
+    pub(super) fn add(&mut self, code: NoteCode, subject: impl Display, detail: impl Display) {
+        self.0.entry(code).or_default().push(NoteItem { subject: subject.to_string(), detail: detail.to_string() });
+    }
+
+    pub(super) fn has(&self, code: NoteCode) -> bool {
+        self.0.contains_key(&code)
+    }
+
+    pub(super) fn finish(self) -> Vec<Note> {
+        self.0.into_iter().map(|(code, items)| code.note(items)).collect()
+    }
+}
+
+/// Why a repair is not planned or not applied.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reason {
+    /// A file cannot be read.
+    Unreadable,
+    /// The secrets in the metadata are masked.
+    Masked,
+    /// It has records or features on which the repair is not proven.
+    Unsupported,
+    /// A node or a disk is neither given nor declared lost.
+    Incomplete,
+    /// The files contradict each other.
+    Inconsistent,
+    /// Only the operator can decide, with an option.
+    NeedsOption,
+    /// An option matches nothing.
+    UnusedOption,
+    /// The repaired cluster would not start.
+    WouldNotStart,
+    /// The plan file is damaged, or is something else.
+    BadPlan,
+    /// Another process has locked a log directory.
+    Running,
+    /// The directories are not as the plan found them.
+    Changed,
+    /// Kafka has started on the new files.
+    Started,
+    /// A file cannot be written or moved.
+    WriteFailed,
+}
+
+impl Reason {
+    pub(super) fn refuse(self, message: impl Display, hint: impl Display) -> Refusal {
+        Refusal { reason: self, message: message.to_string(), hint: hint.to_string() }
+    }
+}
+
+/// A repair that is not made. Its texts are not escaped for a terminal.
+#[derive(Debug, thiserror::Error)]
+#[error("{message}")]
+pub struct Refusal {
+    /// The kind of obstacle.
+    pub reason: Reason,
+    /// What is wrong.
+    pub message: String,
+    /// What to do next.
+    pub hint: String,
+}

@@ -1,0 +1,230 @@
+//! Puts each partition's replicas where its data is, and makes those with the newest data its leader and ISR.
+
+use super::copies::{Copies, EPOCH_MARGIN};
+use super::disk::{Replica, TopicDirs};
+use super::nodes::Nodes;
+use super::notes::{NoteCode, Notes};
+use super::topics::{Definition, GROUP_OFFSETS, known_epoch};
+use crate::base::ids::{Epoch, Offset, Uuid};
+use crate::evidence::log_dirs::DirSuffix;
+use crate::image::PartitionView;
+use itertools::Itertools as _;
+use std::cmp::Reverse;
+
+/// The brokers of one partition.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Assignment {
+    pub replicas: Vec<i32>,
+    /// Those known to have all acknowledged messages. After the repair, the first one leads.
+    pub isr: Vec<i32>,
+    /// One for each replica; only set by the repair.
+    pub directories: Vec<Uuid>,
+    pub leader_epoch: Epoch,
+    pub partition_epoch: Epoch,
+    is_reassigning: bool,
+}
+
+impl Assignment {
+    pub(super) fn new(view: &PartitionView<'_>) -> Self {
+        Self {
+            replicas: view.replicas.iter().collect(),
+            isr: view.isr.iter().chain(view.elr.iter()).collect(),
+            directories: Vec::new(),
+            leader_epoch: view.partition.leader_epoch(),
+            partition_epoch: view.partition.partition_epoch(),
+            is_reassigning: view.partition.is_reassigning(),
+        }
+    }
+}
+
+pub(super) struct Placer<'a, 'b, 'c> {
+    pub copies: &'a Copies<'b>,
+    pub nodes: &'a mut Nodes<'c>,
+    pub notes: &'a mut Notes,
+    /// Whether the metadata proves nothing about where replicas belong.
+    pub is_outdated: bool,
+}
+
+impl Placer<'_, '_, '_> {
+    pub(super) fn place(&mut self, topic: &mut Definition, dirs: &TopicDirs<'_>, is_known: bool) {
+        let last = topic.partitions.keys().chain(dirs.keys()).max().copied().unwrap_or(0);
+        for number in 0..=last {
+            let subject = format!("partition:{}-{number}", topic.name);
+            if is_known && !topic.partitions.contains_key(&number) {
+                self.notes.add(NoteCode::AdoptedPartition, &subject, "");
+            }
+            let assignment =
+                self.place_partition(topic, number, dirs.get(&number).map_or(&[], Vec::as_slice), &subject);
+            topic.partitions.insert(number, assignment);
+        }
+    }
+
+    fn place_partition(&mut self, topic: &Definition, number: i32, all: &[Replica<'_>], subject: &str) -> Assignment {
+        let old = topic.partitions.get(&number).cloned().unwrap_or_default();
+        let plain_name = &subject["partition:".len()..];
+        let rank =
+            |replica: &Replica<'_>| old.replicas.iter().position(|id| *id == replica.broker()).unwrap_or(usize::MAX);
+        let mut all = all.to_vec();
+        // A leader makes its followers drop what is before its own start, so among equals the longest log leads.
+        all.sort_by_key(|own| {
+            (Reverse(own.progress()), own.dir.suffix.is_some(), own.log.start_offset, own.unlisted_epoch(), rank(own))
+        });
+        let (mut used, mut loses_messages) = (Vec::<Replica<'_>>::new(), false);
+        for replica in &all {
+            let leader = &all[0];
+            let (is_live, is_newest) = (replica.dir.suffix.is_none(), replica.progress() == leader.progress());
+            let belongs = rank(replica) < usize::MAX || old.replicas.is_empty();
+            let is_wanted = match replica.dir.suffix {
+                _ if used.is_empty() => true,
+                // The source of a finished move is stale, but all replicas of a deleted topic look alike.
+                Some(DirSuffix::Delete | DirSuffix::Future) => belongs && is_newest && leader.dir.suffix.is_some(),
+                _ => belongs || self.is_outdated,
+            };
+            if let Some(from) = self.find_divergence(topic, number, replica, leader) {
+                let detail =
+                    format!("offsets {from} to {} in {}", replica.log.end_offset.plus(-1), replica.path().display());
+                self.notes.add(NoteCode::DivergedMessages, subject, detail);
+                self.nodes.set_aside(replica);
+                loses_messages = true;
+            } else if is_wanted && used.iter().all(|other| other.broker() != replica.broker()) {
+                if *replica.dir.name != *plain_name {
+                    self.notes.add(NoteCode::RestoredDirectory, replica.path().display(), "");
+                    self.nodes.restore(replica);
+                }
+                if let Some(epoch) = replica.unlisted_epoch() {
+                    self.notes.add(NoteCode::EpochList, replica.path().display(), "");
+                    self.nodes.replace_epochs(replica, epoch);
+                }
+                used.push(*replica);
+            } else if is_live || replica.dir.suffix == Some(DirSuffix::Future) {
+                self.notes.add(NoteCode::UnusedDirectory, replica.path().display(), "");
+                self.nodes.set_aside(replica);
+            }
+        }
+        let replicas = self.choose_brokers(&old, &used, number);
+        let isr: Vec<i32> = match used.first() {
+            Some(leader) => {
+                used.iter().filter(|own| own.progress() == leader.progress()).map(Replica::broker).collect()
+            }
+            None => replicas.clone(),
+        };
+        loses_messages |= self.note_missing_messages(&old, &used, subject);
+        if loses_messages && topic.name == GROUP_OFFSETS {
+            self.notes.add(NoteCode::GroupOffsets, subject, "it loses messages");
+        }
+        if !old.replicas.is_empty() && (replicas != old.replicas || old.is_reassigning) {
+            let detail = format!("{} -> {}", old.replicas.iter().join(","), replicas.iter().join(","));
+            self.notes.add(NoteCode::Replicas, subject, detail);
+        }
+        if isr.len() < replicas.len() {
+            let behind = replicas.iter().filter(|id| !isr.contains(id)).join(",");
+            self.notes.add(NoteCode::ReplicaBehind, subject, format!("on {behind}; the leader is {}", isr[0]));
+        }
+        let directory = |id: &i32| match used.iter().find(|own| own.broker() == *id) {
+            Some(replica) => self.nodes.directory_ids[replica.disk_index],
+            None => self.nodes.data_dirs(*id).into_iter().exactly_one().unwrap_or(Uuid::UNASSIGNED),
+        };
+        let epoch = all.iter().filter_map(Replica::highest_epoch).chain(known_epoch(self.copies, topic, number)).max();
+        let leader_epoch = Epoch(epoch.map_or(0, |epoch| epoch.0.max(0)).saturating_add(EPOCH_MARGIN));
+        Assignment {
+            directories: replicas.iter().map(directory).collect(),
+            replicas,
+            isr,
+            leader_epoch,
+            partition_epoch: Epoch(old.partition_epoch.0.saturating_add(EPOCH_MARGIN)).max(leader_epoch),
+            is_reassigning: false,
+        }
+    }
+
+    /// The brokers with data, and as many of the former ones as it takes to keep the replication factor.
+    fn choose_brokers(&self, old: &Assignment, used: &[Replica<'_>], number: i32) -> Vec<i32> {
+        let mut brokers: Vec<i32> = used.iter().map(Replica::broker).collect();
+        for id in old.replicas.iter().filter(|id| self.nodes.brokers.contains(id)) {
+            if brokers.len() < old.replicas.len() && !brokers.contains(id) {
+                brokers.push(*id);
+            }
+        }
+        if brokers.is_empty() {
+            let count = old.replicas.len().clamp(1, self.nodes.brokers.len());
+            brokers
+                .extend(self.nodes.brokers.iter().cycle().skip(number as usize % self.nodes.brokers.len()).take(count));
+        } else if old.replicas.is_empty() {
+            // Spread the preferred leaders.
+            let shift = number as usize % brokers.len();
+            brokers.rotate_left(shift);
+        }
+        brokers.sort_by_key(|id| old.replicas.iter().position(|own| own == id).unwrap_or(usize::MAX));
+        brokers
+    }
+
+    /// Announces messages that no disk has. Returns whether there may be any.
+    fn note_missing_messages(&mut self, old: &Assignment, used: &[Replica<'_>], subject: &str) -> bool {
+        let Some(leader) = used.first() else {
+            self.notes.add(NoteCode::NoReplica, subject, "");
+            return true;
+        };
+        let recorded = |own: &Replica<'_>| {
+            own.disk.dir.checkpointed.get(&(own.dir.topic().to_owned(), own.dir.partition)).copied()
+        };
+        let recorded = used.iter().filter(|own| own.dir.suffix.is_none()).filter_map(recorded).max();
+        if let Some(end) = recorded.filter(|end| *end > leader.log.end_offset) {
+            self.notes.add(
+                NoteCode::ShortLog,
+                subject,
+                format!("offsets {} to {}", leader.log.end_offset, end.plus(-1)),
+            );
+            return true;
+        }
+        let is_complete = |own: &Replica<'_>| {
+            let is_emptied = own.dir.has_lost_messages || own.log.end_offset == Offset(0) && leader.has_messages();
+            old.isr.contains(&own.broker()) && !is_emptied
+        };
+        let is_newer = old.replicas.is_empty() || leader.highest_epoch() > Some(old.leader_epoch);
+        let may_be_short = !used.iter().any(is_complete) && (!is_newer || leader.dir.has_lost_messages);
+        if may_be_short {
+            let detail =
+                format!("the new leader is {}, whose log ends at offset {}", leader.broker(), leader.log.end_offset);
+            self.notes.add(NoteCode::LastReplica, subject, detail);
+        }
+        may_be_short
+    }
+
+    /// The first offset of a replica's messages that the leader does not have.
+    // Kafka: a follower truncates to the end of the last epoch that it shares with the leader (KIP-101, KIP-279).
+    fn find_divergence(
+        &self,
+        topic: &Definition,
+        number: i32,
+        replica: &Replica<'_>,
+        leader: &Replica<'_>,
+    ) -> Option<Offset> {
+        let (own, other) = (replica.log, leader.log);
+        let split =
+            self.copies.split_brain.as_ref().filter(|split| split.separates(replica.disk.node, leader.disk.node));
+        let is_shared =
+            |epoch: &Epoch| split.is_none_or(|split| Some(*epoch) <= split.last_common_epoch(topic.id, number));
+        let has = |log: &Replica<'_>, epoch: &Epoch| {
+            log.log.last_epoch == Some(*epoch) || log.log.epochs.iter().any(|(own, _)| own == epoch)
+        };
+        let epochs = own.epochs.iter().map(|(epoch, _)| *epoch).chain(own.last_epoch);
+        let shared =
+            epochs.filter(|epoch| Some(*epoch) <= own.last_epoch && has(leader, epoch) && is_shared(epoch)).max();
+        let end_of = |log: &Replica<'_>, epoch: Epoch| {
+            let next = log.log.epochs.iter().find(|(own, _)| *own > epoch);
+            next.map_or(log.log.end_offset, |(_, start)| log.log.end_offset.min(*start))
+        };
+        let agreed = shared.map_or(Offset(0), |epoch| end_of(replica, epoch).min(end_of(leader, epoch)));
+        // One epoch may have had two leaders. But a replica that copied a compacted log sees epochs begin later.
+        let are_comparable =
+            !topic.may_be_compacted() && replica.unlisted_epoch().or(leader.unlisted_epoch()).is_none();
+        let epoch_at =
+            |log: &Replica<'_>, offset| log.log.epochs.iter().rfind(|(_, start)| *start <= offset).map(|own| own.0);
+        let starts = own.epochs.iter().chain(&other.epochs).map(|(_, start)| *start).filter(|_| are_comparable);
+        let differs =
+            |start: &Offset| epoch_at(replica, *start).zip(epoch_at(leader, *start)).is_some_and(|(a, b)| a != b);
+        let agreed = starts.filter(differs).fold(agreed, Offset::min);
+        // What is before the leader's start has expired.
+        let from = agreed.max(own.start_offset).max(other.start_offset);
+        (!std::ptr::eq(own, other) && from < own.end_offset).then_some(from)
+    }
+}

@@ -1,0 +1,251 @@
+//! Writes the repaired state as one snapshot, in the record versions of the cluster's metadata.version.
+
+use super::RecoverOptions;
+use super::copies::Copies;
+use super::nodes::Nodes;
+use super::notes::{NoteCode, Notes, Reason, Refusal};
+use super::topics::Definition;
+use crate::base::ids::{Epoch, Offset, Timestamp};
+use crate::image::{Image, METADATA_VERSION};
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::features::{self, ELR_VERSION, FEATURES, KRAFT_VERSION};
+use crate::kafka::levels::{self, Level, LevelText};
+use crate::log::writer::SnapshotWriter;
+use crate::model::Id;
+use crate::record::{Fields, RecordBuilder, fields, record};
+use crate::source::RecordRef;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The levels at which the drills have passed: 3.9-IV0 and 4.4-IV2.
+const PROVEN_LEVELS: [i16; 2] = [21, 33];
+/// How far the next producer id is above every known one. It covers ids that were handed out but are in no log's end.
+const PRODUCER_ID_MARGIN: i64 = 1_000_000;
+const MIN_ISR: &str = "min.insync.replicas";
+/// The types of the control records.
+const KRAFT_VERSION_RECORD: i16 = 5;
+const VOTERS_RECORD: i16 = 6;
+
+/// The finalized features of the repaired cluster.
+pub(super) struct FeatureLevels {
+    pub level: &'static Level,
+    others: BTreeMap<String, i16>,
+    is_guess: bool,
+}
+
+pub(super) fn feature_levels(
+    copies: &Copies<'_>,
+    options: &RecoverOptions,
+    notes: &mut Notes,
+) -> Result<FeatureLevels, Refusal> {
+    let unsupported = |what: String| {
+        Reason::Unsupported
+            .refuse(format!("a repair is not proven with {what}"), "`kraftlens audit` has the steps by hand")
+    };
+    // A log that was begun after the loss has feature levels too, but not those of the data.
+    let is_replaced = copies.knows_no_topic() || options.release.is_some() && copies.lacks_topics();
+    let image = copies.image().filter(|image| image.features().metadata_version().is_some() && !is_replaced);
+    let (number, others): (i16, BTreeMap<String, i16>) = match (image, &options.release) {
+        (Some(image), None) => {
+            let others = image.features().others().map(|(name, level, _)| (name.to_string(), level));
+            (image.features().level(METADATA_VERSION), others.collect())
+        }
+        (None, Some(release)) => {
+            let number =
+                levels::level_by_name(release).map(|level| level.level).or_else(|| levels::level_of_release(release));
+            let number = number.ok_or_else(|| {
+                Reason::UnusedOption.refuse(format!("there is no release {release}"), "give one such as 3.9 or 4.0-IV3")
+            })?;
+            let defaults = FEATURES.iter().map(|feature| (feature.name.to_owned(), feature.default_level(number)));
+            (number, defaults.filter(|(name, level)| *level > 0 && name != KRAFT_VERSION).collect())
+        }
+        (Some(_), Some(_)) => {
+            return Err(Reason::UnusedOption.refuse("the metadata still has its feature levels", "leave out --release"));
+        }
+        (None, None) => {
+            let hint = "give a copy with --backup if there is one, or else the Kafka release that the nodes run with --release VERSION";
+            return Err(
+                Reason::NeedsOption.refuse("no copy of the metadata shows the cluster's metadata.version", hint)
+            );
+        }
+    };
+    let is_released = number >= levels::MINIMUM_4X && levels::releases().any(|(_, latest)| latest >= number);
+    let level = levels::level(number)
+        .filter(|_| is_released)
+        .ok_or_else(|| unsupported(format!("metadata.version {}", LevelText(number))))?;
+    if let Some(name) = others.keys().find(|name| !features::feature(name).is_some_and(|feature| feature.is_released()))
+    {
+        return Err(unsupported(format!("the feature {name}")));
+    }
+    if copies.image().and_then(Image::migration).is_some_and(|(state, _)| matches!(state, 1 | 2)) {
+        return Err(unsupported("a migration from ZooKeeper under way".to_owned()));
+    }
+    if image.is_none() {
+        notes.add(NoteCode::FeatureLevels, format!("feature:{METADATA_VERSION}"), LevelText(number));
+        others.iter().for_each(|(name, level)| notes.add(NoteCode::FeatureLevels, format!("feature:{name}"), level));
+    }
+    if !PROVEN_LEVELS.contains(&number) {
+        notes.add(NoteCode::UnprovenLevel, format!("feature:{METADATA_VERSION}"), LevelText(number));
+    }
+    Ok(FeatureLevels { level, others, is_guess: image.is_none() })
+}
+
+/// All that goes into the snapshot.
+pub(super) struct Content<'a> {
+    pub copies: &'a Copies<'a>,
+    pub nodes: &'a Nodes<'a>,
+    pub topics: &'a [Definition],
+    pub features: &'a FeatureLevels,
+}
+
+fn encode(record: &RecordBuilder) -> Result<Vec<u8>, Refusal> {
+    record
+        .to_bytes()
+        .map_err(|error| Reason::Inconsistent.refuse(error, "`kraftlens audit` may show where the value comes from"))
+}
+
+fn config_record(kind: ConfigResourceType, name: &str, key: &str, value: &str) -> RecordBuilder {
+    record("ConfigRecord", 0).set("ResourceType", kind.0).set("ResourceName", name).set("Name", key).set("Value", value)
+}
+
+impl Content<'_> {
+    // Kafka: MetadataImage.write has this order.
+    pub(super) fn write(
+        &self,
+        (_, epoch): (Offset, Epoch),
+        options: &RecoverOptions,
+        notes: &mut Notes,
+    ) -> Result<Vec<u8>, Refusal> {
+        let time = self.copies.image().map_or(Timestamp(0), |image| image.provenance().time.max(Timestamp(0)));
+        let control = self.quorum_records()?;
+        let control: Vec<(i16, &[u8])> = control.iter().map(|(kind, value)| (*kind, value.as_slice())).collect();
+        let mut writer = SnapshotWriter::new(epoch, time, time, &control);
+        let mut push = |record: RecordBuilder| encode(&record).map(|value| writer.push(&value));
+        let others = self.features.others.iter().map(|(name, level)| (name.as_str(), *level));
+        for (name, level) in [(METADATA_VERSION, self.features.level.level)].into_iter().chain(others) {
+            push(record("FeatureLevelRecord", 0).set("Name", name).set("FeatureLevel", level))?;
+        }
+        self.nodes.brokers.iter().try_for_each(|id| push(self.broker_record(*id)))?;
+        for topic in self.topics {
+            push(record("TopicRecord", 0).set("Name", &topic.name).set("TopicId", topic.id))?;
+            self.partition_records(topic).try_for_each(&mut push)?;
+            topic
+                .configs
+                .iter()
+                .try_for_each(|(key, value)| push(config_record(ConfigResourceType::TOPIC, &topic.name, key, value)))?;
+        }
+        // Kafka: ActivationRecordsGenerator sets it for a new cluster, since eligible leader replicas depend on it.
+        if self.features.is_guess && self.features.others.contains_key(ELR_VERSION) {
+            let value = self.nodes.settings(MIN_ISR).next().unwrap_or("1");
+            push(config_record(ConfigResourceType::BROKER, "", MIN_ISR, value))?;
+        }
+        push(record("ProducerIdsRecord", 0).set("BrokerId", -1).set("NextProducerId", self.next_producer_id()?))?;
+        if let Some(image) = self.copies.image() {
+            let handles = self.unchanged_records(image, options, notes);
+            handles.into_iter().filter_map(|handle| image.log().value(handle)).for_each(|value| writer.push(value));
+        }
+        Ok(writer.finish())
+    }
+
+    fn quorum_records(&self) -> Result<Vec<(i16, Vec<u8>)>, Refusal> {
+        if self.nodes.voter_endpoints.is_empty() {
+            return Ok(Vec::new());
+        }
+        let voters = self.nodes.voter_endpoints.iter().map(|(id, endpoints)| {
+            let endpoints = endpoints
+                .iter()
+                .map(|(name, host, port)| fields().set("Name", name).set("Host", host).set("Port", *port));
+            fields()
+                .set("VoterId", *id)
+                .set("VoterDirectoryId", self.nodes.metadata_dir_id(*id))
+                .set("Endpoints", endpoints.collect::<Vec<_>>())
+                .set("KRaftVersionFeature", fields().set("MinSupportedVersion", 0).set("MaxSupportedVersion", 1))
+        });
+        Ok(vec![
+            (KRAFT_VERSION_RECORD, encode(&record("KRaftVersionRecord", 0).set("KRaftVersion", 1))?),
+            (VOTERS_RECORD, encode(&record("VotersRecord", 0).set("Voters", voters.collect::<Vec<_>>()))?),
+        ])
+    }
+
+    /// A broker as after a crash: unfenced, so that its partitions get other leaders if it does not start.
+    fn broker_record(&self, id: i32) -> RecordBuilder {
+        let level = self.features.level;
+        let range = |name: &str, min: i16, max: i16| {
+            fields().set("Name", name).set("MinSupportedVersion", min).set("MaxSupportedVersion", max)
+        };
+        let mut new = record("RegisterBrokerRecord", level.register_broker).set("BrokerId", id).set("Fenced", false);
+        if level.level >= levels::DIRECTORIES {
+            new = new.set("LogDirs", self.nodes.data_dirs(id));
+        }
+        let old = self.copies.image().and_then(|image| image.broker(image.cluster().brokers().get(&id)?));
+        let Some(old) = old.map(|view| view.registration) else {
+            let others = self.features.others.iter().map(|(name, level)| range(name, 0, *level));
+            let features: Vec<Fields> = others.chain([range(METADATA_VERSION, level.level, level.level)]).collect();
+            return new.set("Features", features).set("Rack", None::<&str>);
+        };
+        let endpoints = old.end_points.iter().map(|own| {
+            let address =
+                fields().set("Name", &*own.name.to_str()).set("Host", &*own.host.to_str()).set("Port", own.port);
+            address.set("SecurityProtocol", own.security_protocol)
+        });
+        let features = old
+            .features
+            .iter()
+            .map(|own| range(&own.name.to_str(), own.min_supported_version, own.max_supported_version));
+        new.set("IncarnationId", old.incarnation_id)
+            .set("BrokerEpoch", old.broker_epoch)
+            .set("EndPoints", endpoints.collect::<Vec<_>>())
+            .set("Features", features.collect::<Vec<_>>())
+            .set("Rack", old.rack.map(|rack| rack.to_str().into_owned()))
+    }
+
+    fn partition_records(&self, topic: &Definition) -> impl Iterator<Item = RecordBuilder> {
+        let version = self.features.level.partition;
+        topic.partitions.iter().map(move |(number, own)| {
+            let new = record("PartitionRecord", version)
+                .set("PartitionId", *number)
+                .set("TopicId", topic.id)
+                .set("Replicas", own.replicas.clone())
+                .set("Isr", own.isr.clone())
+                .set("Leader", own.isr.first().copied().unwrap_or(-1))
+                .set("LeaderEpoch", own.leader_epoch.0)
+                .set("PartitionEpoch", own.partition_epoch.0);
+            if version > 0 { new.set("Directories", own.directories.clone()) } else { new }
+        })
+    }
+
+    fn next_producer_id(&self) -> Result<i64, Refusal> {
+        let logged = self.copies.heads.iter().filter_map(|copy| Some(copy.image().producer_ids()?.0));
+        let used = self.nodes.disks.iter().flat_map(|disk| &disk.summaries).filter_map(|log| log.max_producer_id);
+        let highest = logged.chain(used).max().unwrap_or(0).max(0);
+        highest.checked_add(2 * PRODUCER_ID_MARGIN).map(|next| next - PRODUCER_ID_MARGIN).ok_or_else(|| {
+            Reason::Inconsistent.refuse(
+                format!("no producer ids are left above {highest}"),
+                "a client has made up its id: find its partition",
+            )
+        })
+    }
+
+    /// The records that are copied as they are. Each of their types has only one version.
+    fn unchanged_records(&self, image: &Image, options: &RecoverOptions, notes: &mut Notes) -> Vec<RecordRef> {
+        let controllers = image.cluster().controllers().values().filter(|own| !options.lost.contains(&own.id));
+        let mut handles: Vec<RecordRef> = controllers.map(|own| own.registration).collect();
+        handles.extend(image.migration().map(|(_, handle)| handle));
+        let names: BTreeSet<&str> = self.topics.iter().map(|topic| &*topic.name).collect();
+        for (resource, configs) in image.configs().iter() {
+            let is_topic = resource.kind == ConfigResourceType::TOPIC.0;
+            for (key, handle) in configs.iter().filter(|_| !is_topic || !names.contains(&*resource.name)) {
+                if is_topic || options.drop_configs.iter().any(|own| **own == **key) {
+                    let subject = Id::Config(resource.clone(), key.clone()).notation(None);
+                    notes.add(NoteCode::DroppedConfig, subject, if is_topic { "its topic does not exist" } else { "" });
+                } else {
+                    handles.push(*handle);
+                }
+            }
+        }
+        handles.extend(image.quotas().iter().flat_map(|(_, quotas)| quotas.values()).map(|quota| quota.record));
+        handles.extend(image.acls().iter().map(|(_, handle)| handle));
+        handles.extend(image.scram().iter().map(|(_, handle)| handle));
+        handles.extend(image.tokens().iter().map(|(_, handle)| handle));
+        handles
+    }
+}

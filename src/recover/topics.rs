@@ -1,0 +1,376 @@
+//! Decides which topics the repaired cluster has, and with which configs.
+
+use super::RecoverOptions;
+use super::copies::Copies;
+use super::disk::{Dirs, Replica, TopicDirs};
+use super::nodes::Nodes;
+use super::notes::{NoteCode, Notes, Reason, Refusal};
+use super::replicas::{Assignment, Placer};
+use crate::base::ids::{Epoch, Uuid};
+use crate::base::text::{Thousands, counted};
+use crate::evidence::log_dirs::DirSuffix;
+use crate::image::{Image, Records, Resource, Topic};
+use crate::kafka::codes::ConfigResourceType;
+use crate::model::{Kind, Object, ids};
+use crate::record::MetadataRecord;
+use crate::source::RecordRef;
+use itertools::Itertools as _;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+pub(super) const GROUP_OFFSETS: &str = "__consumer_offsets";
+const COMPACTED_TOPICS: [&str; 2] = [GROUP_OFFSETS, "__transaction_state"];
+const UNCLEAN_ELECTION: &str = "unclean.leader.election.enable";
+const CLEANUP_POLICY: &str = "cleanup.policy";
+const RETENTION: [&str; 2] = ["retention.ms", "retention.bytes"];
+/// More partitions than this without any trace mean a misnamed directory, not lost disks.
+const MAX_GAPS: usize = 100_000;
+
+/// A topic as some metadata has it, or as the repair writes it.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Definition {
+    pub name: String,
+    pub id: Uuid,
+    pub configs: BTreeMap<String, String>,
+    pub partitions: BTreeMap<i32, Assignment>,
+}
+
+/// Where a topic comes from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum TopicOrigin {
+    Source,
+    OtherCopy,
+    Disks,
+}
+
+struct Wanted<'a> {
+    topic: Definition,
+    origin: TopicOrigin,
+    dirs: &'a TopicDirs<'a>,
+}
+
+static NO_DIRS: TopicDirs<'static> = BTreeMap::new();
+
+fn read_configs(records: Records<'_>, configs: Option<&BTreeMap<Arc<str>, RecordRef>>) -> BTreeMap<String, String> {
+    let read = |(key, handle): (&Arc<str>, &RecordRef)| match records.read(*handle)? {
+        MetadataRecord::Config(record) => Some((key.to_string(), record.value?.to_str().into_owned())),
+        _ => None,
+    };
+    configs.into_iter().flatten().filter_map(read).collect()
+}
+
+fn topic_configs<'a>(image: &'a Image, name: &str) -> Option<&'a BTreeMap<Arc<str>, RecordRef>> {
+    image.configs().get(&Resource { kind: ConfigResourceType::TOPIC.0, name: name.into() }).map(Arc::as_ref)
+}
+
+impl Definition {
+    pub(super) fn new(records: Records<'_>, topic: &Topic, configs: Option<&BTreeMap<Arc<str>, RecordRef>>) -> Self {
+        let partitions = topic.partitions().iter().map(|own| (own.id(), Assignment::new(&records.partition(own))));
+        let configs = read_configs(records, configs);
+        Self { name: topic.name().to_string(), id: topic.id(), configs, partitions: partitions.collect() }
+    }
+
+    fn from_image(image: &Image, id: Uuid) -> Option<Self> {
+        image.topics().by_id(id).map(|topic| Self::new(image.records(), topic, topic_configs(image, topic.name())))
+    }
+
+    pub(super) fn may_be_compacted(&self) -> bool {
+        COMPACTED_TOPICS.contains(&&*self.name)
+            || self.configs.get(CLEANUP_POLICY).is_some_and(|own| own.contains("compact"))
+    }
+
+    fn subject(&self) -> String {
+        format!("topic:{}", self.name)
+    }
+
+    fn is_set(&self, key: &str, value: &str) -> Option<bool> {
+        self.configs.get(key).map(|own| own.trim().eq_ignore_ascii_case(value))
+    }
+}
+
+impl<'a> Wanted<'a> {
+    fn replicas(&self) -> impl Iterator<Item = &'a Replica<'a>> + use<'a> {
+        self.dirs.values().flatten()
+    }
+
+    fn describe(&self) -> String {
+        let size = |replica: &Replica<'_>| replica.log.end_offset.0.abs_diff(replica.log.start_offset.0);
+        let sizes = self.dirs.values().filter_map(|replicas| replicas.iter().map(size).max());
+        let messages = counted(Thousands(sizes.fold(0, u64::saturating_add)), "message", "messages");
+        format!("id {}, up to {messages}", self.topic.id)
+    }
+
+    fn discard(&self, code: NoteCode, nodes: &mut Nodes<'_>, notes: &mut Notes) {
+        self.replicas().for_each(|replica| nodes.set_aside(replica));
+        if code == NoteCode::NameTaken || self.replicas().any(Replica::has_messages) {
+            notes.add(code, self.topic.subject(), self.describe());
+        }
+    }
+}
+
+/// Returns the topics of the repaired cluster, by name, and plans what happens to each partition directory.
+pub(super) fn fit(
+    copies: &Copies<'_>,
+    dirs: &Dirs<'_>,
+    nodes: &mut Nodes<'_>,
+    options: &RecoverOptions,
+    notes: &mut Notes,
+) -> Result<Vec<Definition>, Refusal> {
+    dirs.without_id.iter().filter(|replica| replica.dir.suffix.is_none()).for_each(|replica| nodes.set_aside(replica));
+    let wanted = gather(copies, dirs, nodes, options, notes)?;
+    let wanted = resolve_names(wanted, nodes, options, notes)?;
+    check_supported(&wanted, nodes)?;
+    let is_set = |key: &str| {
+        wanted.iter().any(|own| own.topic.configs.contains_key(key))
+            || copies.image().is_some_and(|image| image.configs().iter().any(|(_, own)| own.contains_key(key)))
+    };
+    if let Some(key) = options.drop_configs.iter().find(|key| !is_set(key)) {
+        let message = format!("--drop-config {key}: no dynamic config has this key");
+        return Err(Reason::UnusedOption.refuse(message, "`kraftlens list configs PATH` shows them"));
+    }
+    copies.note_damage(notes);
+    let handled = dirs.by_topic.keys().copied().chain(wanted.iter().map(|own| own.topic.id)).collect();
+    let has_disputed_config = copies.note_differences(&handled, notes);
+    note_outdated(copies, &wanted, notes);
+    let is_outdated =
+        [NoteCode::NoMetadata, NoteCode::MissingRecords, NoteCode::LaterChanges].iter().any(|code| notes.has(*code));
+    if let Some(source) = copies.source().filter(|_| is_outdated) {
+        let state = source.node.state();
+        for id in [Kind::Acl, Kind::Scram, Kind::Token].into_iter().flat_map(|kind| ids(state, kind)) {
+            notes.add(NoteCode::RevokedAccess, id.notation(None), describe_acl(Object::find(state, id.clone())));
+        }
+    }
+    let is_empty = |id: &&i32| nodes.disks.iter().all(|disk| disk.node_id != **id || disk.dir.partitions.is_empty());
+    for id in nodes.brokers.iter().filter(is_empty).chain(&options.lost).filter(|_| is_outdated) {
+        notes.add(NoteCode::UnknownReplicas, format!("node {id}"), "");
+    }
+    let drops_retention =
+        options.drop_configs.iter().any(|key| key.contains("retention") || key.contains(CLEANUP_POLICY));
+    let doubts_retention = !options.keep_retention && (is_outdated || has_disputed_config || drops_retention);
+    let allows_unclean = may_elect_unclean(copies.image(), nodes);
+    let mut topics = Vec::new();
+    for Wanted { mut topic, origin, dirs } in wanted {
+        let mut placer = Placer { copies, nodes, notes, is_outdated: is_outdated || origin != TopicOrigin::Source };
+        placer.place(&mut topic, dirs, origin != TopicOrigin::Disks);
+        let old_retention = RETENTION.map(|key| (key, topic.configs.get(key).cloned()));
+        for key in options.drop_configs.iter().filter(|key| topic.configs.remove(*key).is_some()) {
+            notes.add(NoteCode::DroppedConfig, format!("config:TOPIC:{}/{key}", topic.name), "");
+        }
+        if origin == TopicOrigin::Disks {
+            let is_compacted = COMPACTED_TOPICS.contains(&&*topic.name);
+            topic.configs.insert(CLEANUP_POLICY.into(), if is_compacted { "compact" } else { "delete" }.into());
+            topic.configs.extend(RETENTION.map(|key| (key.into(), "-1".into())));
+            notes.add(
+                NoteCode::AdoptedTopic,
+                topic.subject(),
+                counted(topic.partitions.len(), "partition", "partitions"),
+            );
+        } else if doubts_retention && topic.is_set(CLEANUP_POLICY, "compact") != Some(true) {
+            topic.configs.extend(RETENTION.map(|key| (key.into(), "-1".into())));
+            let mut old = old_retention.iter().filter(|(_, value)| value.as_deref() != Some("-1")).peekable();
+            if old.peek().is_some() {
+                let old = old.map(|(key, value)| format!("{key} was {}", value.as_deref().unwrap_or("not set")));
+                notes.add(NoteCode::RetentionOff, topic.subject(), { old }.join(", "));
+            }
+        }
+        let has_lagging = topic.partitions.values().any(|own| own.isr.len() < own.replicas.len());
+        if has_lagging && topic.is_set(UNCLEAN_ELECTION, "true").unwrap_or(allows_unclean) {
+            topic.configs.insert(UNCLEAN_ELECTION.into(), "false".into());
+            notes.add(NoteCode::UncleanElectionOff, topic.subject(), "");
+        }
+        topics.push(topic);
+    }
+    Ok(topics)
+}
+
+fn describe_acl(object: Option<Object<'_>>) -> String {
+    let Some(MetadataRecord::AccessControlEntry(acl)) = object.as_ref().and_then(Object::record) else {
+        return String::new();
+    };
+    format!("{} on {}", acl.principal, acl.resource_name)
+}
+
+/// The topics of the source, and those on the disks that were not deleted.
+fn gather<'a>(
+    copies: &Copies<'_>,
+    dirs: &'a Dirs<'a>,
+    nodes: &mut Nodes<'_>,
+    options: &RecoverOptions,
+    notes: &mut Notes,
+) -> Result<Vec<Wanted<'a>>, Refusal> {
+    let known = copies.image().into_iter().flat_map(|image| image.topics().iter().map(|topic| topic.id()));
+    let (mut all, mut unused): (Vec<_>, BTreeSet<&String>) = (Vec::new(), options.undelete.iter().collect());
+    for id in known.chain(dirs.by_topic.keys().copied()).collect::<BTreeSet<_>>() {
+        let dirs = dirs.by_topic.get(&id).unwrap_or(&NO_DIRS);
+        let has_only = |suffixes: &[DirSuffix]| {
+            !dirs.is_empty()
+                && dirs.values().flatten().all(|own| own.dir.suffix.is_some_and(|own| suffixes.contains(&own)))
+        };
+        let (topic, origin, is_deleted) = find_definition(copies, id).unwrap_or_else(|| {
+            let name = dirs.values().flatten().next().map_or("", |replica| replica.dir.topic());
+            // Configs that were set after a lost TopicRecord.
+            let image = copies.image().filter(|image| image.topics().by_name(name).is_none());
+            let configs = image.map(|image| read_configs(image.records(), topic_configs(image, name)));
+            let topic =
+                Definition { name: name.to_owned(), id, configs: configs.unwrap_or_default(), ..Definition::default() };
+            (topic, TopicOrigin::Disks, has_only(&[DirSuffix::Delete]))
+        });
+        let wanted = Wanted { topic, origin, dirs };
+        if let Some(replica) = wanted.replicas().find(|replica| replica.dir.topic() != wanted.topic.name) {
+            let message = format!("{} has the id of topic {}", replica.path().display(), wanted.topic.name);
+            return Err(
+                Reason::Inconsistent.refuse(message, "correct its name or its partition.metadata, or move it away")
+            );
+        }
+        let names = [wanted.topic.name.clone(), id.to_string()];
+        let is_requested = names.iter().any(|name| options.undelete.contains(name));
+        if is_deleted && !is_requested {
+            wanted.discard(NoteCode::DeletedTopic, nodes, notes);
+            continue;
+        }
+        if is_deleted || has_only(&[DirSuffix::Delete]) {
+            names.iter().for_each(|name| _ = unused.remove(name));
+            notes.add(NoteCode::GroupOffsets, wanted.topic.subject(), "Kafka deletes them with the topic");
+        }
+        if !is_deleted
+            && (has_only(&[DirSuffix::Delete])
+                || origin == TopicOrigin::Disks && has_only(&[DirSuffix::Stray, DirSuffix::Delete]))
+        {
+            notes.add(NoteCode::StrayTopic, wanted.topic.subject(), wanted.describe());
+        }
+        if origin == TopicOrigin::OtherCopy {
+            notes.add(NoteCode::RestoredTopic, wanted.topic.subject(), wanted.describe());
+        }
+        all.push(wanted);
+    }
+    match unused.first() {
+        Some(name) => Err(Reason::UnusedOption.refuse(
+            format!("--undelete {name}: no disk has a deleted topic with this name or id"),
+            "without the option, the plan lists the deleted topics, and what an earlier plan has set aside",
+        )),
+        None => Ok(all),
+    }
+}
+
+/// A topic according to the metadata, and whether it was deleted.
+fn find_definition(copies: &Copies<'_>, id: Uuid) -> Option<(Definition, TopicOrigin, bool)> {
+    if let Some(topic) = Definition::from_image(copies.image()?, id) {
+        return Some((topic, TopicOrigin::Source, false));
+    }
+    let deleted = copies.heads.iter().find_map(|copy| Some((copy.deleted.get(&id)?.clone(), true)));
+    let elsewhere = || {
+        let copy = copies.heads.iter().chain(&copies.older).find(|copy| copy.image().topics().by_id(id).is_some())?;
+        // A copy that continues this one and lacks the topic has deleted it, even if that record has expired.
+        let is_deleted =
+            copies.heads.iter().any(|head| head.image().topics().by_id(id).is_none() && copy.precedes(head));
+        Some((Definition::from_image(copy.image(), id)?, is_deleted))
+    };
+    deleted.or_else(elsewhere).map(|(topic, is_deleted)| (topic, TopicOrigin::OtherCopy, is_deleted))
+}
+
+/// Keeps one topic of each name.
+fn resolve_names<'a>(
+    all: Vec<Wanted<'a>>,
+    nodes: &mut Nodes<'_>,
+    options: &RecoverOptions,
+    notes: &mut Notes,
+) -> Result<Vec<Wanted<'a>>, Refusal> {
+    if let Some(id) = options.keep.iter().find(|id| all.iter().all(|own| own.topic.id != **id)) {
+        let message = format!("--keep {id}: no topic has this id");
+        return Err(Reason::UnusedOption.refuse(message, "a deleted topic also needs --undelete"));
+    }
+    let mut by_name: BTreeMap<String, Vec<Wanted<'_>>> = BTreeMap::new();
+    all.into_iter().for_each(|own| by_name.entry(own.topic.name.clone()).or_default().push(own));
+    let mut kept = Vec::new();
+    for (name, mut rivals) in by_name {
+        let claim = |own: &Wanted<'_>| match options.keep.contains(&own.topic.id) {
+            true => 2,
+            false => u8::from(own.replicas().any(Replica::has_messages)),
+        };
+        rivals.sort_by_cached_key(|own| (claim(own), own.origin == TopicOrigin::Source));
+        if let [.., second, first] = rivals.as_slice()
+            && claim(second) > 0
+            && claim(second) == claim(first)
+        {
+            let message =
+                format!("several topics are called {name}: {}", rivals.iter().map(Wanted::describe).join("; "));
+            return Err(
+                Reason::NeedsOption.refuse(message, "choose one with --keep TOPIC_ID; the others are set aside")
+            );
+        }
+        kept.extend(rivals.pop());
+        rivals.iter().for_each(|own| own.discard(NoteCode::NameTaken, nodes, notes));
+    }
+    Ok(kept)
+}
+
+fn check_supported(all: &[Wanted<'_>], nodes: &Nodes<'_>) -> Result<(), Refusal> {
+    let is_tiered = |own: &Wanted<'_>| {
+        own.topic.is_set("remote.storage.enable", "true") == Some(true) || own.topic.name == "__remote_log_metadata"
+    };
+    if all.iter().any(is_tiered)
+        || nodes.settings("remote.log.storage.system.enable").any(|value| value.eq_ignore_ascii_case("true"))
+    {
+        let hint =
+            "a repair is not proven with it, and could delete remote segments; `kraftlens audit` has the steps by hand";
+        return Err(Reason::Unsupported.refuse("this cluster uses tiered storage", hint));
+    }
+    let mut gaps = 0;
+    for Wanted { topic, dirs, .. } in all {
+        let numbers: BTreeSet<i32> = topic.partitions.keys().chain(dirs.keys()).copied().collect();
+        gaps += numbers.last().map_or(0, |last| (*last as usize).saturating_add(1).saturating_sub(numbers.len()));
+        // Kafka: Topic.validate.
+        let is_legal = topic.name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte));
+        if gaps > MAX_GAPS || numbers.first() < Some(&0) && !numbers.is_empty() || !is_legal || topic.name.len() > 249 {
+            let message =
+                format!("Kafka cannot have written the name or the partition numbers of topic {}", topic.name);
+            return Err(
+                Reason::Inconsistent.refuse(message, "move its misnamed directories out of the log directories")
+            );
+        }
+    }
+    Ok(())
+}
+
+/// Announces what shows that the cluster lived on after its metadata ends.
+fn note_outdated(copies: &Copies<'_>, all: &[Wanted<'_>], notes: &mut Notes) {
+    if copies.knows_no_topic() {
+        notes.add(NoteCode::NoMetadata, "cluster", "");
+        notes.add(NoteCode::BrokerList, "cluster", "");
+        return;
+    }
+    let mut newer = all.iter().filter(|Wanted { topic, dirs, .. }| {
+        dirs.iter().any(|(number, replicas)| {
+            let logged = known_epoch(copies, topic, *number);
+            logged.is_none() || replicas.iter().any(|replica| replica.highest_epoch() > logged)
+        })
+    });
+    if let Some(first) = newer.next() {
+        let count = counted(newer.count() + 1, "topic", "topics");
+        notes.add(
+            NoteCode::LaterChanges,
+            "cluster",
+            format!("new partitions or elections in {count}, such as {}", first.topic.name),
+        );
+    }
+}
+
+/// The highest leader epoch that any metadata has for a partition.
+pub(super) fn known_epoch(copies: &Copies<'_>, topic: &Definition, number: i32) -> Option<Epoch> {
+    let others = copies.heads.iter().filter_map(|copy| copy.image().topics().by_id(topic.id)?.partition(number));
+    others.map(|own| own.leader_epoch()).chain(topic.partitions.get(&number).map(|own| own.leader_epoch)).max()
+}
+
+/// Whether unclean elections are on by default, or a controller's settings are unknown.
+fn may_elect_unclean(image: Option<&Image>, nodes: &Nodes<'_>) -> bool {
+    let is_on = |value: &str| !value.trim().eq_ignore_ascii_case("false");
+    let is_on_in_metadata = |image: &Image| {
+        let brokers = image.configs().iter().filter(|(resource, _)| resource.kind == ConfigResourceType::BROKER.0);
+        brokers
+            .filter_map(|(_, configs)| image.config_value(*configs.get(UNCLEAN_ELECTION)?))
+            .any(|value| is_on(&value))
+    };
+    image.is_some_and(is_on_in_metadata)
+        || nodes.settings(UNCLEAN_ELECTION).any(is_on)
+        || nodes.controllers.iter().any(|id| nodes.config(*id).is_none())
+}

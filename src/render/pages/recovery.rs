@@ -1,0 +1,161 @@
+//! The pages of `recover` and `apply`.
+
+use crate::base::text::{Thousands, Utc, counted, join_and};
+use crate::kafka::levels::LevelText;
+use crate::recover::{Alternative, Note, Recovery, RecoveryPlan, Section};
+use crate::render::{Page, Row, Tone};
+use itertools::Itertools as _;
+
+/// How many objects of a note are listed without `-v`: more of those that are lost.
+const MAX_LISTED: usize = 3;
+const MAX_LISTED_LOSSES: usize = 20;
+
+fn note_rows(note: &Note, label: &str, verbose: bool) -> Vec<Row> {
+    let (tone, max) = match note.section {
+        Section::Lost => (Some(Tone::Error), MAX_LISTED_LOSSES),
+        Section::Changed => (None, MAX_LISTED),
+        _ => (Some(Tone::Warning), MAX_LISTED),
+    };
+    let shown = if verbose || note.items.len() <= max + 1 { note.items.len() } else { max };
+    let items = note.items[..shown].iter().map(|item| match &*item.detail {
+        "" => format!("- {}", item.subject),
+        detail => format!("- {} ({detail})", item.subject),
+    });
+    let more = (shown < note.items.len())
+        .then(|| format!("- and {} more: -v lists them", Thousands((note.items.len() - shown) as u64)));
+    [Row::new(label, note.message).with_tone(tone)]
+        .into_iter()
+        .chain(items.chain(more).map(|text| Row::new("", text)))
+        .collect()
+}
+
+fn node_ids(plan: &RecoveryPlan) -> String {
+    plan.disks.iter().map(|disk| disk.node).dedup().join(", ")
+}
+
+/// `audit` is that command for the same paths, and `saved` the quoted path of the plan file.
+pub(crate) fn recovery_page(
+    recovery: &Recovery,
+    alternative: Option<Alternative>,
+    audit: &str,
+    saved: Option<&str>,
+    verbose: bool,
+) -> Page {
+    let (mut page, outcome) = (Page::default(), &recovery.outcome);
+    match alternative {
+        Some(Alternative::PlainStart) => page
+            .line(format!("No repair seems necessary: `{audit}` finds nothing that prevents a start."), Tone::Heading),
+        Some(Alternative::ByHand) => page.line(
+            format!("A smaller repair by hand loses nothing, so consider it first: `{audit}` shows its steps."),
+            Tone::Heading,
+        ),
+        None => {}
+    }
+    let count = |count: usize, one, many| counted(Thousands(count as u64), one, many);
+    let size = format!(
+        "{} with {}",
+        count(outcome.topics, "topic", "topics"),
+        count(outcome.partitions, "partition", "partitions")
+    );
+    if recovery.has_losses() {
+        page.line(format!("This plan brings back {size}, but not everything: read what is lost."), Tone::Error);
+    } else {
+        page.line(format!("This plan brings back {size}. No loss was found."), Tone::Heading);
+    }
+    page.blank_line();
+    let mut rows = match &recovery.source {
+        Some(source) => vec![
+            Row::new("starts from", format!("{}: {}", source.path, source.reason)),
+            Row::new(
+                "",
+                format!("It ends at {} (offset {}). Later changes are unknown.", Utc(source.time), source.offset),
+            ),
+        ],
+        None => vec![Row::new("starts from", "the partition directories alone: no copy of the metadata is left")],
+    };
+    let quorum = if outcome.is_dynamic { "dynamic" } else { "static" };
+    let nodes = format!("voters {} ({quorum}); brokers {}", join_and(&outcome.voters), join_and(&outcome.brokers));
+    rows.push(Row::new(
+        "cluster",
+        format!("{}, metadata.version {}", recovery.plan.cluster_id, LevelText(outcome.metadata_version)),
+    ));
+    rows.push(Row::new("nodes", nodes));
+    rows.push(Row::new(
+        "writes",
+        format!("{} on every node, with higher epochs and producer ids", recovery.plan.snapshot_name()),
+    ));
+    for note in &recovery.notes {
+        let label = match note.section {
+            Section::Lost => "lost",
+            Section::Unwanted => "may return",
+            Section::Guessed => "guessed",
+            Section::Changed => "changed",
+            Section::Remaining => "remains",
+        };
+        rows.extend(note_rows(note, label, verbose));
+    }
+    page.rows(rows);
+    page.blank_line();
+    match saved {
+        None => page.line("Nothing was changed or saved. --out PLAN saves this plan for `kraftlens apply`.", Tone::Dim),
+        Some(path) => {
+            page.line(format!("Plan {} is saved. It contains secrets.", recovery.plan.id()), Tone::Heading);
+            page.rows(vec![
+                Row::new(
+                    "step 1",
+                    format!("run this on each of the nodes {}, and start none of them yet", node_ids(&recovery.plan)),
+                ),
+                Row::command("", format!("kraftlens apply {path} --node ID LOG_DIR...")),
+                Row::new("step 2", "start all nodes together, then restart the clients"),
+            ]);
+        }
+    }
+    page
+}
+
+/// What `apply` is about to do.
+#[cfg(unix)]
+pub(crate) fn apply_page(
+    plan: &RecoveryPlan,
+    node: i32,
+    repair: &crate::recover::apply::NodeRepair<'_>,
+    is_undo: bool,
+) -> Page {
+    let mut page = Page::default();
+    if is_undo {
+        page.line(format!("This takes back plan {} on node {node}.", plan.id()), Tone::Heading);
+        page.line(
+            "Do not continue if any other node has started on the plan: its old files no longer fit.",
+            Tone::Warning,
+        );
+    } else {
+        page.line(
+            format!("This applies plan {} to node {node} of cluster {}.", plan.id(), plan.cluster_id),
+            Tone::Heading,
+        );
+    }
+    for (dir, disk, backup) in repair.targets() {
+        let mut rows = vec![Row::new("directory", dir.display().to_string())];
+        if !is_undo {
+            let written = disk.has_metadata.then(|| format!("new metadata: {}", plan.snapshot_name()));
+            rows.extend(written.into_iter().chain(disk.files.keys().cloned()).map(|name| Row::new("write", name)));
+            rows.extend(disk.set_aside.iter().map(|name| Row::new("set aside", name)));
+            rows.extend(disk.renames().map(|(from, to)| Row::new("rename", format!("{from} to {to}"))));
+        }
+        rows.push(Row::new("old files", backup.join("old").display().to_string()));
+        page.blank_line();
+        page.rows(rows);
+    }
+    page
+}
+
+pub(crate) fn apply_result_page(plan: &RecoveryPlan, node: i32, is_undo: bool) -> Page {
+    let mut page = Page::default();
+    if is_undo {
+        page.line(format!("Node {node} is as it was before plan {}.", plan.id()), Tone::Heading);
+    } else {
+        page.line(format!("Plan {} is applied to node {node}.", plan.id()), Tone::Heading);
+        page.line(format!("Start no node until the same plan is applied to all of them: {}.", node_ids(plan)), None);
+    }
+    page
+}

@@ -1,0 +1,200 @@
+//! `apply` changes exactly what the plan says, whatever interrupts it.
+
+use super::*;
+use crate::cli::{arg, kraftlens};
+use kraftlens::internal::recover::apply::Step;
+use std::os::unix::fs::PermissionsExt as _;
+use std::process::Command;
+
+/// Takes the first `limit` steps, and stops as if killed. Returns how many there were.
+fn take_steps(plan: &RecoveryPlan, (id, dirs): &(i32, Vec<PathBuf>), undo: bool, limit: usize) -> usize {
+    let repair = NodeRepair::open(plan, *id, dirs).unwrap();
+    let mut steps = if undo { repair.undo_steps() } else { repair.steps() };
+    steps.retain(|step| *step != Step::Sync);
+    steps.iter().take(limit).for_each(|step| repair.take(step).unwrap());
+    steps.len()
+}
+
+fn saved_plan(drill: &Drill, options: &RecoverOptions) -> PathBuf {
+    fs::write(drill.path("plan"), drill.recover(options).plan.to_bytes()).unwrap();
+    drill.path("plan")
+}
+
+#[test]
+fn every_interruption_can_be_finished_or_undone() {
+    let (recreated, disks) = (Drill::new("recreated-and-majority-lost"), Drill::new("several-disks"));
+    // This directory gets both a new file and a new name.
+    let deleted = subdirs(&recreated.path("broker-4/data")).into_iter().find(|dir| arg(dir).contains("orders-1."));
+    fs::write(deleted.unwrap().join("leader-epoch-checkpoint"), "0\n0\n").unwrap();
+    for (drill, options, ids) in [(&recreated, old_orders(&recreated), [2, 4]), (&disks, none(), [4, 5])] {
+        let plan = drill.recover(&options).plan;
+        for node in drill.nodes().iter().filter(|(id, _)| ids.contains(id)) {
+            let root = node.1[0].parent().unwrap();
+            let (original, count) = (contents(root), take_steps(&plan, node, false, usize::MAX));
+            let applied = contents(root);
+            assert_eq!(take_steps(&plan, node, false, usize::MAX), 0);
+            let is_kept = |bytes: &Vec<u8>| applied.values().any(|own| own.3 == *bytes);
+            assert!(original.values().all(|own| is_kept(&own.3)), "nothing is deleted");
+            let state = |undo| if undo { &original } else { &applied };
+            for (limit, first, second) in itertools::iproduct!(0..count, [false, true], [false, true]) {
+                take_steps(&plan, node, !first, usize::MAX);
+                take_steps(&plan, node, first, limit);
+                take_steps(&plan, node, second, usize::MAX);
+                assert!(
+                    contents(root) == *state(second),
+                    "node {}, undo: {first}, {limit} steps, undo: {second}",
+                    node.0
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn half_repaired_node_can_neither_start_nor_be_planned_again() {
+    let drill = Drill::healthy();
+    let (plan, node) = (drill.recover(&none()).plan, &drill.nodes()[0]);
+    for limit in 2..take_steps(&plan, node, false, 0) {
+        take_steps(&plan, node, true, usize::MAX);
+        take_steps(&plan, node, false, limit);
+        assert!(!node.1[0].join("meta.properties").exists());
+    }
+    assert_eq!(drill.refusal(&none()), Reason::Inconsistent);
+    take_steps(&plan, node, false, usize::MAX);
+    drill.recover(&none());
+}
+
+#[test]
+fn changed_directories_are_refused() {
+    let changes: [fn(&Drill); 5] = [
+        |drill| drill.append_message("broker-4/data/refunds-0", 10, 0),
+        |drill| drill.append("broker-4", &[kraftlens::internal::record::record("NoOpRecord", 0)]),
+        |drill| drill.remove("broker-4/data/orders-1"),
+        |drill| drill.edit("broker-4/data/meta.properties", |text| text.replace("node.id=4", "node.id=7")),
+        |drill| fs::create_dir(drill.path("broker-4/data/new-0")).unwrap(),
+    ];
+    for change in changes {
+        let drill = Drill::healthy();
+        let plan = drill.recover(&none()).plan;
+        change(&drill);
+        assert_eq!(NodeRepair::open(&plan, 4, &[drill.path("broker-4/data")]).unwrap_err().reason, Reason::Changed);
+    }
+}
+
+#[test]
+fn wrong_directories_are_refused() {
+    let drill = Drill::new("several-disks");
+    let plan = drill.recover(&none()).plan;
+    for (id, dirs, reason) in [
+        (6, &["broker-6/data"][..], Reason::Incomplete),
+        (6, &["broker-6/data", "broker-6/../broker-6/data"], Reason::Incomplete),
+        (9, &["broker-6/data"], Reason::Incomplete),
+        (5, &["broker-6/data", "broker-6/data2"], Reason::Changed),
+        (1, &["controller-1"], Reason::Changed),
+        (1, &["controller-2/data"], Reason::Changed),
+    ] {
+        let dirs: Vec<_> = dirs.iter().map(|dir| drill.path(dir)).collect();
+        assert_eq!(NodeRepair::open(&plan, id, &dirs).unwrap_err().reason, reason, "{dirs:?}");
+    }
+    NodeRepair::open(&plan, 6, &[drill.path("broker-6/data2"), drill.path("broker-6/data")]).unwrap();
+}
+
+#[test]
+fn undo_is_refused_once_kafka_has_started() {
+    let drill = Drill::healthy();
+    let plan = drill.recover(&none()).plan;
+    drill.apply(&plan);
+    let dir = drill.path("controller-1/data");
+    fs::write(dir.join(METADATA).join(writer::segment_name(Offset(plan.end_offset))), "").unwrap();
+    assert_eq!(NodeRepair::open(&plan, 1, &[dir]).unwrap_err().reason, Reason::Started);
+}
+
+#[test]
+fn locked_directory_and_missing_consent_change_nothing() {
+    let drill = Drill::healthy();
+    let (plan, dir) = (saved_plan(&drill, &none()), drill.path("broker-4/data"));
+    let (before, args) = (contents(&dir), ["apply", arg(&plan), "--node", "4", arg(&dir), "--yes"]);
+    let lock = fs::OpenOptions::new().write(true).open(dir.join(".lock")).unwrap();
+    rustix::fs::fcntl_lock(&lock, rustix::fs::FlockOperation::NonBlockingLockExclusive).unwrap();
+    assert_eq!(kraftlens(args).status, 2);
+    drop(lock);
+    assert_eq!(kraftlens(&args[..5]).status, 2);
+    assert!(contents(&dir) == before);
+    assert_eq!(kraftlens(args).status, 0);
+    assert!(contents(&dir) != before);
+}
+
+#[test]
+fn failed_write_loses_nothing() {
+    let drill = Drill::healthy();
+    let (plan, dir) = (saved_plan(&drill, &none()), drill.path("broker-4/data"));
+    let (before, args) = (contents(&dir), ["apply", arg(&plan), "--node", "4", arg(&dir), "--yes"]);
+    // The snapshot is larger than this limit.
+    let script = ["-c", "trap '' XFSZ; ulimit -f 2; exec \"$@\"", "sh", env!("CARGO_BIN_EXE_kraftlens")];
+    assert_eq!(Command::new("sh").args(script).args(args).output().unwrap().status.code(), Some(2));
+    let after = contents(&dir);
+    assert!(after != before && before.iter().all(|(path, file)| after.get(path) == Some(file)));
+    assert_eq!(kraftlens(args).status, 0);
+    assert_eq!(kraftlens([&args[..], &["--undo"]].concat()).status, 0);
+    assert!(contents(&dir) == before);
+}
+
+#[test]
+fn new_files_get_the_owners_and_modes_of_the_old() {
+    let drill = Drill::healthy();
+    let (plan, dir) = (drill.recover(&none()).plan, drill.path("broker-4/data"));
+    for (name, mode) in [(METADATA, 0o2770), ("meta.properties", 0o640)] {
+        // Only root can give files away.
+        let _ = std::os::unix::fs::chown(dir.join(name), Some(1001), Some(1002));
+        fs::set_permissions(dir.join(name), fs::Permissions::from_mode(mode)).unwrap();
+    }
+    let before = contents(&dir);
+    drill.apply(&plan);
+    let after = contents(&dir);
+    assert!([METADATA, "meta.properties"].map(Path::new).iter().all(|name| before[*name] == after[*name]));
+    let (old, snapshot) = (&before[Path::new(METADATA)], &after[&Path::new(METADATA).join(plan.snapshot_name())]);
+    assert_eq!((snapshot.0, snapshot.1, snapshot.2 & 0o7777), (old.0, old.1, 0o660));
+}
+
+#[test]
+fn plan_file_is_private_and_checked() {
+    let (drill, out) = (Drill::new("truncated-snapshot"), tempfile::tempdir().unwrap());
+    let file = out.path().join("plan");
+    let args = ["recover", arg(drill.root()), "--out", arg(&file)];
+    assert_eq!([kraftlens(args).status, kraftlens(args).status], [0, 2]);
+    assert_eq!(kraftlens([&args[..3], &[arg(&drill.path("node-1/data/plan"))]].concat()).status, 2);
+    assert_eq!(file.metadata().unwrap().mode() & 0o777, 0o600);
+    let bytes = fs::read(file).unwrap();
+    let plan = RecoveryPlan::parse(&bytes).unwrap();
+    assert!((0..bytes.len()).step_by(97).all(|length| RecoveryPlan::parse(&bytes[..length]).is_err()));
+    for name in [
+        "../t-0",
+        "/etc/t-0.a-stray",
+        "t-0/../../u-0",
+        "../leader-epoch-checkpoint",
+        "..",
+        "",
+        "server.properties",
+        METADATA,
+    ] {
+        let mut changed = [plan.clone(), plan.clone(), plan.clone()];
+        changed[0].disks[0].set_aside.push(name.into());
+        changed[1].disks[0].restore.push(name.into());
+        changed[2].disks[0].files.insert(name.into(), String::new());
+        for plan in changed {
+            assert_eq!(RecoveryPlan::parse(&plan.to_bytes()).unwrap_err().reason, Reason::BadPlan, "{name}");
+        }
+    }
+}
+
+#[test]
+fn audit_advises_no_start_until_every_node_has_the_plan() {
+    let drill = Drill::new("old-backup");
+    let plan = drill.recover(&none()).plan;
+    let safety = || crate::cli::only_cluster(&["audit", arg(drill.root())])["plan"]["safety"].clone();
+    take_steps(&plan, &drill.nodes()[3], false, usize::MAX);
+    assert_eq!(safety(), "do-not-start");
+    assert!(kraftlens(["audit", arg(drill.root())]).out.contains(&plan.id()));
+    drill.apply(&plan);
+    assert_eq!(safety(), "safe");
+}

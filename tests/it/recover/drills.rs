@@ -1,0 +1,94 @@
+//! The plans are still those that real Kafka has judged, and they announced all that it found missing.
+
+use super::{Drill, contents};
+use crate::cli::{arg, items, kraftlens};
+use crate::support::{project, subdirs};
+use kraftlens::internal::recover::RecoveryPlan;
+use kraftlens::{DiagnoseOptions, Safety, Scope, assess};
+use serde_json::Value;
+use std::fs;
+
+fn rows() -> Vec<Value> {
+    let table = fs::read_to_string(project().join("tests/drills/results.jsonl")).unwrap();
+    table.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
+}
+
+/// Whether a plan has a note with one of these codes, about `subject` if that is given.
+fn announces(plan: &Value, codes: &[&str], subject: Option<&str>) -> bool {
+    let notes = items(&plan["notes"]).iter().filter(|note| codes.iter().any(|code| note["code"] == *code));
+    notes.flat_map(|note| items(&note["items"])).any(|item| subject.is_none_or(|subject| item["subject"] == subject))
+}
+
+fn check_row(row: &Value) {
+    let name = row["drill"].as_str().unwrap();
+    let (drill, out) = (Drill::new(name), tempfile::tempdir().unwrap());
+    let (before, file, bundles) = (contents(drill.root()), out.path().join("plan"), out.path().join("bundles"));
+    let mut input = drill.root();
+    if row["bundles"] == true {
+        fs::create_dir(&bundles).unwrap();
+        for node in subdirs(drill.root()) {
+            let bundle = bundles.join(node.file_name().unwrap()).with_extension("tar.gz");
+            let ran = kraftlens(["bundle", "--reveal", arg(&node), "--out", arg(&bundle)]);
+            assert_eq!(ran.status, 0, "{name}: {}", ran.err);
+        }
+        input = &bundles;
+    }
+    let options = items(&row["options"]).iter().map(|option| option.as_str().unwrap());
+    let ran = kraftlens(["recover", arg(input), "--out", arg(&file), "-o", "json"].into_iter().chain(options));
+    let plan: Value = serde_json::from_str(&ran.out).unwrap_or_else(|_| panic!("{name}: {}", ran.err));
+    assert_eq!(plan["planId"], row["plan"], "{name}: the plan has changed, so the drill has to be run again");
+    assert!(contents(drill.root()) == before, "{name}: recover has changed its input");
+    let has_losses = items(&plan["notes"]).iter().any(|note| note["section"] == "lost");
+    assert_eq!(ran.status, i32::from(has_losses), "{name}");
+
+    let missing = |kind: &str| row["missing"][kind].as_array().into_iter().flatten().map(|text| text.as_str().unwrap());
+    for partition in missing("messages").map(|text| format!("partition:{}", text.split(':').next().unwrap())) {
+        assert!(
+            announces(&plan, &["short-log", "last-replica", "no-replica", "diverged-messages"], Some(&partition)),
+            "{name}"
+        );
+    }
+    assert!(missing("groupOffsets").count() == 0 || announces(&plan, &["group-offsets"], None), "{name}");
+    assert!(missing("objects").all(|object| !object.starts_with("topic:")), "{name}");
+    assert!(missing("objects").count() == 0 || announces(&plan, &["no-metadata", "later-changes"], None), "{name}");
+    assert_eq!(row["problems"], serde_json::json!({}), "{name}");
+    assert!(
+        row["newMessages"]["found"] == row["newMessages"]["expected"] && row["newMessages"]["found"] != 0,
+        "{name}"
+    );
+
+    drill.apply(&RecoveryPlan::parse(&fs::read(file).unwrap()).unwrap());
+    let [cluster] = drill.evidence().clusters.try_into().unwrap();
+    let after = assess(cluster, &DiagnoseOptions::default(), &()).unwrap();
+    let about_files = after.diagnosis.problems().filter(|cause| matches!(cause.scope, Scope::Files | Scope::Quorum));
+    assert_eq!(about_files.map(|cause| &cause.problem.summary).collect::<Vec<_>>(), [""; 0], "{name}");
+    assert!(after.plan.safety == Safety::Safe && !after.needs_recovery(), "{name}: {:?}", after.plan);
+}
+
+#[test]
+fn plans_are_those_that_kafka_has_judged() {
+    use rayon::prelude::*;
+    let rows = rows();
+    assert!(rows.len() >= 22);
+    rows.par_iter().filter(|row| row["restarted"] == false).for_each(check_row);
+}
+
+#[test]
+fn checks_point_to_recover_only_where_it_helps() {
+    for (name, helps) in [("backup-only", true), ("config-lockout", true), ("split-brain", true), ("old-backup", false)]
+    {
+        let drill = Drill::new(name);
+        for command in ["info", "audit"] {
+            let hint = format!("kraftlens recover {}", arg(drill.root()));
+            assert_eq!(kraftlens([command, arg(drill.root())]).out.contains(&hint), helps, "{command} {name}");
+        }
+    }
+}
+
+#[test]
+fn repair_by_hand_is_mentioned_first_if_it_loses_nothing() {
+    for (name, has_steps) in [("old-backup", true), ("truncated-snapshot", true), ("poison-record", false)] {
+        let page = kraftlens(["recover", arg(Drill::new(name).root())]).out;
+        assert_eq!(page.lines().next().unwrap().contains("kraftlens audit"), has_steps, "{name}");
+    }
+}

@@ -1,0 +1,233 @@
+//! What a repair keeps, and that it announces the rest.
+
+use super::*;
+use crate::support::builder::{ALLOW, acl, config, remove_scram};
+use crate::support::copy_dir;
+use kraftlens::internal::record::record;
+use kraftlens::{Kind, Object, Value, ids};
+
+fn topic_config(state: &State, topic: &str, key: &str) -> Option<String> {
+    let is_meant =
+        |id: &kraftlens::Id| matches!(id, kraftlens::Id::Config(own, name) if *own.name == *topic && **name == *key);
+    match Object::find(state, ids(state, Kind::Config).into_iter().find(is_meant)?)?.get("value")? {
+        Value::Text(text) => Some(text.to_string()),
+        other => panic!("{other:?}"),
+    }
+}
+
+#[test]
+fn intact_cluster_keeps_every_object() {
+    let drill = Drill::healthy();
+    let recovery = drill.recover(&none());
+    assert!(!recovery.has_losses());
+    let (evidence, after) = (drill.evidence(), repaired(&recovery));
+    let before = evidence.clusters[0].best_node().state();
+    for kind in [
+        Kind::Feature,
+        Kind::Broker,
+        Kind::Controller,
+        Kind::Partition,
+        Kind::Config,
+        Kind::Quota,
+        Kind::Acl,
+        Kind::Scram,
+    ] {
+        assert!(!ids(before, kind).is_empty());
+        assert_eq!(ids(before, kind), ids(&after, kind));
+    }
+}
+
+#[test]
+fn adopted_topics_keep_all_messages() {
+    let state = repaired(&Drill::new("metadata-lost").recover(&with_release("3.9")));
+    for (topic, policy) in
+        [("customers", "delete"), ("__consumer_offsets", "compact"), ("__transaction_state", "compact")]
+    {
+        let configs =
+            ["retention.ms", "retention.bytes", "cleanup.policy"].map(|key| topic_config(&state, topic, key).unwrap());
+        assert_eq!(configs, ["-1", "-1", policy]);
+    }
+}
+
+#[test]
+fn records_have_the_versions_of_the_level() {
+    for (release, broker, partition) in [("3.3", 1, 0), ("3.9", 3, 1), ("4.4", 4, 2)] {
+        let recovery = Drill::new("metadata-lost").recover(&with_release(release));
+        let log = recovery.plan.open_snapshot().unwrap();
+        let records = log.batches().filter(|batch| !batch.header().is_control()).flat_map(|batch| batch.records());
+        // A frame is its own version, the type and the record's version.
+        let frames = records.map(|record| record.unwrap().value().unwrap()[1..3].to_vec());
+        let frames: std::collections::BTreeSet<_> = frames.filter(|frame| [0, 3].contains(&frame[0])).collect();
+        assert_eq!(Vec::from_iter(frames), [[0, broker], [3, partition]]);
+        assert_eq!(subjects(&recovery, NoteCode::UnprovenLevel).is_empty(), release != "3.3");
+    }
+}
+
+#[test]
+fn outdated_retention_deletes_nothing() {
+    let short = [config(2, "clicks", "retention.ms", Some("1000"))];
+    let retention =
+        |drill: &Drill, options| topic_config(&repaired(&drill.recover(&options)), "clicks", "retention.ms").unwrap();
+    let (outdated, current) = (Drill::new("backup-only"), Drill::healthy());
+    outdated.append("", &short);
+    current.append("", &short);
+    assert_eq!(retention(&outdated, none()), "-1");
+    assert_eq!(retention(&outdated, RecoverOptions { keep_retention: true, ..none() }), "1000");
+    assert_eq!(retention(&current, none()), "1000");
+    // Without the topic's own value, a shorter default would apply.
+    assert_eq!(retention(&current, RecoverOptions { drop_configs: vec!["retention.ms".into()], ..none() }), "-1");
+}
+
+#[test]
+fn outdated_metadata_lists_access_that_may_be_revoked() {
+    let recovery = Drill::new("backup-only").recover(&none());
+    assert!(subjects(&recovery, NoteCode::RevokedAccess).contains(&"scram:alice/SCRAM-SHA-256"));
+    assert_eq!(subjects(&recovery, NoteCode::AdoptedTopic), ["topic:payments", "topic:refunds"]);
+    assert_eq!(subjects(&recovery, NoteCode::AdoptedPartition), ["partition:orders-3"]);
+    // Node 1 has only the stale source of this partition's reassignment.
+    assert_eq!(assignment(&repaired(&recovery), "clicks", 0), (vec![3], vec![3]));
+}
+
+#[test]
+fn both_sides_of_a_split_brain_are_compared() {
+    let drill = Drill::new("split-brain");
+    assert!(!drill.recover(&none()).has_losses());
+    let changes = [acl(ALLOW, ("east", 3), ("User:eve", "*"), 3, 3), remove_scram("bob", 1)];
+    drill.append("controller-1", &changes);
+    let recovery = drill.recover(&none());
+    assert_eq!(subjects(&recovery, NoteCode::OnlyInOtherCopy), [format!("acl:{ALLOW}")]);
+    assert_eq!(subjects(&recovery, NoteCode::NotInOtherCopy), ["scram:bob/SCRAM-SHA-256"]);
+    let other_side = drill.recover(&RecoverOptions { source: Some(drill.path("controller-1")), ..none() });
+    assert!(ids(&repaired(&other_side), Kind::Acl).contains(&kraftlens::Id::Acl(ALLOW)));
+}
+
+#[test]
+fn diverged_replica_is_announced_and_kept() {
+    let drill = Drill::healthy();
+    drill.append_message("broker-4/data/refunds-0", 10, 0);
+    let only_longer = drill.recover(&none());
+    assert!(!only_longer.has_losses());
+    assert_eq!(assignment(&repaired(&only_longer), "refunds", 0).1, [4]);
+
+    drill.append_message("broker-5/data/refunds-0", 10, 1);
+    drill.edit("broker-5/data/refunds-0/leader-epoch-checkpoint", |_| "0\n2\n0 0\n1 10\n".into());
+    let (recovery, messages) = (drill.recover(&none()), contents(&drill.path("broker-4/data/refunds-0")));
+    assert_eq!(subjects(&recovery, NoteCode::DivergedMessages), ["partition:refunds-0"]);
+    let (replicas, isr) = assignment(&repaired(&recovery), "refunds", 0);
+    assert_eq!((replicas.len(), isr), (3, vec![5]));
+    drill.apply(&recovery.plan);
+    let backup = subdirs(&drill.path("broker-4/data")).into_iter().find(|dir| dir.join("old").is_dir()).unwrap();
+    assert!(contents(&backup.join("old/refunds-0")) == messages);
+}
+
+#[test]
+fn replica_that_is_behind_cannot_win_an_unclean_election() {
+    let drill = Drill::healthy();
+    drill.append("", &[config(4, "", "unclean.leader.election.enable", Some("true"))]);
+    drill.remove("broker-4/data/refunds-0");
+    assert_eq!(subjects(&drill.recover(&none()), NoteCode::UncleanElectionOff), ["topic:refunds"]);
+}
+
+#[test]
+fn partitions_without_data_are_announced() {
+    let drill = Drill::new("metadata-lost");
+    (1..=3).for_each(|id| drill.remove(&format!("node-{id}/data/orders-1")));
+    assert_eq!(subjects(&drill.recover(&with_release("4.4")), NoteCode::NoReplica), ["partition:orders-1"]);
+
+    let drill = Drill::healthy();
+    drill.remove("broker-5");
+    let recovery = drill.recover(&RecoverOptions { lost: vec![5], ..none() });
+    assert_eq!(subjects(&recovery, NoteCode::NoReplica), ["partition:clicks-1"]);
+    assert_eq!(subjects(&recovery, NoteCode::LastReplica), [""; 0]);
+}
+
+#[test]
+fn deleted_topic_stays_deleted_although_a_broker_missed_it() {
+    let drill = Drill::healthy();
+    let id = drill.evidence().clusters[0].best_node().state().image().topics().by_name("refunds").unwrap().id();
+    drill.append("controller", &[record("RemoveTopicRecord", 0).set("TopicId", id)]);
+    let recovery = drill.recover(&none());
+    assert_eq!(subjects(&recovery, NoteCode::DeletedTopic), ["topic:refunds"]);
+    assert!(repaired(&recovery).image().topics().by_name("refunds").is_none());
+    assert_eq!(recovery.plan.disks.iter().filter(|disk| disk.set_aside == ["refunds-0"]).count(), 3);
+}
+
+#[test]
+fn undeleted_topic_does_not_get_the_log_start_of_its_successor() {
+    let drill = Drill::new("recreated-and-majority-lost");
+    let file = "broker-4/data/log-start-offset-checkpoint";
+    drill.edit(file, |_| "0\n2\norders 0 5\npayments 0 3\n".into());
+    let recovery = drill.recover(&old_orders(&drill));
+    assert_eq!(topic_config(&repaired(&recovery), "orders", "max.message.bytes").unwrap(), "500000");
+    drill.apply(&recovery.plan);
+    assert_eq!(fs::read_to_string(drill.path(file)).unwrap(), "0\n1\npayments 0 3\n");
+}
+
+#[test]
+fn backup_supplies_what_the_nodes_have_lost() {
+    let (drill, backup) = (Drill::healthy(), tempfile::tempdir().unwrap());
+    copy_dir(&drill.path("controller-1"), backup.path());
+    drill.nodes().iter().for_each(|(_, dirs)| fs::remove_dir_all(dirs[0].join(METADATA)).unwrap());
+    let backups = collect(&[backup.path().into()], &[], &LogOptions::default());
+    let recovery = recover(&drill.evidence(), &backups, &none()).unwrap();
+    assert_eq!(ids(&repaired(&recovery), Kind::Scram).len(), 2);
+}
+
+#[test]
+fn producer_ids_rise_above_those_in_the_partitions() {
+    let drill = Drill::new("metadata-lost");
+    let path = drill.path("node-1/data/refunds-0").join(writer::segment_name(Offset(0)));
+    let mut batch = Vec::new();
+    writer::BatchWriter::new(Offset(10), kraftlens::Epoch(0), kraftlens::Timestamp(0))
+        .record(None, None)
+        .write(&mut batch);
+    batch[43..51].copy_from_slice(&7_000_000_i64.to_be_bytes());
+    writer::update_crc(&mut batch);
+    fs::write(&path, [fs::read(&path).unwrap(), batch].concat()).unwrap();
+    let state = repaired(&drill.recover(&with_release("4.4")));
+    let next = Object::find(&state, kraftlens::Id::ProducerIds).unwrap().get("nextProducerId");
+    assert_eq!(next, Some(Value::Int(8_000_000)));
+}
+
+#[test]
+fn epoch_list_that_a_failed_start_has_cut_is_replaced() {
+    assert_eq!(subjects(&Drill::new("backup-only").recover(&none()), NoteCode::EpochList), [""; 0]);
+    let (drill, file) = (Drill::new("backup-started-once"), "node-2/data/orders-2/leader-epoch-checkpoint");
+    assert_eq!(fs::read_to_string(drill.path(file)).unwrap(), "0\n2\n0 0\n3 70\n");
+    let recovery = drill.recover(&none());
+    assert_ne!(assignment(&repaired(&recovery), "orders", 2).1[0], 2);
+    drill.apply(&recovery.plan);
+    assert_eq!(fs::read_to_string(drill.path(file)).unwrap(), "0\n1\n3 69\n");
+}
+
+#[test]
+fn epoch_that_begins_at_two_offsets_is_a_divergence_unless_compacted() {
+    let drill = Drill::new("backup-only");
+    for partition in ["orders-2", "customers-1"] {
+        drill.edit(&format!("node-3/data/{partition}/leader-epoch-checkpoint"), |text| text.replace("3 50", "3 60"));
+    }
+    let recovery = drill.recover(&none());
+    let mut diverged = subjects(&recovery, NoteCode::DivergedMessages);
+    diverged.dedup();
+    assert_eq!(diverged, ["partition:orders-2"]);
+}
+
+#[test]
+fn logs_that_end_before_the_high_watermark_are_announced() {
+    let drill = Drill::healthy();
+    let cut = |broker: i32| {
+        let path = drill.path(&format!("broker-{broker}/data/orders-1")).join(writer::segment_name(Offset(0)));
+        fs::write(&path, &fs::read(&path).unwrap()[..1000]).unwrap();
+    };
+    (4..=5).for_each(cut);
+    assert!(!drill.recover(&none()).has_losses());
+    cut(6);
+    assert_eq!(subjects(&drill.recover(&none()), NoteCode::ShortLog), ["partition:orders-1"]);
+}
+
+#[test]
+fn second_plan_names_what_the_first_has_set_aside() {
+    let drill = Drill::new("topic-deleted");
+    drill.apply(&drill.recover(&none()).plan);
+    assert_eq!(subjects(&drill.recover(&none()), NoteCode::SetAsideEarlier).len(), 12);
+}

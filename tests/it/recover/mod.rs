@@ -1,0 +1,167 @@
+//! `recover` and `apply`, on the broken real clusters of `tests/drills`.
+
+mod apply;
+mod drills;
+mod losses;
+mod refusals;
+
+use crate::support::{project, subdirs, walk};
+use kraftlens::internal::evidence::{Evidence, collect};
+use kraftlens::internal::image::State;
+use kraftlens::internal::log::{LogOptions, writer};
+use kraftlens::internal::record::RecordBuilder;
+use kraftlens::internal::recover::apply::NodeRepair;
+use kraftlens::internal::recover::{NoteCode, Reason, RecoverOptions, Recovery, RecoveryPlan, Refusal, recover};
+use kraftlens::{Log, Offset};
+use std::collections::BTreeMap;
+use std::fs;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
+
+const METADATA: &str = "__cluster_metadata-0";
+
+/// A copy of one broken cluster.
+struct Drill(tempfile::TempDir);
+
+impl Drill {
+    fn new(name: &str) -> Self {
+        static ARCHIVE: LazyLock<Vec<u8>> = LazyLock::new(|| {
+            zstd::decode_all(fs::File::open(project().join("tests/drills/clusters.tar.zst")).unwrap()).unwrap()
+        });
+        let temp = tempfile::tempdir().unwrap();
+        for entry in tar::Archive::new(ARCHIVE.as_slice()).entries().unwrap() {
+            let mut entry = entry.unwrap();
+            if let Ok(path) = entry.path().unwrap().into_owned().strip_prefix(name) {
+                entry.unpack(temp.path().join(path)).unwrap();
+            }
+        }
+        assert!(!subdirs(temp.path()).is_empty(), "there is no drill {name}");
+        Self(temp)
+    }
+
+    /// A stopped cluster without any damage: controllers 1 to 3, brokers 4 to 6.
+    fn healthy() -> Self {
+        Self::new("hosts-renamed")
+    }
+
+    fn root(&self) -> &Path {
+        self.0.path()
+    }
+
+    fn path(&self, relative: &str) -> PathBuf {
+        self.root().join(relative)
+    }
+
+    fn remove(&self, relative: &str) {
+        let path = self.path(relative);
+        if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) }.unwrap();
+    }
+
+    fn edit(&self, relative: &str, change: impl FnOnce(String) -> String) {
+        let path = self.path(relative);
+        fs::write(&path, change(fs::read_to_string(&path).unwrap())).unwrap();
+    }
+
+    /// Appends a batch to the metadata of the nodes whose names begin with `prefix`.
+    fn append(&self, prefix: &str, records: &[RecordBuilder]) {
+        for node in
+            subdirs(self.root()).iter().filter(|node| node.file_name().unwrap().to_str().unwrap().starts_with(prefix))
+        {
+            let log = Log::open(&node.join("data").join(METADATA), &LogOptions::default()).unwrap();
+            let last = log.batches().next_back().unwrap();
+            let (end, header) = (log.end().unwrap(), last.header());
+            let batch = crate::support::builder::batch_bytes(end, header.epoch, header.base_timestamp, records);
+            let path = log.segments().last().unwrap().path();
+            fs::write(path, [fs::read(path).unwrap(), batch].concat()).unwrap();
+        }
+    }
+
+    /// Appends a message to a partition directory, in a new leader epoch.
+    fn append_message(&self, dir: &str, offset: i64, epoch: i32) {
+        let path = self.path(dir).join(writer::segment_name(Offset(0)));
+        let mut bytes = fs::read(&path).unwrap();
+        let batch = writer::BatchWriter::new(Offset(offset), kraftlens::Epoch(epoch), kraftlens::Timestamp(0));
+        batch.record(None, Some(b"late")).write(&mut bytes);
+        fs::write(path, bytes).unwrap();
+    }
+
+    fn evidence(&self) -> Evidence {
+        collect(&[self.root().into()], &[], &LogOptions::default())
+    }
+
+    fn try_recover(&self, options: &RecoverOptions) -> Result<Recovery, Refusal> {
+        recover(&self.evidence(), &Evidence::default(), options)
+    }
+
+    #[track_caller]
+    fn recover(&self, options: &RecoverOptions) -> Recovery {
+        self.try_recover(options).unwrap()
+    }
+
+    #[track_caller]
+    fn refusal(&self, options: &RecoverOptions) -> Reason {
+        self.try_recover(options).map(|recovery| recovery.notes).unwrap_err().reason
+    }
+
+    /// Each node's id and log directories.
+    fn nodes(&self) -> Vec<(i32, Vec<PathBuf>)> {
+        let id = |node: &Path| node.to_str().unwrap().rsplit('-').next().unwrap().parse().ok();
+        subdirs(self.root()).iter().filter_map(|node| Some((id(node)?, subdirs(node)))).collect()
+    }
+
+    fn apply(&self, plan: &RecoveryPlan) {
+        for (id, dirs) in self.nodes() {
+            let repair = NodeRepair::open(plan, id, &dirs).unwrap();
+            repair.steps().iter().for_each(|step| repair.take(step).unwrap());
+        }
+    }
+}
+
+/// The owner, mode and bytes of everything below a directory.
+fn contents(root: &Path) -> BTreeMap<PathBuf, (u32, u32, u32, Vec<u8>)> {
+    let (mut paths, mut dirs) = (walk(root), subdirs(root));
+    while let Some(dir) = dirs.pop() {
+        dirs.extend(subdirs(&dir));
+        paths.push(dir);
+    }
+    let entry = |path: PathBuf| {
+        let (file, bytes) = (path.metadata().unwrap(), fs::read(&path).unwrap_or_default());
+        (path.strip_prefix(root).unwrap().to_owned(), (file.uid(), file.gid(), file.mode(), bytes))
+    };
+    paths.into_iter().map(entry).collect()
+}
+
+fn subjects(recovery: &Recovery, code: NoteCode) -> Vec<&str> {
+    let items = recovery.notes.iter().filter(|note| note.code == code).flat_map(|note| &note.items);
+    items.map(|item| &*item.subject).collect()
+}
+
+fn repaired(recovery: &Recovery) -> State {
+    State::read(recovery.plan.open_snapshot().unwrap().into())
+}
+
+/// The replicas and the ISR of a partition. The first of the ISR is its leader.
+fn assignment(state: &State, topic: &str, number: i32) -> (Vec<i32>, Vec<i32>) {
+    let partition = state.image().topics().by_name(topic).unwrap().partition(number).unwrap();
+    let view = state.image().partition(partition);
+    assert_eq!(view.isr.iter().next(), Some(partition.leader().0));
+    (view.replicas.iter().collect(), view.isr.iter().collect())
+}
+
+fn none() -> RecoverOptions {
+    RecoverOptions::default()
+}
+
+fn with_release(release: &str) -> RecoverOptions {
+    RecoverOptions { release: Some(release.into()), ..none() }
+}
+
+/// The options for `recreated-and-majority-lost` that bring the deleted `orders` back.
+fn old_orders(drill: &Drill) -> RecoverOptions {
+    let dirs = subdirs(&drill.path("broker-4/data"));
+    let deleted = dirs.iter().find(|dir| dir.to_str().unwrap().contains("orders-0.")).unwrap();
+    let text = fs::read_to_string(deleted.join("partition.metadata")).unwrap();
+    let keep = vec![text.rsplit(' ').next().unwrap().trim().parse().unwrap()];
+    RecoverOptions { undelete: vec!["orders".into()], keep, ..none() }
+}

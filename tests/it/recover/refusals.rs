@@ -1,0 +1,127 @@
+//! What `recover` does not do, each beside the nearest thing that it does.
+
+use super::*;
+use crate::cli::{arg, kraftlens};
+use crate::support::builder::{config, feature};
+use crate::support::copy_dir;
+use kraftlens::internal::record::record;
+
+#[test]
+fn every_node_is_given_or_declared_lost() {
+    for (node, id) in [("broker-6", 6), ("controller-3", 3)] {
+        let (drill, lost) = (Drill::healthy(), RecoverOptions { lost: vec![id], ..none() });
+        assert_eq!(drill.refusal(&lost), Reason::UnusedOption);
+        drill.remove(node);
+        assert_eq!(drill.refusal(&none()), Reason::Incomplete);
+        assert_eq!(subjects(&drill.recover(&lost), NoteCode::LostNode), [format!("node {id}")]);
+    }
+}
+
+#[test]
+fn every_disk_is_given() {
+    let drill = Drill::new("several-disks");
+    drill.remove("broker-6/data2");
+    assert_eq!(drill.refusal(&none()), Reason::Incomplete);
+    drill.edit("broker-6/server.properties", |text| text.replace(",broker-6/data2", ""));
+    drill.recover(&none());
+    // Then only its registration shows the second disk.
+    drill.remove("broker-6/server.properties");
+    assert_eq!(drill.refusal(&none()), Reason::Incomplete);
+}
+
+#[test]
+fn node_is_given_once() {
+    let drill = Drill::healthy();
+    copy_dir(&drill.path("broker-4"), &drill.path("yesterday"));
+    assert_eq!(drill.refusal(&none()), Reason::Inconsistent);
+}
+
+#[test]
+fn static_quorum_needs_one_voter_list_and_a_majority() {
+    let (drill, lost) = (Drill::new("majority-lost-static"), RecoverOptions { lost: vec![2, 3], ..none() });
+    ["controller-2", "controller-3"].into_iter().for_each(|node| drill.remove(node));
+    assert_eq!(drill.refusal(&lost), Reason::WouldNotStart);
+    let others = ",2@controller-2.example:9302,3@controller-3.example:9303";
+    let shorten = |node: &str| drill.edit(&format!("{node}/server.properties"), |text| text.replace(others, ""));
+    shorten("controller-1");
+    assert_eq!(drill.refusal(&lost), Reason::Inconsistent);
+    ["broker-4", "broker-5", "broker-6"].into_iter().for_each(shorten);
+    assert_eq!(drill.recover(&lost).outcome.voters, [1]);
+}
+
+#[test]
+fn unknown_records_and_unproven_features_are_refused() {
+    let unknown_field = config(2, "orders", "segment.ms", Some("60000")).tag(9, [1]);
+    for unproven in [
+        unknown_field,
+        config(2, "orders", "remote.storage.enable", Some("true")),
+        feature("confluent.metadata.version", 1),
+        feature("metadata.version", 35),
+        record("ZkMigrationStateRecord", 0).set("ZkMigrationState", 1),
+    ] {
+        let drill = Drill::healthy();
+        drill.append("", std::slice::from_ref(&unproven));
+        assert_eq!(drill.refusal(&none()), Reason::Unsupported, "{unproven:?}");
+    }
+    let drill = Drill::healthy();
+    drill.append("", &[config(2, "orders", "remote.storage.enable", Some("false"))]);
+    drill.recover(&none());
+}
+
+#[test]
+fn masked_bundles_and_plain_archives_are_refused() {
+    let (drill, out) = (Drill::new("corrupt-batch-single"), tempfile::tempdir().unwrap());
+    let (masked, plain) = (out.path().join("masked.tar.gz"), out.path().join("plain.tar.zst"));
+    assert_eq!(kraftlens(["bundle", arg(drill.root()), "--out", arg(&masked)]).status, 0);
+    let mut archive =
+        tar::Builder::new(zstd::Encoder::new(fs::File::create(&plain).unwrap(), 1).unwrap().auto_finish());
+    archive.append_dir_all("cluster", drill.root()).unwrap();
+    drop(archive);
+    for (path, reason) in [(masked, Reason::Masked), (plain, Reason::Unreadable)] {
+        let evidence = collect(&[path], &[], &LogOptions::default());
+        assert_eq!(recover(&evidence, &Evidence::default(), &none()).unwrap_err().reason, reason);
+    }
+}
+
+#[test]
+fn only_the_operator_decides_what_the_files_cannot_show() {
+    assert_eq!(Drill::new("metadata-lost").refusal(&none()), Reason::NeedsOption);
+    assert_eq!(Drill::new("metadata-lost-started-once").refusal(&none()), Reason::NeedsOption);
+    assert_eq!(Drill::new("config-lockout").refusal(&none()), Reason::WouldNotStart);
+    let drill = Drill::new("recreated-and-majority-lost");
+    assert_eq!(drill.refusal(&RecoverOptions { keep: Vec::new(), ..old_orders(&drill) }), Reason::NeedsOption);
+    assert_eq!(subjects(&drill.recover(&old_orders(&drill)), NoteCode::NameTaken), ["topic:orders"]);
+}
+
+#[test]
+fn misspelled_options_are_refused() {
+    let drill = Drill::healthy();
+    for options in [
+        RecoverOptions { undelete: vec!["ordres".into()], ..none() },
+        RecoverOptions { drop_configs: vec!["max.conections".into()], ..none() },
+        RecoverOptions { keep: vec![kraftlens::Uuid([9; 16])], ..none() },
+        RecoverOptions { source: Some(drill.path("broker-7")), ..none() },
+        with_release("4.4"),
+    ] {
+        assert_eq!(drill.refusal(&options), Reason::UnusedOption, "{options:?}");
+    }
+}
+
+#[test]
+fn messages_need_a_topic_id() {
+    let drill = Drill::healthy();
+    drill.remove("broker-4/data/refunds-0/partition.metadata");
+    assert_eq!(drill.refusal(&none()), Reason::Inconsistent);
+    drill.edit("broker-4/data/refunds-0/leader-epoch-checkpoint", |_| String::new());
+    fs::write(drill.path("broker-4/data/refunds-0").join(writer::segment_name(Offset(0))), "").unwrap();
+    assert_eq!(subjects(&drill.recover(&none()), NoteCode::ReplicaBehind), ["partition:refunds-0"]);
+}
+
+#[test]
+fn directory_that_stops_a_broker_is_refused() {
+    let drill = Drill::healthy();
+    fs::create_dir(drill.path("controller-1/data/lost+found")).unwrap();
+    drill.recover(&none());
+    fs::create_dir(drill.path("broker-4/data/lost+found")).unwrap();
+    assert_eq!(drill.refusal(&none()), Reason::WouldNotStart);
+}
