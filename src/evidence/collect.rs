@@ -3,7 +3,8 @@
 use super::grouping::{IdCollision, find_collisions, group};
 use super::manifest::Manifest;
 use super::{Cluster, Node};
-use crate::base::error::{Error, ErrorKind};
+use crate::base::error::{Error, ErrorKind, Location};
+use crate::base::problem::{Code, Defect};
 use crate::evidence::log_dirs::{LogDir, registered_dirs};
 use crate::log::{DiscoveredDirs, GIVEN_CONFIG, Log, LogOptions, ServerProperties, discover};
 use crate::source::Files;
@@ -44,7 +45,9 @@ pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOpt
     for path in paths {
         collector.search(path);
     }
+    let manifests = std::mem::take(&mut collector.discovery.manifests);
     let mut nodes = collector.load_nodes();
+    manifests.iter().for_each(|manifest| collector.check_bundle(manifest, &mut nodes));
     if let [node] = nodes.as_mut_slice() {
         collector.add_empty_disks(node, paths);
     }
@@ -86,9 +89,6 @@ impl Collector<'_> {
                 Ok(inside) => found.append(inside),
                 Err(error) => self.evidence.unreadable.push(error),
             }
-        }
-        for manifest in &found.manifests {
-            self.evidence.unreadable.extend(Manifest::check(&self.files(manifest), manifest));
         }
         if found.has_nodes() || !found.unreadable_dirs.is_empty() {
             return self.discovery.append(found);
@@ -152,6 +152,19 @@ impl Collector<'_> {
             self.add_unformatted(&path, &mut nodes);
         }
         nodes
+    }
+
+    /// What was changed in a bundle could contradict any conclusion, and is the first problem of its nodes.
+    fn check_bundle(&mut self, manifest: &Path, nodes: &mut [Node]) {
+        let (files, root) = (self.files(manifest), manifest.parent().unwrap_or(manifest));
+        let Err(message) = Manifest::check(&files, manifest) else { return };
+        // Damage to the archive is reported anyway.
+        if !files.defects(root).is_damaged() {
+            let defect = Defect::new(Code::BadArchive, Location::file(manifest), message.clone());
+            let own = nodes.iter_mut().filter(|node| node.path().starts_with(root));
+            own.for_each(|node| node.bundle_defect = Some(defect.clone()));
+        }
+        self.evidence.unreadable.push(Error::io(io::Error::other(message), root));
     }
 
     /// Adds given paths that look like empty log directories, if the broker has registered more disks than are here.

@@ -1,8 +1,7 @@
 //! The manifest of a bundle, and the check that its files are still the ones that were packed.
 
-use crate::base::error::Error;
 use crate::base::problem::Defects;
-use crate::base::text::{Hex, counted};
+use crate::base::text::{Hex, join_and};
 use crate::source::{EntryKind, Files, Source};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
@@ -35,17 +34,15 @@ pub(crate) fn sha256(bytes: &[u8]) -> String {
 impl Manifest {
     pub(crate) const VERSION: u32 = 1;
 
-    /// Returns an error if a file beside or below the manifest at `path` was changed, removed or added.
-    pub(super) fn check(files: &Files, path: &Path) -> Option<Error> {
-        let message = match Self::load(files, path).and_then(|manifest| manifest.find_changes(files, path)) {
-            Ok(changes) => {
-                let more = counted(changes.len().checked_sub(1)?, "more file", "more files");
-                let more = if changes.len() > 1 { format!(", and {more}") } else { String::new() };
-                format!("the bundle differs from its manifest: {}{more}; copy or pack it again", changes[0])
-            }
-            Err(error) => format!("the bundle cannot be checked against its manifest: {error}"),
-        };
-        Some(Error::io(io::Error::other(message), path.parent().unwrap_or(path)))
+    /// Fails with a message if a file beside or below the manifest at `path` was changed, removed or added.
+    pub(super) fn check(files: &Files, path: &Path) -> Result<(), String> {
+        let changes = Self::load(files, path).and_then(|manifest| manifest.find_changes(files, path));
+        let changes = changes.map_err(|error| format!("the bundle cannot be checked against its manifest: {error}"))?;
+        if changes.is_empty() {
+            Ok(())
+        } else {
+            Err(format!("the bundle differs from its manifest: {}", join_and(&changes)))
+        }
     }
 
     fn load(files: &Files, path: &Path) -> io::Result<Self> {

@@ -2,7 +2,7 @@
 
 use crate::base::error::Result;
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
-use crate::base::problem::{Code, Defects, Severity};
+use crate::base::problem::{Code, Defect, Defects, Severity};
 use crate::evidence::checks::{check_epochs, check_loaded};
 use crate::evidence::log_dirs::LogDir;
 use crate::image::State;
@@ -26,6 +26,8 @@ pub struct Node {
     pub log_dirs: Vec<LogDir>,
     /// Its `server.properties`, if one was given or lies beside a log directory.
     pub config: Option<ServerProperties>,
+    /// How the bundle that it came in differs from its manifest.
+    pub(super) bundle_defect: Option<Defect>,
     state: OnceLock<State>,
     defects: OnceLock<Defects>,
 }
@@ -33,7 +35,14 @@ pub struct Node {
 impl Node {
     /// A node of which only the metadata is known.
     pub fn from_log(log: Arc<Log>) -> Self {
-        Self { log, log_dirs: Vec::new(), config: None, state: OnceLock::new(), defects: OnceLock::new() }
+        Self {
+            log,
+            log_dirs: Vec::new(),
+            config: None,
+            bundle_defect: None,
+            state: OnceLock::new(),
+            defects: OnceLock::new(),
+        }
     }
 
     /// Opens the metadata at `metadata`, or else what formatting left in the first log directory.
@@ -101,6 +110,7 @@ impl Node {
         self.defects.get_or_init(|| {
             let mut defects = self.state().defects().clone();
             defects.extend(check_loaded(&self.log));
+            self.bundle_defect.iter().for_each(|defect| defects.push(defect.clone()));
             defects
         })
     }

@@ -4,7 +4,7 @@ use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::NodeId;
 use crate::base::problem::Severity;
 use crate::evidence::{Node, collect};
-use crate::log::{GIVEN_CONFIG, LogOptions, ServerProperties, discover};
+use crate::log::{GIVEN_CONFIG, LogOptions, ServerProperties, discover, may_be_log_file};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Component, Path, PathBuf};
@@ -86,7 +86,13 @@ impl Contents {
         node.log_dirs.iter().for_each(|dir| self.add(Part::LogDir, &dir.path));
         match (log.dir(), log.files().first()) {
             (Some(dir), _) => self.add(Part::MetadataDir, dir),
-            (None, Some(file)) if node.log_dirs.is_empty() => self.add(Part::LogFile, file.path()),
+            (None, Some(file)) if node.log_dirs.is_empty() => {
+                // Standard input has no name, and a search finds a single file by its extension.
+                let mut place = absolute(file.path()).into_os_string();
+                let extension = if file.kind().is_snapshot() { ".checkpoint" } else { ".log" };
+                place.push(if may_be_log_file(file.path()) { "" } else { extension });
+                self.parts.insert((Part::LogFile, place.into()), file.path().to_path_buf());
+            }
             _ => {}
         }
         if let Some(parent) = log.dir().and_then(|dir| log.storage().parent(dir)).filter(|_| node.log_dirs.is_empty()) {

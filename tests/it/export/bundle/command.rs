@@ -76,6 +76,7 @@ fn altered_bundle_fails_and_names_the_file() {
         for path in [&dir, &repacked] {
             let output = kraftlens(["verify", arg(path)]);
             assert_eq!(output.status, 2, "{name}");
+            assert_eq!(crate::cli::codes(&only_cluster(&["verify", arg(path)])).first(), Some(&"bad-archive"));
             assert!(output.err.contains(if name.ends_with(".json") { "manifest" } else { name }), "{}", output.err);
         }
     }

@@ -123,6 +123,8 @@ fn file_with_a_mask_is_recognized_wherever_it_is_copied() {
     let copy = temp.path().join("monday.checkpoint");
     fs::copy(snapshots.next_back().unwrap(), &copy).unwrap();
     assert!(is_masked(&copy));
+    fs::copy(&copy, temp.path().join("unnamed")).unwrap();
+    assert!(is_masked(&pack(&temp.path().join("unnamed"), &temp.path().join("again.tar.gz"), false)));
     let again = kraftlens(["bundle", arg(&copy), "--reveal", "--out", arg(&temp.path().join("backup.tar.gz"))]);
     assert_eq!(again.status, 2);
 }
