@@ -597,7 +597,9 @@ pub fn bundle(data: &[u8]) {
     let logs = |path: &Path| {
         let evidence = collect(&[path.into()], &[], &LogOptions::default());
         let nodes = evidence.clusters.iter().flat_map(|cluster| &cluster.nodes).filter(|node| node.log.dir().is_some());
-        let mut ends: Vec<_> = nodes.map(|node| (node.log.end(), node.log.batch_count())).collect();
+        let mut ends: Vec<_> = nodes
+            .map(|node| (node.log.end(), node.log.batches().filter(|batch| batch.is_applicable()).count()))
+            .collect();
         ends.sort();
         (ends, evidence.unreadable.len())
     };

@@ -6,7 +6,7 @@ use super::{Cluster, Node};
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::problem::{Code, Defect};
 use crate::evidence::log_dirs::{LogDir, registered_dirs};
-use crate::log::{DiscoveredDirs, GIVEN_CONFIG, Log, LogOptions, ServerProperties, discover};
+use crate::log::{BUNDLE_MANIFEST, DiscoveredDirs, GIVEN_CONFIG, Log, LogOptions, ServerProperties, discover};
 use crate::source::Files;
 use std::collections::BTreeSet;
 use std::io;
@@ -15,6 +15,9 @@ use std::sync::Arc;
 
 /// More than any cluster has. Comparing logs takes quadratic time, and an archive can hold many tiny ones.
 const MAX_NODES: usize = 1000;
+
+/// How far above a path the manifest of its bundle is searched for.
+const MAX_BUNDLE_DEPTH: usize = 6;
 
 /// Everything that was found in a set of paths.
 #[derive(Debug, Default)]
@@ -46,7 +49,7 @@ pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOpt
         collector.search(path);
     }
     let manifests = std::mem::take(&mut collector.discovery.manifests);
-    let mut nodes = collector.load_nodes();
+    let (manifests, mut nodes) = (collector.deduplicate(manifests), collector.load_nodes());
     manifests.iter().for_each(|manifest| collector.check_bundle(manifest, &mut nodes));
     if let [node] = nodes.as_mut_slice() {
         collector.add_empty_disks(node, paths);
@@ -70,11 +73,25 @@ struct Collector<'a> {
 }
 
 impl Collector<'_> {
+    /// Refuses a damaged bundle: what it lacks would be reported as missing on the nodes.
+    fn open(&self, path: &Path) -> Result<Files, Error> {
+        let files = self.options.storage(path)?;
+        let is_bundle = files.archive().is_some_and(|archive| archive.is_bundle);
+        let Some(damage) = is_bundle.then(|| files.defects(path).stored().first().cloned()).flatten() else {
+            return Ok(files);
+        };
+        let message = format!("{}; copy or pack the bundle again", damage.summary);
+        Err(Error::new(ErrorKind::Io(io::Error::other(message)), damage.location))
+    }
+
     fn search(&mut self, path: &Path) {
-        let files = match self.options.storage(path) {
+        let files = match self.open(path) {
             Ok(files) => files,
             Err(error) => return self.evidence.unreadable.push(error),
         };
+        // The path may be a part of a bundle.
+        let parents = std::iter::successors(files.parent(path), |dir| files.parent(dir)).take(MAX_BUNDLE_DEPTH);
+        self.discovery.manifests.extend(parents.map(|dir| dir.join(BUNDLE_MANIFEST)).find(|file| files.is_file(file)));
         if !files.is_dir(path) && path.ends_with("server.properties") {
             return self.discovery.configs.push(path.to_owned());
         }
@@ -85,7 +102,7 @@ impl Collector<'_> {
         };
         for archive in std::mem::take(&mut found.archives) {
             // Most archives near a Kafka installation are something else.
-            match self.options.storage(&archive).and_then(|files| discover(&files, &archive)) {
+            match self.open(&archive).and_then(|files| discover(&files, &archive)) {
                 Ok(inside) => found.append(inside),
                 Err(error) => self.evidence.unreadable.push(error),
             }
@@ -156,14 +173,13 @@ impl Collector<'_> {
 
     /// What was changed in a bundle could contradict any conclusion, and is the first problem of its nodes.
     fn check_bundle(&mut self, manifest: &Path, nodes: &mut [Node]) {
+        let manifest =
+            &if manifest == Path::new(BUNDLE_MANIFEST) { Path::new(".").join(manifest) } else { manifest.into() };
         let (files, root) = (self.files(manifest), manifest.parent().unwrap_or(manifest));
         let Err(message) = Manifest::check(&files, manifest) else { return };
-        // Damage to the archive is reported anyway.
-        if !files.defects(root).is_damaged() {
-            let defect = Defect::new(Code::BadArchive, Location::file(manifest), message.clone());
-            let own = nodes.iter_mut().filter(|node| node.path().starts_with(root));
-            own.for_each(|node| node.bundle_defect = Some(defect.clone()));
-        }
+        let defect = Defect::new(Code::BadArchive, Location::file(&**manifest), message.clone());
+        let own = nodes.iter_mut().filter(|node| files.canonical(node.path()).starts_with(files.canonical(root)));
+        own.for_each(|node| node.bundle_defect = Some(defect.clone()));
         self.evidence.unreadable.push(Error::io(io::Error::other(message), root));
     }
 

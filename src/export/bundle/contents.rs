@@ -33,7 +33,7 @@ pub struct Contents {
     pub configured_nodes: usize,
     /// The first copy that is masked already.
     pub masked_input: Option<PathBuf>,
-    /// Given paths that hold nothing of Kafka's.
+    /// Given paths that hold nothing of Kafka's, and configs that cannot be read.
     pub ignored: Vec<Error>,
 }
 
@@ -98,7 +98,12 @@ impl Contents {
         if let Some(parent) = log.dir().and_then(|dir| log.storage().parent(dir)).filter(|_| node.log_dirs.is_empty()) {
             self.add(Part::Identity, if parent == Path::new("") { Path::new(".") } else { &parent });
         }
-        let Some(config) = &node.config else { return };
+        let Some(config) = &node.config else {
+            let dirs = [Some(node.path().to_owned()), log.storage().parent(node.path())].into_iter().flatten();
+            let errors =
+                dirs.filter_map(|dir| ServerProperties::load(log.storage(), &dir.join("server.properties")).err());
+            return self.ignored.extend(errors.filter(|error| !error.is_not_found() && !node.log_dirs.is_empty()));
+        };
         self.configured_nodes += 1;
         let place = match node.config_dir().filter(|_| given.contains(config)) {
             Some(dir) => dir.join(GIVEN_CONFIG),

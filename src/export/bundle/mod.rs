@@ -17,21 +17,20 @@ use crate::evidence::log_dirs::{BundledPartition, LogDir, PartitionSummary, SUMM
 use crate::image::Progress;
 use crate::kafka::secrets::MASK_BYTE;
 use crate::log::{
-    FileContent, GIVEN_CONFIG, LOG_DIR_FILES, LogOptions, MASKED_MARKER, ScannedFile, ServerProperties, file_name,
-    may_be_log_file, parse_log_file_offset, scan_file,
+    BatchEntry, FileContent, FileKind, GIVEN_CONFIG, LOG_DIR_FILES, LogOptions, MASKED_MARKER, ScannedFile,
+    ServerProperties, file_name, may_be_log_file, parse_log_file_offset, scan_file,
 };
 use crate::record::schema::Schemas;
 use crate::source::{Files, Source};
 use archive::ArchiveWriter;
 use contents::Part;
 use rayon::prelude::*;
+use small_files::PLACEHOLDER;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 /// How often a directory is listed again because a file vanished.
 const MAX_ATTEMPTS: u32 = 10;
-/// A larger file that Kafka did not write is left out, since it could hold messages.
-const MAX_UNKNOWN_BYTES: u64 = 32 << 10;
 /// What a partition counts for in the progress, which is in bytes.
 const PARTITION_COST: usize = 4 << 10;
 
@@ -169,15 +168,17 @@ impl Packer<'_> {
     }
 
     fn load(&self, path: &Path) -> Result<Loaded> {
+        const SIDE_FILES: [&str; 3] = ["quorum-state", "leader-epoch-checkpoint", "partition.metadata"];
         let name = file_name(path);
         let is_index = parse_log_file_offset(name.trim_end_matches(".deleted")).is_some();
-        let is_known = is_index || LOG_DIR_FILES.contains(&&*name) || name == "leader-epoch-checkpoint";
+        let is_known = is_index || LOG_DIR_FILES.contains(&&*name) || SIDE_FILES.contains(&&*name);
         if self.files.is_irregular(path) {
             return Err(Error::io(io::Error::other("not a regular file"), path));
         } else if may_be_log_file(path) {
             return self.load_log(path);
-        } else if !is_known && self.files.size(path) > Some(MAX_UNKNOWN_BYTES) {
-            return Err(Error::io(io::Error::other("it is large, and not one of Kafka's files"), path));
+        } else if !is_known {
+            // It could hold anything, even messages.
+            return Ok(Loaded::Other(if self.files.size(path) == Some(0) { Vec::new() } else { PLACEHOLDER.into() }));
         }
         // Never mapped: Kafka shrinks an index when it rolls the segment.
         let source = Source::default();
@@ -190,7 +191,9 @@ impl Packer<'_> {
     }
 
     fn pack_file(&mut self, path: &Path, name: &Path, loaded: Result<Loaded>) -> PackResult {
-        let (permissions, reveal) = (self.files.permissions(path), self.options.reveal);
+        let permissions = self.files.permissions(path);
+        // A link may lead to a file that only our user may read, so it must prove to be metadata.
+        let reveal = self.options.reveal && !self.files.is_link(path);
         let bytes = match loaded {
             Err(error) if error.denied().is_some() => return Err(error.into()),
             Err(error) => {
@@ -202,7 +205,9 @@ impl Packer<'_> {
             Ok(Loaded::Log(FileContent::DataLog, _)) => return Ok(()),
             Ok(Loaded::Log(content, file)) => {
                 self.advance(file.size as usize)?;
-                if reveal {
+                let is_metadata = file.entries.iter().any(BatchEntry::is_trusted);
+                let is_named = FileKind::from_name(&file_name(path)).is_some();
+                if self.options.reveal && is_metadata || reveal && is_named {
                     return Ok(self.archive.add_file(name, permissions, file.bytes())?);
                 }
                 self.mask(content, &file)?
@@ -228,10 +233,10 @@ impl Packer<'_> {
     }
 
     fn pack_config(&mut self, path: &Path, name: &Path) -> PackResult {
-        let bytes = if self.options.reveal {
+        let config = ServerProperties::load(&self.files, path)?;
+        let bytes = if self.options.reveal && (config.node_id().is_some() || !self.files.is_link(path)) {
             self.files.head(path, u64::MAX).map_err(|error| Error::io(error, path))?.0
         } else {
-            let config = ServerProperties::load(&self.files, path)?;
             small_files::mask_server_properties(config.keys().filter_map(|key| Some((key, config.get(key)?))))
         };
         Ok(self.archive.add_file(name, self.files.permissions(path), &bytes)?)
@@ -249,6 +254,8 @@ impl Packer<'_> {
         for file in LOG_DIR_FILES {
             match self.load(&dir.join(file)) {
                 Err(error) if error.is_not_found() => {}
+                // A diagnosis does not follow these links.
+                _ if file.ends_with("-checkpoint") && self.files.is_link(&dir.join(file)) => {}
                 loaded => self.pack_file(&dir.join(file), &name.join(file), loaded)?,
             }
         }
@@ -274,7 +281,7 @@ impl Packer<'_> {
                 let is_read = matches!(partition.topic_id, TopicIdFile::Valid(_) | TopicIdFile::Malformed(_));
                 let loaded = is_read.then(|| self.load(&topic_id));
                 // A running broker has renamed or deleted it.
-                if self.files.is_deleted(&path) {
+                if self.files.is_deleted(&path) && !partition.name.contains(char::REPLACEMENT_CHARACTER) {
                     continue;
                 }
                 if let Err(reason) = &log {

@@ -9,15 +9,16 @@ use itertools::Itertools as _;
 use serde_json::{Value, json};
 use std::path::Path;
 
-/// Keeps what is parsed of a file. Of anything else, such as an index, only the end stays, with no more than
-/// its zeros: they show a preallocated index or a lost write.
+/// The content of a file that is left out.
+pub(super) const PLACEHOLDER: &[u8] = b"(left out of the bundle)";
+
+/// Keeps what is parsed of a file. Of anything else, such as an index, it only keeps whether it is all zeros, as after a
+/// lost write, or ends in zeros, as a preallocated index does.
 pub(super) fn mask_small_file(path: &Path, bytes: &[u8]) -> Vec<u8> {
-    const MAX_BLANK_BYTES: usize = 4096;
+    const INDEX_ENTRY_BYTES: usize = 8;
     let blank = || {
-        bytes[bytes.len().saturating_sub(MAX_BLANK_BYTES)..]
-            .iter()
-            .map(|byte| if *byte == 0 { 0 } else { b'*' })
-            .collect()
+        let zeros = bytes.iter().rev().take_while(|byte| **byte == 0).count();
+        [if zeros < bytes.len() { PLACEHOLDER } else { &[] }, &vec![0; zeros.min(INDEX_ENTRY_BYTES)]].concat()
     };
     parsed_part(path, bytes).map_or_else(blank, String::into_bytes)
 }
@@ -55,6 +56,9 @@ pub(super) fn mask_server_properties<'a>(properties: impl Iterator<Item = (&'a s
     let is_key = |key: &str| key.contains('.') && key.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c));
     let lines = properties.filter_map(|(key, value)| {
         let is_defined = crate::kafka::configs::definition(ConfigResourceType::BROKER, key).is_some();
+        // Java takes a comment after a value as a part of it, so the value has to stay invalid.
+        let comment = value.match_indices('#').find(|(index, _)| *index == 0 || value[..*index].ends_with([' ', '\t']));
+        let value = comment.map_or(value, |(index, _)| &value[..=index]);
         let is_masked = !value.is_empty() && masks_config(ConfigResourceType::BROKER, key, value);
         (is_defined || is_key(key) && !value.is_empty())
             .then(|| property_line(key, if is_masked { REDACTED } else { value }))

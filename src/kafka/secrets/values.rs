@@ -9,6 +9,7 @@ const SECRET_PREFIXES: [&str; 6] = ["-----BEGIN ", "eyJ", "AKIA", "ASIA", "ghp_"
 pub(super) fn has_secret(value: &str) -> bool {
     SECRET_PREFIXES.iter().any(|start| value.contains(start))
         || has_url_userinfo(value)
+        || has_address_userinfo(value)
         || has_authorization(value)
         || has_sensitive_pair(value)
 }
@@ -17,6 +18,14 @@ pub(super) fn has_secret(value: &str) -> bool {
 fn has_url_userinfo(value: &str) -> bool {
     let mut after_scheme = value.split("://").skip(1);
     after_scheme.any(|rest| rest.split(char::is_whitespace).next().unwrap_or(rest).contains('@'))
+}
+
+/// `user:password@host:2181`. A voter (`1@host:9093`) has no password, and a principal (`User:a@REALM`) no port.
+fn has_address_userinfo(value: &str) -> bool {
+    value.split([',', ';', ' ']).filter_map(|address| address.rsplit_once('@')).any(|(user, host)| {
+        user.contains(':')
+            && host.split_once(':').is_some_and(|(_, port)| port.starts_with(|c: char| c.is_ascii_digit()))
+    })
 }
 
 /// `Bearer TOKEN`, `Basic BASE64`: what follows the scheme of an Authorization header.
@@ -60,6 +69,7 @@ mod tests {
         for value in [
             "https://user:hunter2@host/x",
             "a, jdbc:postgresql://u:p@db:5432/x",
+            "zk1:2181,u:hunter2@zk2:2181/kafka",
             "Bearer hunter2",
             "Authorization: Basic aHVudGVyMg==",
             "authorization=bearer hunter2",
@@ -87,6 +97,7 @@ mod tests {
             "1@host-a:9093,2@host-b:9093",
             "User:CN=token-service,O=x;User:admin",
             "RULE:^CN=(.*?),OU=x.*$/$1/L,DEFAULT",
+            "User:kafka@EXAMPLE.COM;User:1",
             "password=",
             "the password of nobody",
             "basic",

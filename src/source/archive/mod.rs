@@ -49,6 +49,8 @@ const MAX_PIPED_TAR_BYTES: u64 = 256 << 30;
 pub(crate) struct Archive {
     path: Arc<Path>,
     format: ArchiveFormat,
+    /// Whether `kraftlens bundle` wrote it.
+    pub(crate) is_bundle: bool,
     members: BTreeMap<PathBuf, Member>,
     /// The directories that have entries of their own. Others exist only as the parents of members.
     directories: BTreeMap<PathBuf, Option<FilePermissions>>,
@@ -158,6 +160,7 @@ impl Archive {
         Self {
             path: path.into(),
             format,
+            is_bundle: false,
             members: BTreeMap::new(),
             directories: BTreeMap::new(),
             defects: Defects::default(),
@@ -223,7 +226,7 @@ impl Archive {
     fn credit_bundle(&mut self, head: &[u8]) {
         const GZIP_HEADER_BYTES: usize = 10;
         if head.get(GZIP_HEADER_BYTES..).is_some_and(|rest| rest.starts_with(BUNDLE_COMMENT)) {
-            self.credited_bytes = 0;
+            (self.is_bundle, self.credited_bytes) = (true, 0);
         }
     }
 

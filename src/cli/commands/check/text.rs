@@ -119,6 +119,12 @@ fn add_check_page(report: &Report<'_>, assessment: &Assessment, common: &GlobalA
             page.line(worst.describe(&assessment.cluster, offline), Tone::from_severity(worst.problem.severity))
         }
     }
+    if command == CheckCommand::Verify && assessment.cluster.nodes.iter().any(|node| node.log.is_masked()) {
+        page.line(
+            "Masked files are not a backup, and Kafka refuses them. This answer is about their originals.",
+            Tone::Heading,
+        );
+    }
     let hidden: Vec<&Cause> = report.hidden(assessment).collect();
     if let Some(worst) = hidden.first() {
         let count = counted(hidden.len(), "other problem", "other problems");

@@ -12,6 +12,7 @@ use crate::export::{OutputFile, OutputOptions};
 use crate::log::file_name;
 use crate::source::{Files, STDIN};
 use clap::Args;
+use itertools::Itertools as _;
 use std::path::{Path, PathBuf};
 
 /// How many warnings are printed.
@@ -108,7 +109,9 @@ fn top_dir_name(args: &BundleArgs, contents: &Contents) -> String {
 fn describe(args: &BundleArgs, contents: &Contents, packed: &Packed, reveal: bool) -> Vec<String> {
     let nodes = match contents.nodes.iter().copied().collect::<Option<Vec<_>>>() {
         Some(ids) if ids.len() == 1 => format!("node {}", ids[0]),
-        Some(ids) if !ids.is_empty() => format!("nodes {}", join_and(&ids)),
+        Some(ids) if !ids.is_empty() && ids.iter().sorted().dedup().count() == ids.len() => {
+            format!("nodes {}", join_and(&ids))
+        }
         _ => counted(contents.nodes.len().max(1), "copy of the metadata", "copies of the metadata"),
     };
     let partitions = counted(Thousands(packed.partitions as u64), "partition directory", "partition directories");
@@ -122,7 +125,7 @@ fn describe(args: &BundleArgs, contents: &Contents, packed: &Packed, reveal: boo
     let mut lines = vec![format!("Packed {nodes} with {partitions}{target}."), secrets.to_owned()];
     if contents.configured_nodes < contents.nodes.len() {
         let which = if contents.configured_nodes == 0 { "" } else { " for some nodes" };
-        lines.push(format!("No server.properties was found{which}. For more checks, add --server-properties FILE."));
+        lines.push(format!("It has no server.properties{which}. For more checks, add --server-properties FILE."));
     }
     lines
 }

@@ -73,7 +73,7 @@ fn altered_bundle_fails_and_names_the_file() {
         change(&dir.join(name));
         let mut tar = tar::Builder::new(fs::File::create(&repacked).unwrap());
         tar.append_dir_all("b", &dir).and_then(|()| tar.finish()).unwrap();
-        for path in [&dir, &repacked] {
+        for path in [&dir, &repacked, &dir.join("data")] {
             let output = kraftlens(["verify", arg(path)]);
             assert_eq!(output.status, 2, "{name}");
             assert_eq!(crate::cli::codes(&only_cluster(&["verify", arg(path)])).first(), Some(&"bad-archive"));
@@ -89,7 +89,7 @@ fn cut_bundle_never_passes() {
     let bytes = fs::read(&path).unwrap();
     for end in (1..bytes.len()).step_by(bytes.len() / 20).chain([bytes.len() - 1, bytes.len() - 9]) {
         fs::write(&path, &bytes[..end]).unwrap();
-        assert_ne!(kraftlens(["verify", arg(&path)]).status, 0, "{end} bytes");
+        assert_eq!(kraftlens(["verify", arg(&path)]).status, 2, "{end} bytes");
     }
 }
 
@@ -125,6 +125,30 @@ fn hostile_names_stay_inside_the_bundle() {
     }
     let answer = kraftlens(["verify", arg(&out)]);
     assert_eq!((answer.status, answer.out.contains('\x1b')), (1, false), "{}", answer.err);
+}
+
+/// Kafka's user can make links, and the bundle may be made by root.
+#[cfg(unix)]
+#[test]
+fn link_is_copied_only_if_it_leads_to_metadata() {
+    let temp = tempfile::tempdir().unwrap();
+    let (data, private, moved) = (node(temp.path()), temp.path().join("shadow"), temp.path().join("moved"));
+    let (dir, link) = (data.join("__cluster_metadata-0"), |to, from| std::os::unix::fs::symlink(to, from).unwrap());
+    fs::write(&private, "root:private-hash\n").unwrap();
+    let names = [
+        "99.index",
+        "00000000000000000999.log.deleted",
+        "notes",
+        "../cleaner-offset-checkpoint",
+        "../server.properties",
+    ];
+    names.iter().for_each(|name| link(&private, dir.join(name)));
+    let segment = walk(&dir).into_iter().find(|path| arg(path).ends_with(".log")).unwrap();
+    fs::rename(&segment, &moved).unwrap();
+    link(&moved, segment);
+    let tar = decompress(&pack(&data, &temp.path().join("b.tar.gz"), true));
+    assert!(memchr::memmem::find(&tar, b"private-hash").is_none());
+    assert!(memchr::memmem::find(&tar, &fs::read(&moved).unwrap()).is_some());
 }
 
 #[test]

@@ -51,13 +51,16 @@ fn write_hiding_places(node: &Path) -> Vec<String> {
     log.extend([bad_crc, bad_frame, plant("garbage").into_bytes(), salvaged].concat());
     let config = format!(
         "node.id=1\nlog.dirs=/data\n#ssl.key.password={}\nssl.keystore.password={}\nplugin.x={}\n\
-         sasl.jaas.config=Module \\\n  user_a=\"{}\"\n  user_b=\"{}\";\n{}\n",
+         sasl.jaas.config=Module \\\n  user_a=\"{}\"\n  user_b=\"{}\";\n{}\nnum.partitions=1 # was {}\n\
+         zookeeper.connect=u:{}@zk:2181\n",
         plant("comment"),
         plant("property"),
         plant("plugin"),
         plant("jaas"),
         plant("continuation"),
         plant("bare-line"),
+        plant("inline-comment"),
+        plant("address"),
     );
     let files = [
         (dir.join(segment_name(Offset(100))), log),
@@ -86,7 +89,8 @@ fn planted_secrets_are_only_in_an_exact_bundle() {
     let (original, packed) = (assess_path(&node), assess_path(&masked));
     let masked = decompress(&masked);
     for word in &planted {
-        assert!(contains(&exact, word), "{word} was not planted");
+        // A file that Kafka did not write is in no bundle.
+        assert_eq!(contains(&exact, word), !word.contains("notes"), "{word}");
         assert!(!contains(&masked, word) && !contains(printed.as_bytes(), word), "{word} leaks");
     }
     let codes = |answer: &kraftlens::Assessment| {

@@ -89,6 +89,7 @@ fn summary_beside_real_segments_does_not_count() {
     let temp = tempfile::tempdir().unwrap();
     unpack(&pack(&case("disks/partition-without-topic-id/data"), &temp.path().join("b.tar.gz"), true), temp.path());
     let data = temp.path().join("b/data");
+    std::fs::remove_file(temp.path().join("b/kraftlens-manifest.json")).unwrap();
     assert_eq!(codes(&assess_path(&data)), ["no-topic-id"]);
     std::fs::write(data.join("orders-0/00000000000000000077.log"), "").unwrap();
     assert!(codes(&assess_path(&data)).contains(&"misnamed-file"));
