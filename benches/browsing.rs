@@ -46,13 +46,13 @@ fn median(mut times: Vec<Duration>) -> f64 {
 fn measure(browser: &mut HeadlessApp, name: &str, [typed, last, undo]: [&str; 3]) {
     let (mut frames, mut filled) = (Vec::new(), Vec::new());
     for _ in 0..5 {
-        browser.press(typed).finish();
+        browser.press(typed).wait_for_screen();
         let started = Instant::now();
         browser.press(last);
         frames.push(started.elapsed());
-        browser.finish();
+        browser.wait_for_screen();
         filled.push(started.elapsed());
-        browser.press(undo).finish();
+        browser.press(undo).wait_for_screen();
     }
     // Tables and histories are cached, so the slowest run is usually the first.
     let slowest = |times: &[Duration]| times.iter().max().unwrap().as_secs_f64() * 1000.0;
@@ -68,7 +68,7 @@ fn browse(path: &Path) {
     let mut browser = HeadlessApp::open(path).unwrap();
     browser.press("");
     println!("first screen {:.0?}", started.elapsed());
-    browser.finish();
+    browser.wait_for_screen();
     println!("all its panels {:.0?}", started.elapsed());
     println!("{:44} {:>8} {:>8} {:>8} {:>8}", "ms", "frame", "worst", "filled", "worst");
     for tab in 2..=9 {

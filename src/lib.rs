@@ -155,7 +155,7 @@ pub use image::{
     Broker, BrokerList, Cluster as ClusterImage, Controller, Features, Image, Partition, PartitionView, Progress,
     Provenance, Quorum, State, Topic, Topics, Voter, VoterSet,
 };
-pub use log::{BaseSnapshot, Log, LogOptions, Moment, ServerProperties, Trust};
+pub use log::{BaseSnapshot, Log, LogOptions, Moment, ServerProperties, TrustMode};
 pub use model::{FieldChange, Id, Kind, Object, Value, ids};
 pub use plan::{Action, Assessment, Condition, FileEdit, Plan, Safety, Step, assess, plan};
 pub use predict::{Loss, ReplicaFate, ReplicaLoss};

@@ -53,7 +53,7 @@ fn changed_partition_takes_no_more_memory() {
     let state = State::read(log);
     let taken = HEAP.current_usage() - before;
     let all = state.image().topics().iter().flat_map(|topic| topic.partitions());
-    let changed = all.filter(|partition| partition.last() != partition.created()).count();
+    let changed = all.filter(|partition| partition.last_record() != partition.creation_record()).count();
     assert_eq!(changed, (topics * partitions) as usize);
     let per_partition = taken as f64 / changed as f64;
     assert!(per_partition <= 64.0, "{per_partition:.1} bytes a partition");
@@ -77,7 +77,7 @@ fn browser_takes_at_most_25_bytes_per_partition() {
     let before = HEAP.current_usage();
     let mut browser = HeadlessApp::new(state);
     // The diagnosis and the past of the nodes each replay the log into an image of their own, and free it again.
-    browser.finish();
+    browser.wait_for_screen();
     let mut over_budget = Vec::new();
     for (keys, seen) in [
         ("", "Brokers: "),
@@ -101,9 +101,9 @@ fn browser_takes_at_most_25_bytes_per_partition() {
             is_named = c == '<' || is_named && c != '>';
             !is_named
         }) {
-            browser.press(key).finish();
+            browser.press(key).wait_for_screen();
         }
-        let screen = browser.finish();
+        let screen = browser.wait_for_screen();
         assert!(screen.contains(seen), "{keys}:\n{screen}");
         let per_partition = |bytes: usize| {
             let own = bytes.saturating_sub(before).saturating_sub(FIXED);

@@ -127,7 +127,7 @@ pub fn recover(data: &[u8]) {
         let clusters = read().clusters;
         assert_eq!(clusters.iter().map(|cluster| cluster.nodes.len()).collect::<Vec<_>>(), [NODES.len()]);
         for node in &clusters[0].nodes {
-            assert!(!node.defects().is_damaged(), "{:?}", node.defects());
+            assert!(!node.defects().has_damage_errors(), "{:?}", node.defects());
             assert!(Startup::predict(node).events.is_empty());
         }
         let state = clusters[0].best_node().state();

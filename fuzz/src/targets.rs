@@ -10,7 +10,7 @@ use kraftlens::internal::evidence::collect;
 use kraftlens::internal::export::bundle::{BundleOptions, Contents, write_bundle};
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::writer::{BatchWriter, SnapshotWriter, segment_name, snapshot_name};
-use kraftlens::internal::log::{self, BatchHeader, Codec, Log, LogOptions, Trust};
+use kraftlens::internal::log::{self, BatchHeader, Codec, Log, LogOptions, TrustMode};
 use kraftlens::internal::model::Kind;
 use kraftlens::internal::query::table::{Filter, Table, select};
 use kraftlens::internal::query::tree::{self, Pattern, Secrets, Tree};
@@ -74,12 +74,12 @@ fn choice(data: &[u8]) -> Option<(u8, &[u8])> {
 fn options(choice: u8) -> LogOptions {
     LogOptions {
         trust: match choice & 3 {
-            1 => Trust::Untrusted,
-            2 => Trust::AsKafka,
-            _ => Trust::default(),
+            1 => TrustMode::AllReadable,
+            2 => TrustMode::AsKafka,
+            _ => TrustMode::default(),
         },
-        max_batch: 1 << 20,
-        max_expanded: 4 << 20,
+        max_batch_bytes: 1 << 20,
+        decompression_budget: 4 << 20,
         ..LogOptions::default()
     }
 }
@@ -406,7 +406,7 @@ pub fn record(value: &[u8]) {
     let by_schema = dynamic::decode(schemas, value);
     match (&typed, &by_schema) {
         (Ok(_), Ok(d)) => assert!(d.leftover.is_empty()),
-        (Err(record::ParseError::Leftover(_, _, left)), Ok(d)) => assert_eq!(*left, d.leftover),
+        (Err(record::ParseError::TrailingBytes(_, _, left)), Ok(d)) => assert_eq!(*left, d.leftover),
         (Err(_), Err(_)) => {}
         _ => panic!("typed {typed:?}, by schema {by_schema:?}"),
     }
@@ -418,8 +418,8 @@ pub fn record(value: &[u8]) {
         Some(tags) => {
             let (data, mut exact) =
                 (by_schema.as_ref().expect("a template writes only sound records").data, String::new());
-            json::JsonWriter { exact: true, redact: None }.fields(&data, &mut exact);
-            assert_eq!((&planned, tags), (&exact, data.known_tags()));
+            json::JsonWriter { is_lossless: true, redact: None }.fields(&data, &mut exact);
+            assert_eq!((&planned, tags), (&exact, data.known_tag_mask()));
             assert_eq!(Some(planned), as_kafka.ok().map(|record| json::struct_json(&record.data)));
         }
     }
@@ -443,7 +443,7 @@ fn check_struct(data: &dynamic::Struct<'_>) {
             check_struct(&inner);
         }
     }
-    data.unknown_tags(&mut |tag, span| {
+    data.for_each_unknown_tag(&mut |tag, span| {
         assert!(span.end <= outer.end, "tag {tag} at {span:?}");
     });
 }
@@ -504,7 +504,7 @@ pub fn schema(data: &[u8]) {
     };
     let loaded = match schema::load(text) {
         Ok(schema::SchemaFile::Records(loaded)) => loaded,
-        Ok(schema::SchemaFile::Other(what)) => return assert!(!what.is_empty()),
+        Ok(schema::SchemaFile::NotASchema(what)) => return assert!(!what.is_empty()),
         Err(error) => return assert!(!error.to_string().is_empty()),
     };
     let schemas = Schemas::builtin().with_supplied(loaded.clone());
@@ -616,7 +616,7 @@ pub fn bundle(data: &[u8]) {
         bytes.truncate(bytes.len() * usize::from(choice >> 3) / 32);
         std::fs::write(&path, &bytes).expect("a temporary file");
         let evidence = collect(&[path], &[], &LogOptions::default());
-        let is_damaged = |node: &Arc<kraftlens::Node>| node.defects().is_damaged();
+        let is_damaged = |node: &Arc<kraftlens::Node>| node.defects().has_damage_errors();
         assert!(
             !evidence.unreadable.is_empty() || evidence.clusters.iter().all(|all| all.nodes.iter().any(is_damaged))
         );

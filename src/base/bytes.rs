@@ -32,22 +32,22 @@ pub enum CursorErrorKind {
     },
     /// A varint with more bytes than its type allows.
     #[error("varint longer than its type")]
-    LongVarint,
+    VarintTooLong,
     /// A varint beyond the range of what it represents.
     #[error("varint {0} is out of range")]
-    BigVarint(u32),
+    VarintOutOfRange(u32),
     /// A length below the valid range.
     #[error("invalid length {0}")]
     BadLength(i64),
     /// Null in a non-nullable field.
     #[error("null in a non-nullable field")]
-    Null,
+    UnexpectedNull,
     /// A string longer than 32767 bytes.
     #[error("string of {0} bytes exceeds the limit of 32767")]
     LongString(u32),
     /// A tagged field whose value does not match its declared size.
     #[error("tagged field {tag} declares {} but uses {used}", counted(*.size, "byte", "bytes"))]
-    TagSize {
+    TagSizeMismatch {
         /// The field's tag.
         tag: u32,
         /// The declared size in bytes.
@@ -60,10 +60,10 @@ pub enum CursorErrorKind {
     TagNotInVersion(u32),
     /// Tags that are not in ascending order.
     #[error("tagged field {0} is out of order")]
-    TagOrder(u32),
+    TagOutOfOrder(u32),
     /// An unknown version of a nested struct.
     #[error("version {0} is unknown")]
-    Version(i16),
+    UnknownVersion(i16),
 }
 
 /// The result of a read.
@@ -197,7 +197,7 @@ impl<'a> Cursor<'a> {
                 return Ok((value, self.rest));
             }
         }
-        Err(CursorError { position: start, kind: CursorErrorKind::LongVarint })
+        Err(CursorError { position: start, kind: CursorErrorKind::VarintTooLong })
     }
 
     /// A zigzag varint of at most 5 bytes.
@@ -233,7 +233,7 @@ impl<'a> Cursor<'a> {
                 return Ok((value >> 1) as i64 ^ ((value & 1) as i64).wrapping_neg());
             }
         }
-        Err(CursorError { position: start, kind: CursorErrorKind::LongVarint })
+        Err(CursorError { position: start, kind: CursorErrorKind::VarintTooLong })
     }
 }
 
@@ -290,7 +290,10 @@ mod tests {
         assert_eq!(Cursor::new(&[0x01]).varint(), Ok(-1));
         assert_eq!(Cursor::new(&[0x1a]).varint(), Ok(13));
         let long = [0xff; 11];
-        assert_eq!(Cursor::new(&long).varlong(), Err(CursorError { position: 0, kind: CursorErrorKind::LongVarint }));
+        assert_eq!(
+            Cursor::new(&long).varlong(),
+            Err(CursorError { position: 0, kind: CursorErrorKind::VarintTooLong })
+        );
         for value in [0, -1, 1, i64::MIN, i64::MAX, 1 << 40] {
             let mut out = Vec::new();
             put_varlong(&mut out, value);

@@ -92,13 +92,13 @@ impl Uuid {
 
     /// The 22 characters of base64url that Kafka prints, written to a buffer.
     pub(crate) fn encode(self, text: &mut [u8; 22]) -> &str {
-        self.write(text);
+        self.write_base64(text);
         std::str::from_utf8(text).unwrap_or_default()
     }
 
     /// Like [`Self::encode`], but only fills the buffer.
     #[inline]
-    pub(crate) fn write(self, text: &mut [u8; 22]) {
+    pub(crate) fn write_base64(self, text: &mut [u8; 22]) {
         /// Two characters for each value of twelve bits.
         static PAIRS: [[u8; 2]; 4096] = {
             let digits = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";

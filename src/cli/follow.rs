@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 pub(crate) struct FollowSession {
-    pub(crate) followed: LiveState,
+    pub(crate) live_state: LiveState,
     /// Set by SIGINT or SIGTERM.
     interrupted: Arc<AtomicBool>,
 }
@@ -24,12 +24,12 @@ impl FollowSession {
         if common.as_kafka {
             return Err(usage("--as-kafka simulates a restart and cannot be used with --follow"));
         }
-        let options = LogOptions { base, ..common.options() };
+        let options = LogOptions { base, ..common.log_options() };
         let followed = LiveState::new(&common.resolve_copy(path)?, options)?;
         let interrupted = Arc::new(AtomicBool::new(false));
         set_on_interrupt(SIGINT, &interrupted)?;
         set_on_interrupt(SIGTERM, &interrupted)?;
-        Ok(Self { followed, interrupted })
+        Ok(Self { live_state: followed, interrupted })
     }
 
     /// Waits for new records; None when it is time to stop.
@@ -38,7 +38,7 @@ impl FollowSession {
             if self.interrupted.load(Ordering::Relaxed) {
                 return Ok(None);
             }
-            match self.followed.poll()? {
+            match self.live_state.poll()? {
                 Some(update) => return Ok(Some(update)),
                 None if wait_unless_stdout_closed(LiveState::POLL_INTERVAL) => {}
                 None => return Ok(None),
@@ -48,7 +48,7 @@ impl FollowSession {
 
     /// Whether the log has reached this offset.
     pub(crate) fn is_past(&self, offset: Option<Offset>) -> bool {
-        let end = self.followed.log().log_end();
+        let end = self.live_state.log().log_end();
         offset.is_some_and(|offset| end.is_some_and(|end| end > offset))
     }
 }

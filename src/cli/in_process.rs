@@ -1,7 +1,7 @@
 //! Runs a command inside this process, for fuzzing.
 
 use super::output::console::Console;
-use super::{Cli, command, first_path, is_text, outcome, run_with_warnings};
+use super::{Cli, command, first_path, is_text_format, outcome, run_with_warnings};
 use clap::{ArgMatches, FromArgMatches as _};
 
 /// A command line that is parsed once and run many times.
@@ -26,8 +26,9 @@ impl InProcessCommand {
         let (mut out, mut err) = (Vec::new(), Vec::new());
         let mut console = Console::new(&mut out, &mut err, true);
         let common = cli.common.clone();
-        let answer =
-            cli.resolve_at(first_path(&self.0)).and_then(|()| run_with_warnings(cli, is_text(&self.0), &mut console));
+        let answer = cli
+            .resolve_at(first_path(&self.0))
+            .and_then(|()| run_with_warnings(cli, is_text_format(&self.0), &mut console));
         common.print_notes(console.err);
         outcome::finish(answer, self.0.subcommand_name().unwrap_or_default(), common.strict, console.err);
         Ok([out, err])

@@ -26,7 +26,7 @@ use outcome::{CommandResult, Failure, Outcome};
 use output::console::Console;
 use output::messages::WarningWriter;
 use output::pager::Pager;
-use output::pipe::{DiscardingWriter, ignore_closed};
+use output::pipe::{DiscardingWriter, ignore_broken_pipe};
 use std::ffi::OsString;
 use std::io::{BufWriter, IsTerminal as _};
 use std::path::Path;
@@ -104,18 +104,22 @@ fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u
     let is_at_misplaced = cli.command.is_some() && cli.at.at.is_some();
     let resolved = cli.common.load_schemas().map_err(Failure::from).and_then(|()| cli.resolve_at(first_path(&matches)));
     let common = cli.common.clone();
-    let is_paged = console.is_terminal && !common.no_pager && is_finite(&matches);
+    let is_paged = console.is_terminal && !common.no_pager && has_finite_output(&matches);
     let mut pager = Pager::new(&mut *console.out, is_paged);
     common.is_output_discarded.store(common.quiet, Ordering::Relaxed);
-    let outlives_reader = outcome::has_verdict(name) && is_finite(&matches) || name == "apply";
-    let mut out = DiscardingWriter { out: &mut pager, is_discarded: &common.is_output_discarded, outlives_reader };
+    let outlives_reader = outcome::has_verdict(name) && has_finite_output(&matches) || name == "apply";
+    let mut out = DiscardingWriter {
+        out: &mut pager,
+        is_discarded: &common.is_output_discarded,
+        ignores_broken_pipe: outlives_reader,
+    };
     let mut paged = Console { out: &mut out, err: &mut *console.err, ..*console };
     let answer = match resolved {
         Ok(()) if is_at_misplaced => Err(outcome::usage("--at goes after the command")),
-        Ok(()) => run_with_warnings(cli, is_text(&matches), &mut paged),
+        Ok(()) => run_with_warnings(cli, is_text_format(&matches), &mut paged),
         Err(error) => Err(error),
     };
-    let ended = ignore_closed(pager.finish());
+    let ended = ignore_broken_pipe(pager.finish());
     let answer = answer.and_then(|outcome| Ok(ended.map(|()| outcome)?));
     let is_usage_error = |error: &Error| error.is_not_found() || matches!(error.kind(), ErrorKind::Usage(_));
     let is_misplaced = matches!(&answer, Err(Failure::Error(error)) if is_usage_error(error));
@@ -179,7 +183,7 @@ fn handle_parse_error(mut error: clap::Error, name: &str, tokens: &[String], con
 }
 
 /// Whether the output is finite, so that it can be paged.
-fn is_finite(matches: &ArgMatches) -> bool {
+fn has_finite_output(matches: &ArgMatches) -> bool {
     let Some((name, command)) = matches.subcommand() else {
         return false;
     };
@@ -199,7 +203,7 @@ fn run_with_warnings(cli: Cli, is_text: bool, console: &mut Console<'_>) -> Comm
 }
 
 /// Whether the output is our own text format.
-fn is_text(matches: &ArgMatches) -> bool {
+fn is_text_format(matches: &ArgMatches) -> bool {
     let Some((_, command)) = matches.subcommand() else {
         return true;
     };

@@ -9,7 +9,7 @@ use std::path::Path;
 
 const EXIT_OK: u8 = 0;
 /// A negative answer, such as a difference or a refusal.
-const EXIT_FOUND: u8 = 1;
+const EXIT_NEGATIVE_VERDICT: u8 = 1;
 /// Wrong usage, unreadable input, an object that is not there, `--strict`.
 pub(crate) const EXIT_ERROR: u8 = 2;
 
@@ -21,7 +21,7 @@ pub(crate) struct Outcome {
     /// Whether part of the request failed; the error is already on stderr.
     pub(crate) failed: bool,
     /// Whether the answer is negative (a difference, a problem, a refusal), which gives exit status 1.
-    pub(crate) negative: bool,
+    pub(crate) is_negative_verdict: bool,
 }
 
 impl Outcome {
@@ -32,8 +32,9 @@ impl Outcome {
 
     /// The verdict of a check on a state with these defects. A positive one does not count if data is unreadable.
     pub(crate) fn verdict(defects: &Defects, negative: bool) -> Self {
-        let is_damaged = defects.counts().any(|(code, severity, _)| severity == Severity::Error && code.is_damage());
-        Self { negative, failed: is_damaged && !negative, ..Self::new(defects) }
+        let is_damaged =
+            defects.counts().any(|(code, severity, _)| severity == Severity::Error && code.is_data_damage());
+        Self { is_negative_verdict: negative, failed: is_damaged && !negative, ..Self::new(defects) }
     }
 
     /// Not answered.
@@ -80,7 +81,7 @@ pub(crate) fn usage(message: impl Into<String>) -> Failure {
 pub(crate) fn finish(result: CommandResult, command: &str, is_strict: bool, err: &mut dyn Write) -> u8 {
     match result {
         Ok(outcome) => exit_status(&outcome, is_strict, err),
-        Err(Failure::Write(error)) if error.kind() == io::ErrorKind::BrokenPipe => status_when_closed(command),
+        Err(Failure::Write(error)) if error.kind() == io::ErrorKind::BrokenPipe => broken_pipe_status(command),
         Err(Failure::Write(error)) => {
             let _ = writeln!(err, "kraftlens: output: {error}");
             EXIT_ERROR
@@ -101,7 +102,7 @@ pub(crate) fn has_verdict(command: &str) -> bool {
 }
 
 /// The exit status of a command that a closed pipe has stopped.
-fn status_when_closed(command: &str) -> u8 {
+fn broken_pipe_status(command: &str) -> u8 {
     /// As if killed by SIGPIPE.
     const INTERRUPTED: u8 = 141;
     const VIEW_COMMANDS: &[&str] =
@@ -163,12 +164,12 @@ pub(crate) fn print_error(error: &Error, err: &mut dyn Write) {
 pub(crate) fn report_damage(defects: &Defects, err: &mut dyn Write) -> bool {
     let severities = [Severity::Error, Severity::Warning];
     let first =
-        |severity| defects.stored().iter().find(|defect| defect.severity == severity && defect.code.is_damage());
+        |severity| defects.stored().iter().find(|defect| defect.severity == severity && defect.code.is_data_damage());
     let Some(worst) = severities.into_iter().find_map(first) else {
         return false;
     };
     let describe_others = |severity| {
-        let counts = defects.counts().filter(|(code, level, _)| *level == severity && code.is_damage());
+        let counts = defects.counts().filter(|(code, level, _)| *level == severity && code.is_data_damage());
         let count = counts.map(|(.., count)| count).sum::<u64>().saturating_sub(u64::from(severity == worst.severity));
         (count > 0).then(|| format!("{} more {severity}{}", Thousands(count), if count == 1 { "" } else { "s" }))
     };
@@ -191,7 +192,7 @@ fn exit_status(outcome: &Outcome, is_strict: bool, err: &mut dyn Write) -> u8 {
     }
     match outcome {
         Outcome { failed: true, .. } => EXIT_ERROR,
-        Outcome { negative: true, .. } => EXIT_FOUND,
+        Outcome { is_negative_verdict: true, .. } => EXIT_NEGATIVE_VERDICT,
         _ => EXIT_OK,
     }
 }

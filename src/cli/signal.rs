@@ -11,11 +11,11 @@ pub(super) fn set_on_interrupt(signal: i32, flag: &Arc<AtomicBool>) -> std::io::
 }
 
 #[cfg(unix)]
-const TRUNCATED: &[u8] =
+const TRUNCATED_MESSAGE: &[u8] =
     b"kraftlens: a file was truncated while it was being read\nhint: try again with --no-mmap, or on a copy\n";
 
 #[cfg(all(unix, feature = "tui"))]
-const ABORTED: &[u8] = b"kraftlens: killed, probably because memory ran out\n";
+const ABORTED_MESSAGE: &[u8] = b"kraftlens: killed, probably because memory ran out\n";
 
 /// Installs both handlers. SIGBUS exits with status 2.
 #[cfg(unix)]
@@ -53,7 +53,7 @@ fn report_truncated_input() {
         crate::tui::stop_drawing();
         crate::tui::restore_terminal();
     }
-    write_stderr(TRUNCATED);
+    write_stderr(TRUNCATED_MESSAGE);
     signal_hook::low_level::exit(i32::from(super::outcome::EXIT_ERROR));
 }
 
@@ -79,7 +79,7 @@ fn park_other_threads() {
 #[cfg(all(unix, feature = "tui"))]
 fn restore_terminal_on_abort() {
     if crate::tui::restore_terminal() {
-        write_stderr(ABORTED);
+        write_stderr(ABORTED_MESSAGE);
     }
     let _ = signal_hook::low_level::emulate_default_handler(signal_hook::consts::SIGABRT);
 }

@@ -24,7 +24,7 @@ fn advise_on_circumstance(circumstance: &Circumstance, defect: &Defect) -> Strin
         Circumstance::RenamedSnapshot => {
             format!("unless the clocks of the controllers differ by that much, it was renamed: {MOVE_AWAY}")
         }
-        Circumstance::EarlierState => {
+        Circumstance::HistoricalStateOnly => {
             "choose a later time or offset: the files do not have the full state at this one".to_owned()
         }
         Circumstance::DeletedSnapshot(name) => {
@@ -34,7 +34,7 @@ fn advise_on_circumstance(circumstance: &Circumstance, defect: &Defect) -> Strin
         Circumstance::VotersDiffer => {
             "compare controller.quorum.voters of all nodes: with two lists two leaders are possible".to_owned()
         }
-        Circumstance::ControllerDropped => {
+        Circumstance::LacksControllerRecord => {
             "restart each of these controllers that still exists, before the next upgrade".to_owned()
         }
     }

@@ -64,7 +64,7 @@ impl Cause {
         match self.nodes.as_slice() {
             _ if cluster.nodes.len() == 1 || matches!(self.scope, Scope::Quorum | Scope::State) => summary.clone(),
             nodes if nodes.len() == cluster.nodes.len() => format!("on every node, {summary}"),
-            nodes => format!("on {}, {summary}", cluster.names(nodes)),
+            nodes => format!("on {}, {summary}", cluster.node_names(nodes)),
         }
     }
 
@@ -73,8 +73,9 @@ impl Cause {
     pub(crate) fn describe(&self, cluster: &Cluster, offline: u64) -> String {
         let mut text = sentence(&self.title(cluster));
         if let Some(own) = self.problem.consequence(ConsequenceKind::Offline) {
-            let all = offline.max(own.partitions);
-            let name = own.first.as_ref().filter(|_| all == 1).map_or_else(String::new, |name| format!(": {name}"));
+            let all = offline.max(own.partition_count);
+            let name =
+                own.first_partition.as_ref().filter(|_| all == 1).map_or_else(String::new, |name| format!(": {name}"));
             text.push_str(&format!(" {} offline{name}.", counted(Thousands(all), "partition is", "partitions are")));
         }
         text
@@ -92,8 +93,8 @@ impl Cause {
         let is_named = |(location, why): &(Location, String)| {
             *location == own.location && (location.file.is_some() || *why == own.summary)
         };
-        if other.because.as_ref().is_some_and(is_named) && self.needs_action() {
-            return own.because.is_none() || own.code == other.code;
+        if other.caused_by.as_ref().is_some_and(is_named) && self.needs_action() {
+            return own.caused_by.is_none() || own.code == other.code;
         }
         // A rule reports all its objects in one problem, and what needs no action explains nothing that does.
         if own.affected.is_some()
@@ -112,13 +113,13 @@ impl Cause {
         });
         let is_same_cut = own.code == Code::MissingEnd && matches!(other.code, Code::TruncatedBatch | Code::ZeroTail)
             || (own.code, own.severity, other.code) == (Code::ZeroTail, Severity::Error, Code::MissingEnd);
-        let lacks_history = own.code == Code::HistoryMissing && other.kafka.is_none();
+        let lacks_history = own.code == Code::HistoryMissing && other.kafka_behavior.is_none();
         is_same_kind || self.needs_action() && (is_same_file || is_same_cut || lacks_history)
     }
 }
 
 /// Puts each problem under the first earlier one that explains it.
-pub(super) fn group(all: impl IntoIterator<Item = Cause>) -> Vec<Cause> {
+pub(super) fn group_by_cause(all: impl IntoIterator<Item = Cause>) -> Vec<Cause> {
     let mut causes: Vec<Cause> = Vec::new();
     for next in all {
         let is_near = |cause: &Cause| cause.nodes == next.nodes || next.scope == Scope::State;
@@ -131,7 +132,7 @@ pub(super) fn group(all: impl IntoIterator<Item = Cause>) -> Vec<Cause> {
 }
 
 /// Reports a cause that several nodes share only once.
-pub(super) fn merge_nodes(all: Vec<Cause>) -> Vec<Cause> {
+pub(super) fn merge_across_nodes(all: Vec<Cause>) -> Vec<Cause> {
     let mut causes: Vec<Cause> = Vec::new();
     for mut next in all {
         let is_same = |cause: &&mut Cause| {

@@ -27,7 +27,9 @@ pub(super) fn open_earliest(log: &Log) -> Option<Arc<Log>> {
 /// Whether the log or a snapshot is damaged. The small files beside them do not affect the history.
 pub(super) fn has_damaged_records(problems: &Defects) -> bool {
     let errors = problems.counts().filter(|(_, severity, _)| *severity == Severity::Error);
-    errors.map(|(code, ..)| code).any(|code| code.is_damage() && !matches!(code, Code::NoIdentity | Code::BadSideFile))
+    errors
+        .map(|(code, ..)| code)
+        .any(|code| code.is_data_damage() && !matches!(code, Code::NoIdentity | Code::BadSideFile))
 }
 
 /// Runs all checks of a node's metadata directory. `replayed` is its state as read from [`open_earliest`].
@@ -51,7 +53,7 @@ pub(super) fn check_files(node: &Node, replayed: Option<&State>, options: &Diagn
     if let Some(missing) = node.log.find_missing_records().filter(|_| has_only_empty_files(&node.log)) {
         let summary = "every file in the metadata directory is empty, so this copy is useless".to_owned();
         let fix = Fix::new("find another copy; do not repair these files");
-        let defect = Defect { summary, kafka: None, ..missing.clone() };
+        let defect = Defect { summary, kafka_behavior: None, ..missing.clone() };
         return [Problem::without_advice(defect).fix(fix)].into_iter().collect();
     }
     problems.convert()
@@ -112,8 +114,8 @@ pub(super) fn rank_problems(problems: &Problems, election: &Election<'_>, node: 
             let name = path.file_name().unwrap_or_default().display();
             problem.details.push(("keep".to_owned(), format!("{name}: it has more of the state than the newer one")));
         }
-        for other in all.iter_mut().filter(|other| is_hidden_by(other, &problem, event)) {
-            other.because = Some((problem.location.clone(), problem.summary.clone()));
+        for other in all.iter_mut().filter(|other| is_symptom_of(other, &problem, event)) {
+            other.caused_by = Some((problem.location.clone(), problem.summary.clone()));
         }
         first.push(problem);
     }
@@ -122,12 +124,12 @@ pub(super) fn rank_problems(problems: &Problems, election: &Election<'_>, node: 
         let damage =
             in_archive.iter().find(|damage| damage.location.file == problem.location.file && *damage != problem);
         if let Some(damage) = damage.filter(|_| problem.code != Code::BadArchive) {
-            problem.because = Some((damage.location.clone(), damage.summary.clone()));
+            problem.caused_by = Some((damage.location.clone(), damage.summary.clone()));
         }
-        allow_for_refetch(problem, election, node);
+        downgrade_if_refetchable(problem, election, node);
         let is_truncated = problem.effect == Some(StartupEffect::Truncates) && problem.severity == Severity::Error;
         if let Some((from, _)) = problem.lost.as_ref().and_then(|lost| lost.offsets).filter(|_| is_truncated) {
-            problem.details.extend(objects_at_risk(&election.cluster.nodes[node], from, None));
+            problem.details.extend(at_risk_detail(&election.cluster.nodes[node], from, None));
         }
     }
     first.sort_by_key(|problem| problem.code != Code::BadArchive);
@@ -135,13 +137,13 @@ pub(super) fn rank_problems(problems: &Problems, election: &Election<'_>, node: 
 }
 
 /// A detail row with what administrators set in a node's records from an offset on.
-pub(super) fn objects_at_risk(node: &Node, from: Offset, other: Option<&State>) -> Option<(String, String)> {
+pub(super) fn at_risk_detail(node: &Node, from: Offset, other: Option<&State>) -> Option<(String, String)> {
     let objects: Vec<String> = lost_objects(node, from, other).into_iter().rev().collect();
     (!objects.is_empty()).then(|| ("at risk".to_owned(), join_and(&objects)))
 }
 
 /// Whether `other` is only what the damage of `problem` looks like from further on.
-fn is_hidden_by(other: &Problem, problem: &Problem, event: &StartupEvent) -> bool {
+fn is_symptom_of(other: &Problem, problem: &Problem, event: &StartupEvent) -> bool {
     let last = |lost: &Option<DataLoss>| Some(lost.as_ref()?.offsets?.1);
     match (problem.code, other.code) {
         (Code::CrcMismatch | Code::NotABatch, Code::NotABatch) => other.location.file == problem.location.file,
@@ -149,15 +151,16 @@ fn is_hidden_by(other: &Problem, problem: &Problem, event: &StartupEvent) -> boo
             last(&other.lost).is_some_and(|end| Some(end) <= last(&event.lost))
         }
         (Code::NoFooter, Code::StateBeforeUnknown) => true,
-        (Code::MisnamedFile, Code::MissingEnd) => {
-            other.rename.as_ref().is_some_and(|(from, _)| Some(from.as_path()) == problem.location.file.as_deref())
-        }
+        (Code::MisnamedFile, Code::MissingEnd) => other
+            .suggested_rename
+            .as_ref()
+            .is_some_and(|(from, _)| Some(from.as_path()) == problem.location.file.as_deref()),
         _ => false,
     }
 }
 
 /// Records that a node truncates or lacks are not lost if it can fetch them again.
-fn allow_for_refetch(problem: &mut Problem, election: &Election<'_>, node: NodeRef) {
+fn downgrade_if_refetchable(problem: &mut Problem, election: &Election<'_>, node: NodeRef) {
     let is_truncated = problem.effect == Some(StartupEffect::Truncates);
     if !is_truncated && problem.code != Code::MissingEnd {
         return;
@@ -173,10 +176,10 @@ fn allow_for_refetch(problem: &mut Problem, election: &Election<'_>, node: NodeR
     if is_truncated && is_observer && (is_covered || !cluster.absent_voters().is_empty()) || is_covered && !is_truncated
     {
         problem.severity = problem.severity.min(Severity::Warning);
-        problem.kafka = Some("fetches the missing records from the leader again".to_owned());
+        problem.kafka_behavior = Some("fetches the missing records from the leader again".to_owned());
     } else if !is_truncated && (is_observer || cluster.absent_voters().iter().any(|id| Some(*id) != own.id())) {
-        let alone = problem.kafka.take();
-        problem.kafka =
+        let alone = problem.kafka_behavior.take();
+        problem.kafka_behavior =
             alone.map(|alone| format!("fetches the records again if the leader has them; otherwise it {alone}"));
     }
 }

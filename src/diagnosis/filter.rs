@@ -13,9 +13,9 @@ pub(crate) struct Filter {
     /// Show only these scopes; empty means all.
     pub scopes: Vec<Scope>,
     /// Show only causes that have one of these codes, as their own or as that of a symptom; empty means all.
-    pub only: BTreeSet<String>,
+    pub only_codes: BTreeSet<String>,
     /// Hide causes with these codes.
-    pub ignored: BTreeSet<String>,
+    pub ignored_codes: BTreeSet<String>,
     /// Hide what was accepted. For the objects of rules, give it to [`diagnose`](super::diagnose) as well.
     pub baseline: Baseline,
 }
@@ -25,17 +25,17 @@ impl Filter {
         let consequences = cause.problem.consequences.iter().filter_map(Consequence::code);
         let mut codes = cause.problems().map(|problem| problem.code).chain(consequences);
         (self.scopes.is_empty() || self.scopes.contains(&cause.scope))
-            && (self.only.is_empty() || codes.any(|code| self.only.contains(code.as_str())))
-            && !self.dismisses(cause, cluster)
+            && (self.only_codes.is_empty() || codes.any(|code| self.only_codes.contains(code.as_str())))
+            && !self.is_suppressed(cause, cluster)
     }
 
     /// Whether the user has said that they know of this cause.
-    pub(crate) fn dismisses(&self, cause: &Cause, cluster: &Cluster) -> bool {
-        self.ignored.contains(cause.problem.code.as_str()) || self.accepts(cause, cluster)
+    pub(crate) fn is_suppressed(&self, cause: &Cause, cluster: &Cluster) -> bool {
+        self.ignored_codes.contains(cause.problem.code.as_str()) || self.is_in_baseline(cause, cluster)
     }
 
     /// Whether the baseline has the cause with all its symptoms.
-    pub(crate) fn accepts(&self, cause: &Cause, cluster: &Cluster) -> bool {
+    pub(crate) fn is_in_baseline(&self, cause: &Cause, cluster: &Cluster) -> bool {
         let is_listed =
             |problem: &Problem| self.baseline.contains(problem.code, &baseline_key(problem, cause, cluster));
         cause.problem.affected.is_none() && cause.problems().filter(|problem| problem.affected.is_none()).all(is_listed)
@@ -63,7 +63,7 @@ fn baseline_key(problem: &Problem, cause: &Cause, cluster: &Cluster) -> String {
     let ids: Vec<String> = cause.nodes.iter().filter_map(|&node| Some(cluster.nodes[node].id()?.to_string())).collect();
     if cause.scope == Scope::Quorum || location.file.is_none() {
         problem.summary.clone()
-    } else if problem.code.is_damage() && !ids.is_empty() {
+    } else if problem.code.is_data_damage() && !ids.is_empty() {
         format!("node {}, {location}", ids.join(" and "))
     } else {
         location.to_string()

@@ -11,33 +11,45 @@ const LINKS: &[Link] = {
     use Code::*;
     &[
         // Between rules.
-        (&[Code::SERVER_PROPERTIES, Code::LOST_MAJORITY, Code::UNFOLLOWED_LEADER], &[Code::FAILED_ELECTIONS], always),
-        (&[Code::BROKER_DOWN, Code::UNREGISTERED_BROKER], &[Code::UNAVAILABLE_PARTITION], leads_all),
-        (&[Code::RECOVERING_PARTITION], &[Code::UNDER_REPLICATED_PARTITION], has_all_objects),
+        (
+            &[Code::SERVER_PROPERTIES, Code::LOST_MAJORITY, Code::LEADER_WITHOUT_FOLLOWERS],
+            &[Code::FAILED_ELECTIONS],
+            always,
+        ),
+        (&[Code::BROKER_DOWN, Code::UNREGISTERED_BROKER], &[Code::UNAVAILABLE_PARTITION], leads_symptom_partitions),
+        (&[Code::RECOVERING_PARTITION], &[Code::UNDER_REPLICATED_PARTITION], covers_symptom_objects),
         (
             &[Code::LOST_DIRECTORY, Code::REMOVED_DIRECTORY],
             &[Code::UNDER_REPLICATED_PARTITION, Code::OFFLINE_PARTITION],
-            has_all_objects,
+            covers_symptom_objects,
         ),
         (&[Code::UNDER_MIN_ISR], &[Code::UNDER_REPLICATED_PARTITION], |cause, _| {
             cause.problem.consequence(ConsequenceKind::TooFewReplicas).is_none()
         }),
         // Between nodes.
-        (&[DamagedHeader], &[], |cause, symptom| symptom.scope == Scope::Files && is_on_its_nodes(cause, symptom)),
-        (&[ReformattedVoter, StandaloneVoter], &[ClusterIdMismatch, Code::REPLACED_VOTER_DIRECTORY], is_on_its_nodes),
+        (&[DamagedHeader], &[], |cause, symptom| symptom.scope == Scope::Files && covers_symptom_nodes(cause, symptom)),
+        (
+            &[ReformattedVoter, StandaloneVoter],
+            &[ClusterIdMismatch, Code::REPLACED_VOTER_DIRECTORY],
+            covers_symptom_nodes,
+        ),
         (&[ReformattedVoter, StandaloneVoter], &[TooFewVoters], always),
-        (&[ReformattedVoter, StandaloneVoter, RecordsAtRisk, EmptyVoter], &[EmptyVoter, NoIdentity], is_on_its_nodes),
-        (&[DuplicateNodeId], &[Code::SERVER_PROPERTIES], is_on_its_nodes),
+        (
+            &[ReformattedVoter, StandaloneVoter, RecordsAtRisk, EmptyVoter],
+            &[EmptyVoter, NoIdentity],
+            covers_symptom_nodes,
+        ),
+        (&[DuplicateNodeId], &[Code::SERVER_PROPERTIES], covers_symptom_nodes),
         (&[TooFewVoters], &[NoIdentity], |cause, _| cause.needs_action()),
         (&[ClusterIdMismatch], &[NeverElected], always),
-        (&[ClusterIdMismatch], &[EmptyVoter], is_on_its_nodes),
-        (&[VoterListsDiffer], &[SideFileMismatch, UnregisteredNode], is_on_its_nodes),
+        (&[ClusterIdMismatch], &[EmptyVoter], covers_symptom_nodes),
+        (&[VoterListsDiffer], &[SideFileMismatch, UnregisteredNode], covers_symptom_nodes),
         // That some nodes have less than others hardly matters if none has it all.
         (&[MissingEnd], &[RecordsAtRisk], |cause, symptom| {
-            is_error(cause) && is_on_its_nodes(cause, symptom) && cause.nodes.len() > symptom.nodes.len()
+            is_error(cause) && covers_symptom_nodes(cause, symptom) && cause.nodes.len() > symptom.nodes.len()
         }),
         // Between files, log directories and the state.
-        (&[AbsentDirectory], &[NoIdentity], |cause, symptom| is_error(cause) && is_on_its_nodes(cause, symptom)),
+        (&[AbsentDirectory], &[NoIdentity], |cause, symptom| is_error(cause) && covers_symptom_nodes(cause, symptom)),
         (
             &[MetadataBehindData],
             &[MetadataBehindData, OrphanDirectory, RecreatedTopic, NotAReplica, MissingReplica],
@@ -46,12 +58,12 @@ const LINKS: &[Link] = {
         (&[SnapshotDiffers], &[SnapshotsDisagree, Code::UNREGISTERED_BROKER], always),
         (&[Code::ELR_WITHOUT_FEATURE], &[VersionAheadOfLevel], |cause, _| is_error(cause)),
         (&[Code::CONFLUENT_SERVER], &[UnknownRecordType, UnknownRecordVersion, UnknownTag], always),
-        (&[], &[OrphanDirectory], |cause, symptom| cause.loses_records() && is_on_its_nodes(cause, symptom)),
+        (&[], &[OrphanDirectory], |cause, symptom| cause.loses_records() && covers_symptom_nodes(cause, symptom)),
     ]
 };
 
 /// Rules about transient conditions, which are unreliable if the end of the log is missing.
-const TRANSIENT: [Code; 6] = [
+const TRANSIENT_CODES: [Code; 6] = [
     Code::BROKER_DOWN,
     Code::OFFLINE_PARTITION,
     Code::UNDER_MIN_ISR,
@@ -61,17 +73,17 @@ const TRANSIENT: [Code; 6] = [
 ];
 
 /// The kinds of consequence under which a cause counts the partitions of another rule.
-const SYMPTOMS: [(ConsequenceKind, Code); 4] = [
+const CONSEQUENCE_CODES: [(ConsequenceKind, Code); 4] = [
     (ConsequenceKind::Offline, Code::OFFLINE_PARTITION),
-    (ConsequenceKind::TooFewInSync, Code::UNDER_MIN_ISR),
-    (ConsequenceKind::OutOfSync, Code::UNDER_REPLICATED_PARTITION),
+    (ConsequenceKind::UnderMinIsr, Code::UNDER_MIN_ISR),
+    (ConsequenceKind::UnderReplicated, Code::UNDER_REPLICATED_PARTITION),
     (ConsequenceKind::LeaderDown, Code::UNAVAILABLE_PARTITION),
 ];
 
 impl Consequence {
     /// The rule that would report these partitions if they had no known cause.
     pub fn code(&self) -> Option<Code> {
-        SYMPTOMS.iter().find(|(kind, _)| *kind == self.kind).map(|(_, code)| *code)
+        CONSEQUENCE_CODES.iter().find(|(kind, _)| *kind == self.kind).map(|(_, code)| *code)
     }
 }
 
@@ -83,22 +95,22 @@ fn is_error(cause: &Cause) -> bool {
     cause.problem.severity == Severity::Error
 }
 
-fn is_on_its_nodes(cause: &Cause, symptom: &Cause) -> bool {
+fn covers_symptom_nodes(cause: &Cause, symptom: &Cause) -> bool {
     symptom.nodes.iter().all(|node| cause.nodes.contains(node))
 }
 
 /// Whether the brokers of the cause lead all partitions of the symptom.
-fn leads_all(cause: &Cause, symptom: &Cause) -> bool {
-    let led = cause.problem.consequence(ConsequenceKind::LeaderDown).map(|led| led.partitions);
+fn leads_symptom_partitions(cause: &Cause, symptom: &Cause) -> bool {
+    let led = cause.problem.consequence(ConsequenceKind::LeaderDown).map(|led| led.partition_count);
     led.is_some() && led == symptom.problem.affected.as_ref().map(|affected| affected.count)
 }
 
-fn has_all_objects(cause: &Cause, symptom: &Cause) -> bool {
+fn covers_symptom_objects(cause: &Cause, symptom: &Cause) -> bool {
     let (Some(all), Some(some)) = (&cause.problem.affected, &symptom.problem.affected) else { return false };
     some.count <= all.count && some.objects.iter().all(|object| all.objects.iter().any(|own| own.path == object.path))
 }
 
-fn holds((causes, symptoms, condition): &Link, cause: &Cause, symptom: &Cause) -> bool {
+fn link_applies((causes, symptoms, condition): &Link, cause: &Cause, symptom: &Cause) -> bool {
     let has = |codes: &[Code], one: &Cause| codes.is_empty() || codes.contains(&one.problem.code);
     has(causes, cause) && has(symptoms, symptom) && condition(cause, symptom)
 }
@@ -109,7 +121,7 @@ pub(super) fn link_causes(mut causes: Vec<Cause>) -> Vec<Cause> {
         let symptom = causes.remove(index);
         // `link_rules` has done the problems of the state among each other.
         let mut others = causes.iter_mut().filter(|cause| cause.scope != Scope::State || symptom.scope != Scope::State);
-        match others.find(|cause| LINKS.iter().any(|link| holds(link, cause, &symptom))) {
+        match others.find(|cause| LINKS.iter().any(|link| link_applies(link, cause, &symptom))) {
             Some(cause) => {
                 if cause.needs_action() {
                     cause.problem.severity = cause.problem.severity.max(symptom.problem.severity);
@@ -129,12 +141,12 @@ pub(super) fn link_rules(problems: Vec<Problem>, defects: &Defects) -> Vec<Probl
     for link in LINKS {
         for index in 0..all.len() {
             let mut symptom = all.remove(index);
-            let mut causes = all.iter_mut().filter(|cause| cause.problem.because.is_none());
-            if symptom.problem.because.is_none()
-                && let Some(Cause { problem: cause, .. }) = causes.find(|cause| holds(link, cause, &symptom))
+            let mut causes = all.iter_mut().filter(|cause| cause.problem.caused_by.is_none());
+            if symptom.problem.caused_by.is_none()
+                && let Some(Cause { problem: cause, .. }) = causes.find(|cause| link_applies(link, cause, &symptom))
             {
-                count_under(cause, &symptom.problem);
-                demote(&mut symptom.problem, &cause.location, &cause.summary);
+                add_as_consequence(cause, &symptom.problem);
+                demote_to_symptom(&mut symptom.problem, &cause.location, &cause.summary);
             }
             all.insert(index, symptom);
         }
@@ -142,8 +154,8 @@ pub(super) fn link_rules(problems: Vec<Problem>, defects: &Defects) -> Vec<Probl
     let mut problems: Vec<Problem> = all.into_iter().map(|cause| cause.problem).collect();
     let missing_end = defects.stored().iter().find(|defect| defect.code == Code::MissingEnd && defect.lost.is_some());
     for problem in &mut problems {
-        if let Some(end) = missing_end.filter(|_| TRANSIENT.contains(&problem.code)) {
-            demote(problem, &end.location, "this may have changed in the missing records");
+        if let Some(end) = missing_end.filter(|_| TRANSIENT_CODES.contains(&problem.code)) {
+            demote_to_symptom(problem, &end.location, "this may have changed in the missing records");
         }
         // No release writes such a record at this level, so it does not reflect a controller's decision.
         let listed = problem.affected.as_ref().filter(|all| all.count == all.objects.len() as u64);
@@ -151,24 +163,24 @@ pub(super) fn link_rules(problems: Vec<Problem>, defects: &Defects) -> Vec<Probl
         let early =
             early.find(|defect| listed.is_some_and(|all| all.objects.iter().all(|o| o.location == defect.location)));
         if let Some(defect) = early.filter(|_| problem.severity == Severity::Warning) {
-            demote(problem, &defect.location, &defect.summary);
+            demote_to_symptom(problem, &defect.location, &defect.summary);
         }
     }
     problems
 }
 
 /// Adds the partitions of a symptom to the consequences of its cause, unless that has counted them itself.
-fn count_under(cause: &mut Problem, symptom: &Problem) {
-    let kind = SYMPTOMS.iter().find(|(_, code)| *code == symptom.code).map(|(kind, _)| *kind);
+fn add_as_consequence(cause: &mut Problem, symptom: &Problem) {
+    let kind = CONSEQUENCE_CODES.iter().find(|(_, code)| *code == symptom.code).map(|(kind, _)| *kind);
     if let Some((kind, affected)) =
         kind.filter(|kind| cause.consequence(*kind).is_none()).zip(symptom.affected.as_ref())
     {
         let first = affected.objects.first().map(|object| object.name.clone());
-        cause.consequences.push(Consequence { kind, partitions: affected.count, first });
+        cause.consequences.push(Consequence { kind, partition_count: affected.count, first_partition: first });
     }
 }
 
-fn demote(problem: &mut Problem, cause: &Location, reason: &str) {
+fn demote_to_symptom(problem: &mut Problem, cause: &Location, reason: &str) {
     problem.severity = Severity::Info;
-    problem.because = Some((cause.clone(), reason.to_owned()));
+    problem.caused_by = Some((cause.clone(), reason.to_owned()));
 }

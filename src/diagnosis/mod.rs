@@ -20,7 +20,7 @@ mod voter_addresses;
 pub use backup::BackupStatus;
 pub use cause::{Cause, Scope};
 pub(crate) use filter::{Filter, to_baseline};
-pub(crate) use quorum::name_voters;
+pub(crate) use quorum::format_voters;
 pub use situation::Situation;
 
 use crate::base::ids::{Offset, Timestamp};
@@ -42,14 +42,14 @@ pub struct DiagnoseOptions {
     pub rules: AuditOptions,
     /// Whether to decode the records and snapshots that Kafka never loads, however large they are. This cannot change
     /// the plan.
-    pub exhaustive: bool,
+    pub decodes_all_records: bool,
 }
 
 impl DiagnoseOptions {
     fn reads_every_record(&self, node: &Node) -> bool {
         /// About 250,000 partitions.
-        const MAX_QUICK_BYTES: u64 = 32 << 20;
-        self.exhaustive || total_size(&node.log) <= MAX_QUICK_BYTES
+        const MAX_FULL_DECODE_BYTES: u64 = 32 << 20;
+        self.decodes_all_records || total_size(&node.log) <= MAX_FULL_DECODE_BYTES
     }
 }
 
@@ -61,15 +61,15 @@ pub struct Diagnosis {
     /// What endangers records first, then what stops a node, then the rest by severity. Includes info-level notes.
     pub causes: Vec<Cause>,
     /// What the files could not show, each as a phrase.
-    pub not_seen: Vec<String>,
+    pub evidence_gaps: Vec<String>,
     /// How each node would start, by [`NodeRef`].
     pub startups: Vec<Startup>,
     /// What is in each node's log directories, by [`NodeRef`].
-    pub disks: Vec<DiskReport>,
+    pub disk_reports: Vec<DiskReport>,
     /// The state that the rules judged. After a shutdown, its brokers and partitions are as they were before.
     pub audited_state: State,
     /// How many objects the baseline of the rules accepted.
-    pub accepted: u64,
+    pub baselined_count: u64,
 }
 
 /// Runs every check on a cluster. Returns `None` if `progress` cancels.
@@ -77,31 +77,31 @@ pub struct Diagnosis {
 /// The rules about the state run once, on the copy to keep: in the others it may be out of date.
 pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Progress) -> Option<Diagnosis> {
     let best = cluster.best_node();
-    let (mut audit, replayed) = audit_state(best, &parameters_for(best, options), progress)?;
+    let (mut audit, replayed) = audit_state(best, &audit_options_for(best, options), progress)?;
     let election = Election::new(cluster);
     let (mut causes, mut disks) = (Vec::new(), Vec::new());
     for (index, (report, mut dir_problems)) in log_dirs::check_log_dirs(cluster).into_iter().enumerate() {
         let node = &cluster.nodes[index];
-        let own = (index != cluster.best).then(|| files::open_earliest(&node.log).map(State::read));
+        let own = (index != cluster.best_node_ref).then(|| files::open_earliest(&node.log).map(State::read));
         let file_problems = files::check_files(node, own.as_ref().map_or(replayed.as_ref(), Option::as_ref), options);
-        if index == cluster.best {
+        if index == cluster.best_node_ref {
             audit.read_problems = file_problems.clone();
             audit.read_problems.extend(dir_problems.clone());
-        } else if node.config.is_some() && cluster.current_nodes().contains(&index) {
+        } else if node.config.is_some() && cluster.startable_nodes().contains(&index) {
             dir_problems
-                .extend(audit::check_config(node.state(), &parameters_for(node, options)).into_iter().collect());
+                .extend(audit::check_config(node.state(), &audit_options_for(node, options)).into_iter().collect());
         }
         causes.extend(node_causes(&election, index, &file_problems, &dir_problems));
         disks.push(report);
     }
     let situation = Situation::from_audit(&audit);
     causes.extend(audit.rule_problems.iter().cloned().map(|problem| {
-        let node = audit::is_about_node(problem.code).then_some(cluster.best);
+        let node = audit::is_about_node(problem.code).then_some(cluster.best_node_ref);
         Cause::new(problem, if node.is_some() { Scope::Node } else { Scope::State }, node)
     }));
     let misaddressed = voter_addresses::check_voter_addresses(cluster, &causes);
     causes.extend(misaddressed);
-    let mut causes = cause::merge_nodes(cause::group(causes));
+    let mut causes = cause::merge_across_nodes(cause::group_by_cause(causes));
     causes.splice(0..0, quorum::check_quorum(&election));
     causes.iter_mut().for_each(|cause| adjust_severity(cause, cluster, &situation));
     let mut causes = links::link_causes(causes);
@@ -110,14 +110,22 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
     if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
         not_seen.push("the records that Kafka does not load, which `verify` reads".to_owned());
     }
-    let (audited_state, accepted) = (audit.effective_state().clone(), audit.accepted_count);
-    Some(Diagnosis { situation, causes, not_seen, startups: election.startups, disks, audited_state, accepted })
+    let (audited_state, accepted) = (audit.effective_state().clone(), audit.baselined_count);
+    Some(Diagnosis {
+        situation,
+        causes,
+        evidence_gaps: not_seen,
+        startups: election.startups,
+        disk_reports: disks,
+        audited_state,
+        baselined_count: accepted,
+    })
 }
 
-fn parameters_for(node: &Node, options: &DiagnoseOptions) -> AuditOptions {
+fn audit_options_for(node: &Node, options: &DiagnoseOptions) -> AuditOptions {
     let mut parameters = options.rules.clone();
     parameters.overrides.is_past_state |= node.log.until().is_some();
-    parameters.use_config(node.config.clone());
+    parameters.set_server_properties(node.config.clone());
     parameters
 }
 
@@ -149,8 +157,9 @@ fn node_causes(
     sorted_dir_problems.sort_by_key(|problem| Reverse(problem.severity));
     let file_causes =
         files::rank_problems(file_problems, election, node).into_iter().map(|p| Cause::new(p, Scope::Files, [node]));
-    let mut causes =
-        cause::group(file_causes.chain(sorted_dir_problems.into_iter().map(|p| Cause::new(p, Scope::Node, [node]))));
+    let mut causes = cause::group_by_cause(
+        file_causes.chain(sorted_dir_problems.into_iter().map(|p| Cause::new(p, Scope::Node, [node]))),
+    );
     for problems in [file_problems, dir_problems] {
         for (code, severity, _) in problems.counts() {
             if let Some(cause) = causes.iter_mut().find(|cause| cause.problems().any(|problem| problem.code == code)) {
@@ -211,7 +220,7 @@ fn not_seen(cluster: &Cluster, audit: &Audit, causes: &[Cause]) -> Vec<String> {
     }
     let absent = cluster.absent_voters();
     if !absent.is_empty() {
-        phrases.push(format!("the metadata of {}", name_voters(&absent)));
+        phrases.push(format!("the metadata of {}", format_voters(&absent)));
     }
     let has_partitions = |id: i32| {
         let mut nodes = cluster.nodes.iter().filter(|node| node.id().is_some_and(|own| own.0 == id));
@@ -224,7 +233,7 @@ fn not_seen(cluster: &Cluster, audit: &Audit, causes: &[Cause]) -> Vec<String> {
     } else if causes.iter().any(|cause| cause.problem.code == Code::AbsentDirectory) {
         phrases.push("some log directories".to_owned());
     }
-    if cluster.log_dirs().any(|dir| dir.omits_messages) {
+    if cluster.log_dirs().any(|dir| dir.is_copy_without_segments) {
         phrases.push("the segments of some partitions".to_owned());
     }
     if cluster.nodes.iter().any(|node| node.log.dir().is_some() && node.meta_properties().is_none()) {

@@ -1,13 +1,13 @@
 //! The problems between the nodes of a cluster. Every check runs, whatever the others find.
 
-use super::files::objects_at_risk;
+use super::files::at_risk_detail;
 use super::{Cause, Scope};
 use crate::base::error::Location;
 use crate::base::ids::{NodeId, Offset};
 use crate::base::problem::{Code, DataLoss, Defect, Fix, Problem, Severity, StartupEffect};
 use crate::base::text::{Thousands, Utc, counted, join_and};
 use crate::evidence::log_dirs::registered_dirs;
-use crate::evidence::{Cluster, Fork, ForkKind, NodeRef, compare_snapshots, normalize_id, overlap};
+use crate::evidence::{Cluster, Fork, ForkKind, NodeRef, compare_snapshots, normalize_cluster_id, overlap};
 use crate::predict::Election;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,9 +19,9 @@ const CHECKS: &[Check] = &[
     damaged_headers,
     forks,
     standalone_voters,
-    cluster_ids,
+    cluster_id_mismatches,
     repeated_node_ids,
-    voter_lists,
+    voter_list_mismatches,
     records_at_risk,
     too_few_voters,
     empty_voters,
@@ -29,7 +29,7 @@ const CHECKS: &[Check] = &[
     differing_snapshots,
     stuck_followers,
     missing_identities,
-    notes,
+    informational_causes,
 ];
 
 pub(super) fn check_quorum(election: &Election<'_>) -> Vec<Cause> {
@@ -46,26 +46,28 @@ fn cause(cluster: &Cluster, code: Code, nodes: &[NodeRef], summary: String) -> C
 }
 
 impl Cause {
-    fn with(self, change: impl FnOnce(Problem) -> Problem) -> Self {
+    fn map_problem(self, change: impl FnOnce(Problem) -> Problem) -> Self {
         Self { problem: change(self.problem), ..self }
     }
 }
 
-fn verb<'a>(nodes: &[NodeRef], one: &'a str, many: &'a str) -> &'a str {
+fn singular_or_plural<'a>(nodes: &[NodeRef], one: &'a str, many: &'a str) -> &'a str {
     if nodes.len() == 1 { one } else { many }
 }
 
 /// `voter 3`, or `voters 4 and 5`.
-pub(crate) fn name_voters(ids: &[NodeId]) -> String {
+pub(crate) fn format_voters(ids: &[NodeId]) -> String {
     format!("{} {}", if ids.len() == 1 { "voter" } else { "voters" }, join_and(ids))
 }
 
 fn damaged_headers(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
     let report = |(&node, location): (&NodeRef, &Location)| {
-        let summary = format!("a batch on {} has a damaged offset or epoch, which no CRC covers", cluster.name(node));
+        let summary =
+            format!("a batch on {} has a damaged offset or epoch, which no CRC covers", cluster.node_name(node));
         let kafka = "may take this log for the newest, and then truncates the intact ones";
-        cause(cluster, Code::DamagedHeader, &[node], summary)
-            .with(|p| Problem { defect: Defect { location: location.clone(), ..p.defect }, ..p }.kafka(kafka))
+        cause(cluster, Code::DamagedHeader, &[node], summary).map_problem(|p| {
+            Problem { defect: Defect { location: location.clone(), ..p.defect }, ..p }.kafka_behavior(kafka)
+        })
     };
     cluster.damaged_headers.iter().map(report).collect()
 }
@@ -84,7 +86,7 @@ fn forks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
         if [&winning, &other].iter().any(|side| side.iter().all(|node| cluster.damaged_headers.contains_key(node))) {
             return None;
         }
-        let (winning_names, names) = (cluster.names(&winning), cluster.names(&other));
+        let (winning_names, names) = (cluster.node_names(&winning), cluster.node_names(&other));
         let batch = cluster.nodes[winning[0]].log.batch_at_offset(fork.offset);
         let time = batch.map_or_else(String::new, |batch| format!(" ({})", Utc(batch.header().base_timestamp)));
         let (code, summary) = match (fork.kind, fork.last_common) {
@@ -100,7 +102,7 @@ fn forks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
                 Code::ReformattedVoter,
                 format!(
                     "{names} {} formatted again and lost the metadata, which is still on {winning_names}",
-                    verb(&other, "was", "were")
+                    singular_or_plural(&other, "was", "were")
                 ),
             ),
             (ForkKind::Reset, _) => (
@@ -123,19 +125,26 @@ fn forks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
         for (nodes, rest) in
             [(&winning, &other), (&other, &winning)].into_iter().filter(|_| fork.kind != ForkKind::UncommittedTail)
         {
-            let objects = objects_at_risk(&cluster.nodes[nodes[0]], fork.offset, Some(cluster.nodes[rest[0]].state()));
-            cause.problem.details.extend(objects.map(|(_, text)| (format!("only on {}", cluster.names(nodes)), text)));
+            let objects = at_risk_detail(&cluster.nodes[nodes[0]], fork.offset, Some(cluster.nodes[rest[0]].state()));
+            cause
+                .problem
+                .details
+                .extend(objects.map(|(_, text)| (format!("only on {}", cluster.node_names(nodes)), text)));
         }
         Some(match fork.kind {
-            ForkKind::Reformatted => cause.with(|problem| {
+            ForkKind::Reformatted => cause.map_problem(|problem| {
                 let fix =
                     Fix::new("put these files on a persistent disk").when("if a controller has temporary storage");
                 problem
-                    .kafka("lets each broker truncate its own log to match, and rename its partitions to -stray")
+                    .kafka_behavior(
+                        "lets each broker truncate its own log to match, and rename its partitions to -stray",
+                    )
                     .fix(fix)
             }),
-            ForkKind::UncommittedTail => cause.with(|problem| problem.kafka("truncates them when the node starts")),
-            ForkKind::SplitBrain => cause.with(|problem| {
+            ForkKind::UncommittedTail => {
+                cause.map_problem(|problem| problem.kafka_behavior("truncates them when the node starts"))
+            }
+            ForkKind::SplitBrain => cause.map_problem(|problem| {
                 let action = format!(
                     "to keep the log of {names}, move __cluster_metadata-0 out of the log directory on \
                      {winning_names}, and run `kraftlens audit` again"
@@ -156,14 +165,15 @@ fn standalone_voters(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cau
         !own.has_records() && is_only_voter && voters.ids != own.voter_ids()
     };
     let report = |node| {
-        let summary = format!("{} was formatted as the only voter, but the cluster has others", cluster.name(node));
+        let summary =
+            format!("{} was formatted as the only voter, but the cluster has others", cluster.node_name(node));
         let kafka = "lets it elect itself with an empty log, and other nodes may follow it";
-        cause(cluster, Code::StandaloneVoter, &[node], summary).with(|problem| problem.kafka(kafka))
+        cause(cluster, Code::StandaloneVoter, &[node], summary).map_problem(|problem| problem.kafka_behavior(kafka))
     };
-    cluster.current_nodes().into_iter().filter(is_standalone).map(report).collect()
+    cluster.startable_nodes().into_iter().filter(is_standalone).map(report).collect()
 }
 
-fn cluster_ids(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
+fn cluster_id_mismatches(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
     let Some(cluster_id) = cluster.id() else { return Vec::new() };
     let mut by_id: BTreeMap<&str, Vec<NodeRef>> = BTreeMap::new();
     for (index, node) in cluster.nodes.iter().enumerate() {
@@ -174,13 +184,14 @@ fn cluster_ids(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
     let with_id: Vec<NodeRef> =
         cluster.node_refs().filter(|&node| cluster.nodes[node].cluster_id() == Some(cluster_id)).collect();
     let report = |(id, nodes): (&str, Vec<NodeRef>)| {
-        let names = cluster.names(&nodes);
-        let mut summary = format!("the cluster.id is {id} on {names}, but {cluster_id} on {}", cluster.names(&with_id));
+        let names = cluster.node_names(&nodes);
+        let mut summary =
+            format!("the cluster.id is {id} on {names}, but {cluster_id} on {}", cluster.node_names(&with_id));
         let mut fix =
             "mount the right disks; if these are right, write the cluster.id of the running nodes into every \
                        meta.properties"
                 .to_owned();
-        if normalize_id(id) == Some(cluster_id) {
+        if normalize_cluster_id(id) == Some(cluster_id) {
             summary = format!("the cluster.id is written as {id} on {names}, which to Kafka is another id");
             fix = "write the cluster.id in the same way in every meta.properties, as the running nodes have it"
                 .to_owned();
@@ -189,9 +200,9 @@ fn cluster_ids(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
                 "write cluster.id={cluster_id} into every meta.properties; no record exists yet, so nothing is lost"
             );
         }
-        cause(cluster, Code::ClusterIdMismatch, &nodes, summary).with(|problem| {
-            let problem = problem.values(format!("cluster.id={cluster_id}"), format!("cluster.id={id}"));
-            problem.kafka("refuses all votes and fetches between them").fix(Fix::new(fix))
+        cause(cluster, Code::ClusterIdMismatch, &nodes, summary).map_problem(|problem| {
+            let problem = problem.expected_found(format!("cluster.id={cluster_id}"), format!("cluster.id={id}"));
+            problem.kafka_behavior("refuses all votes and fetches between them").fix(Fix::new(fix))
         })
     };
     by_id.into_iter().map(report).collect()
@@ -199,23 +210,23 @@ fn cluster_ids(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
 
 /// Several disks with one node id, unless they are that node at different times.
 fn repeated_node_ids(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cause> {
-    let current = cluster.current_nodes();
+    let current = cluster.startable_nodes();
     let report = |older: NodeRef| {
         let node = &cluster.nodes[older];
         let id = node.id().filter(|_| cluster.agrees_with_best(older))?;
         let newer = current.iter().copied().find(|&other| cluster.nodes[other].id() == Some(id))?;
-        let (other, labels) = (&cluster.nodes[newer], [older, newer].map(|node| cluster.label(node)));
+        let (other, labels) = (&cluster.nodes[newer], [older, newer].map(|node| cluster.path_label(node)));
         let (own_dir, other_dir) = node.directory_id().zip(other.directory_id())?;
         let is_as_long = node.has_records() && node.log_end() == other.log_end();
         if own_dir == other_dir {
             let absent = cluster.absent_voters();
             let voting = cluster.nodes.iter().filter(|node| voters.contains(node)).count();
             let summary =
-                format!("both {} claim to be node {id}, and {} is not here", join_and(&labels), name_voters(&absent));
+                format!("both {} claim to be node {id}, and {} is not here", join_and(&labels), format_voters(&absent));
             let fix = "start only one of them, and look for the missing disk: a clone lacks its records and partitions";
             return (is_as_long && absent.len() == 1 && voting == voters.ids.len()).then(|| {
                 cause(cluster, Code::DuplicateNodeId, &[older, newer], summary)
-                    .with(|problem| problem.severity(Severity::Warning).fix(Fix::new(fix)))
+                    .map_problem(|problem| problem.severity(Severity::Warning).fix(Fix::new(fix)))
             });
         }
         let disks = registered_dirs(other.state().image(), id.0);
@@ -223,7 +234,7 @@ fn repeated_node_ids(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cau
         if current.len() == 1 && node.has_records() || disks.contains(&own_dir) && disks.contains(&other_dir) {
             let summary = format!("node {id} has two metadata directories, and that in {} is the newer one", labels[1]);
             let fix = Fix::new(format!("make sure that metadata.log.dir points to {}", other.path().display()));
-            return Some(cause(cluster, Code::TwoMetadataLogs, &[older], summary).with(|problem| {
+            return Some(cause(cluster, Code::TwoMetadataLogs, &[older], summary).map_problem(|problem| {
                 problem
                     .startup_effect(
                         StartupEffect::Refuses,
@@ -234,15 +245,15 @@ fn repeated_node_ids(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cau
         }
         let summary = format!("{} are different disks, but both claim to be node {id}", join_and(&labels));
         let fix = Fix::new("find out whose disk each is, and correct node.id in the meta.properties of the wrong one");
-        is_as_long.then(|| cause(cluster, Code::DuplicateNodeId, &[older, newer], summary).with(|p| p.fix(fix)))
+        is_as_long.then(|| cause(cluster, Code::DuplicateNodeId, &[older, newer], summary).map_problem(|p| p.fix(fix)))
     };
     cluster.node_refs().filter(|node| !current.contains(node)).filter_map(report).collect()
 }
 
 // Kafka: QuorumState of 3.x refuses to start with other voters in its configuration than in quorum-state.
-fn voter_lists(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cause> {
+fn voter_list_mismatches(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cause> {
     let mut lists: BTreeMap<Vec<NodeId>, Vec<NodeRef>> = BTreeMap::new();
-    for node in cluster.current_nodes().into_iter().filter(|&node| cluster.agrees_with_best(node)) {
+    for node in cluster.startable_nodes().into_iter().filter(|&node| cluster.agrees_with_best(node)) {
         let file = cluster.nodes[node].log.side_files().quorum_state.as_ref();
         let mut ids = file.and_then(|file| file.current_voters.clone()).unwrap_or_default();
         ids.sort_unstable();
@@ -254,22 +265,24 @@ fn voter_lists(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cause> {
         return Vec::new();
     }
     let describe = |(ids, nodes): (&Vec<NodeId>, &Vec<NodeRef>)| {
-        format!("{} {} {}", cluster.names(nodes), verb(nodes, "has", "have"), join_and(ids))
+        format!("{} {} {}", cluster.node_names(nodes), singular_or_plural(nodes, "has", "have"), join_and(ids))
     };
     let each: Vec<String> = lists.iter().map(describe).collect();
     let summary = format!("the nodes do not agree on who votes: {}", each.join(", but "));
     let nodes: Vec<NodeRef> = lists.into_values().flatten().collect();
     let fix = "stop all controllers, and give every node the same controller.quorum.voters. Delete quorum-state where it \
                has another list, and nothing else. Then start them all";
-    vec![cause(cluster, Code::VoterListsDiffer, &nodes, summary).with(|problem| {
-        problem.kafka("can have two leaders at once, because each list has its own majority").fix(Fix::new(fix))
+    vec![cause(cluster, Code::VoterListsDiffer, &nodes, summary).map_problem(|problem| {
+        problem
+            .kafka_behavior("can have two leaders at once, because each list has its own majority")
+            .fix(Fix::new(fix))
     })]
 }
 
 /// Records that a majority of the voters lacks. They are lost if that majority elects a leader.
 fn records_at_risk(election: &Election<'_>) -> Vec<Cause> {
     let Election { cluster, voters, startups } = election;
-    let Some(source) = election.newest_usable() else { return Vec::new() };
+    let Some(source) = election.newest_usable_node() else { return Vec::new() };
     if cluster.forks.iter().any(|fork| fork.kind != ForkKind::UncommittedTail) {
         return Vec::new();
     }
@@ -290,23 +303,24 @@ fn records_at_risk(election: &Election<'_>) -> Vec<Cause> {
     let mut vote = "";
     if holders.is_empty() {
         holders.extend(cluster.node_refs().filter(|node| is_holder(node) && cluster.agrees_with_best(*node)));
-        vote = verb(&holders, ", which has no vote", ", which have no vote");
+        vote = singular_or_plural(&holders, ", which has no vote", ", which have no vote");
     }
     let last = startups[source].log_end.1.plus(-1);
     let offsets = if from == last { format!("offset {from} is") } else { format!("offsets {from} to {last} are") };
-    let summary = format!("{offsets} only on {}{vote}", cluster.names(&holders));
+    let summary = format!("{offsets} only on {}{vote}", cluster.node_names(&holders));
     let nodes: Vec<NodeRef> = lacking.into_iter().map(|(_, node)| node).collect();
-    let kafka = format!("lets {} elect a leader without these records, which are then lost", cluster.names(&nodes));
-    vec![cause(cluster, Code::RecordsAtRisk, &nodes, summary).with(|mut problem| {
-        problem.details.extend(objects_at_risk(&cluster.nodes[source], from, None));
+    let kafka =
+        format!("lets {} elect a leader without these records, which are then lost", cluster.node_names(&nodes));
+    vec![cause(cluster, Code::RecordsAtRisk, &nodes, summary).map_problem(|mut problem| {
+        problem.details.extend(at_risk_detail(&cluster.nodes[source], from, None));
         let records = u64::try_from(last.0.saturating_sub(from.0).saturating_add(1)).ok();
-        problem.kafka(kafka).lost(DataLoss { records, offsets: Some((from, last)), bytes: None })
+        problem.kafka_behavior(kafka).lost(DataLoss { records, offsets: Some((from, last)), bytes: None })
     })]
 }
 
 fn too_few_voters(election: &Election<'_>) -> Vec<Cause> {
     let Election { cluster, voters, .. } = election;
-    let (current, voting) = (cluster.current_nodes(), election.voting_nodes());
+    let (current, voting) = (cluster.startable_nodes(), election.voting_nodes());
     let is_unnamed = cluster.nodes.iter().any(|node| node.id().is_none());
     if voters.ids.is_empty() || voting.len() >= voters.majority() || current.len() < 2 || is_unnamed {
         return Vec::new();
@@ -321,11 +335,11 @@ fn too_few_voters(election: &Election<'_>) -> Vec<Cause> {
     let summary = if lost.is_empty() {
         format!("these nodes have only {votes}")
     } else {
-        let disks = verb(&lost, "the disk that it has", "the disks that they have");
-        format!("{} cannot vote with {disks} now, which leaves {votes}", cluster.names(&lost))
+        let disks = singular_or_plural(&lost, "the disk that it has", "the disks that they have");
+        format!("{} cannot vote with {disks} now, which leaves {votes}", cluster.node_names(&lost))
     };
     let severity = if has_newcomer || !lost.is_empty() { Severity::Error } else { Severity::Info };
-    vec![cause(cluster, Code::TooFewVoters, &current, summary).with(|problem| problem.severity(severity))]
+    vec![cause(cluster, Code::TooFewVoters, &current, summary).map_problem(|problem| problem.severity(severity))]
 }
 
 fn empty_voters(election: &Election<'_>) -> Vec<Cause> {
@@ -338,14 +352,14 @@ fn empty_voters(election: &Election<'_>) -> Vec<Cause> {
     }
     let summary = format!(
         "{} {} no metadata log",
-        cluster.names(&nodes),
-        verb(&nodes, "is a voter, but has", "are voters, but have")
+        cluster.node_names(&nodes),
+        singular_or_plural(&nodes, "is a voter, but has", "are voters, but have")
     );
     let is_needed = election.voters.ids.len() - nodes.len() < election.voters.majority();
     let kafka = "lets an empty voter vote for any candidate, also for one that lacks committed records";
-    vec![cause(cluster, Code::EmptyVoter, &nodes, summary).with(|problem| {
+    vec![cause(cluster, Code::EmptyVoter, &nodes, summary).map_problem(|problem| {
         let is_safe = !is_needed && cluster.absent_voters().is_empty();
-        problem.kafka(kafka).severity(if is_safe { Severity::Warning } else { Severity::Error })
+        problem.kafka_behavior(kafka).severity(if is_safe { Severity::Warning } else { Severity::Error })
     })]
 }
 
@@ -357,9 +371,9 @@ fn never_elected(election: &Election<'_>) -> Vec<Cause> {
     if cluster.nodes.iter().any(|node| node.has_records()) || nodes.len() < election.voters.majority().max(2) {
         return Vec::new();
     }
-    let summary = format!("{} were started, but none of them has ever seen a leader", cluster.names(&nodes));
+    let summary = format!("{} were started, but none of them has ever seen a leader", cluster.node_names(&nodes));
     let fix = Fix::new("check the addresses, certificates and authentication between the controllers; do not format");
-    vec![cause(cluster, Code::NeverElected, &nodes, summary).with(|problem| problem.fix(fix))]
+    vec![cause(cluster, Code::NeverElected, &nodes, summary).map_problem(|problem| problem.fix(fix))]
 }
 
 fn differing_snapshots(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
@@ -368,27 +382,28 @@ fn differing_snapshots(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
         let summary = format!(
             "{} differs between {} in {}",
             path.file_name().unwrap_or_default().display(),
-            cluster.names(&[*one, *other]),
-            counted(Thousands(mismatch.objects), "object", "objects")
+            cluster.node_names(&[*one, *other]),
+            counted(Thousands(mismatch.differing_count), "object", "objects")
         );
-        cause(cluster, Code::SnapshotsDisagree, &[*one, *other], summary).with(|mut problem| {
+        cause(cluster, Code::SnapshotsDisagree, &[*one, *other], summary).map_problem(|mut problem| {
             problem.location = Location::file(Arc::clone(path));
-            problem.details.push(("differs".to_owned(), join_and(&mismatch.paths)));
-            problem.kafka("does not notice, and nodes that load them disagree permanently")
+            problem.details.push(("differs".to_owned(), join_and(&mismatch.object_paths)));
+            problem.kafka_behavior("does not notice, and nodes that load them disagree permanently")
         })
     });
     mismatches.collect()
 }
 
 fn stuck_followers(election: &Election<'_>) -> Vec<Cause> {
-    let (cluster, Some(leader)) = (election.cluster, election.newest_usable()) else { return Vec::new() };
+    let (cluster, Some(leader)) = (election.cluster, election.newest_usable_node()) else { return Vec::new() };
     let is_stuck = |&node: &NodeRef| election.has_usable_log(node) && election.cannot_follow(node, leader);
     let report = |node| {
-        let summary = format!("the log of {} ends inside a batch of {}", cluster.name(node), cluster.name(leader));
+        let summary =
+            format!("the log of {} ends inside a batch of {}", cluster.node_name(node), cluster.node_name(leader));
         cause(cluster, Code::LogEndsInsideBatch, &[node], summary)
-            .with(|problem| problem.kafka("stops it at its first fetch"))
+            .map_problem(|problem| problem.kafka_behavior("stops it at its first fetch"))
     };
-    cluster.current_nodes().into_iter().filter(is_stuck).map(report).collect()
+    cluster.startable_nodes().into_iter().filter(is_stuck).map(report).collect()
 }
 
 /// A log without meta.properties beside nodes that have one, while a voter is missing. On its own such a log looks
@@ -403,33 +418,35 @@ fn missing_identities(election: &Election<'_>) -> Vec<Cause> {
         let is_voter = own.id().is_none() && own.log.dir().is_some_and(|dir| dir != own.path()) && is_sibling;
         let voter = absent
             .first()
-            .filter(|_| is_voter && cluster.nodes.len() >= voters.ids.len() && own.damage_counts().0 == 0)?;
+            .filter(|_| is_voter && cluster.nodes.len() >= voters.ids.len() && own.damage_errors_warnings().0 == 0)?;
         let directory = voters.directories.get(voter).map_or_else(String::new, |id| format!(", directory.id={id}"));
         let summary =
-            format!("there is no meta.properties in {}, and a node cannot start without it", cluster.label(node));
+            format!("there is no meta.properties in {}, and a node cannot start without it", cluster.path_label(node));
         let fix = format!(
             "if this is the disk of voter {voter}, recreate the file with version=1, node.id={voter}{directory} and cluster.id={}",
             cluster.id()?
         );
         Some(
             cause(cluster, Code::NoIdentity, &[node], summary)
-                .with(|p| p.severity(Severity::Warning).fix(Fix::new(fix))),
+                .map_problem(|p| p.severity(Severity::Warning).fix(Fix::new(fix))),
         )
     };
     cluster.node_refs().filter_map(report).collect()
 }
 
-fn notes(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
-    let unconnected = cluster.unconnected.iter().map(|&(one, other)| {
-        let summary =
-            format!("the logs of {} have no offset in common, and cannot be compared", cluster.names(&[one, other]));
+fn informational_causes(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
+    let unconnected = cluster.non_overlapping_pairs.iter().map(|&(one, other)| {
+        let summary = format!(
+            "the logs of {} have no offset in common, and cannot be compared",
+            cluster.node_names(&[one, other])
+        );
         cause(cluster, Code::UnconnectedLogs, &[other], summary)
     });
-    let two_leaders = cluster.node_refs().filter(|&node| node != cluster.best).find_map(|node| {
+    let two_leaders = cluster.node_refs().filter(|&node| node != cluster.best_node_ref).find_map(|node| {
         let offset = overlap(&cluster.best_node().log, &cluster.nodes[node].log).harmless_difference?;
         let summary = format!(
             "{} differ at offset {offset}, but not in their state: an epoch had two leaders when the voters were changed",
-            cluster.names(&[cluster.best, node])
+            cluster.node_names(&[cluster.best_node_ref, node])
         );
         Some(cause(cluster, Code::HarmlessFork, &[node], summary))
     });

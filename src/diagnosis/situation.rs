@@ -75,7 +75,7 @@ impl Situation {
         let last = PointInTime { offset: provenance.offset, time: provenance.time };
         let mut counts = audit.state.defects().counts().chain(audit.read_problems.counts());
         let known = Some(last).filter(|last| last.offset >= Offset(0));
-        if counts.any(|(code, ..)| code == Code::MissingEnd) && !log.has_later_records() {
+        if counts.any(|(code, ..)| code == Code::MissingEnd) && !log.has_records_past_until() {
             return known.map_or(Self::LogGone, |last| Self::LogCut { last });
         }
         if audit.rule_problems.iter().any(|problem| crate::diagnosis::audit::means_no_leader(problem.code)) {
@@ -94,7 +94,7 @@ impl Situation {
         }
         let last = last_record(log).filter(|end| end.offset > last.offset).unwrap_or(last);
         if let Some((shutdown, _)) = &audit.shutdown {
-            let since = PointInTime { offset: shutdown.offset, time: shutdown.time };
+            let since = PointInTime { offset: shutdown.last_event_offset, time: shutdown.last_event_time };
             let controllers_until = shutdown.controllers_kept_running().then_some(last);
             return match shutdown.controller_restart {
                 _ if shutdown.has_reregistered_broker() => Self::Starting { since },
@@ -111,13 +111,13 @@ impl Situation {
         Self::Running {
             last,
             brokers,
-            closed: NodeExit::detect(log) == NodeExit::Closed,
-            has_later_records: log.has_later_records(),
+            closed: NodeExit::detect(log) == NodeExit::CleanlyStopped,
+            has_later_records: log.has_records_past_until(),
         }
     }
 
     /// The heading for a list of problems: `2 problems on 2026-01-01 at 00:29:41 UTC`.
-    pub(crate) fn heading(&self, problems: usize) -> String {
+    pub(crate) fn problems_heading(&self, problems: usize) -> String {
         let count = counted(problems, "problem", "problems");
         match self {
             Self::Running { last, .. } | Self::PartOfIt { last } => format!("{count} {}", format_time(last.time)),

@@ -4,7 +4,7 @@ use super::{Cause, Scope};
 use crate::base::error::Location;
 use crate::base::problem::{Code, Fix, Problem, Severity};
 use crate::evidence::{Cluster, NodeRef};
-use crate::log::{STATIC_VOTERS, ServerProperties};
+use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 
 const BOOTSTRAP_SERVERS: &str = "controller.quorum.bootstrap.servers";
 
@@ -19,7 +19,8 @@ pub(super) fn check_voter_addresses(cluster: &Cluster, known: &[Cause]) -> Vec<C
     let check = |node: NodeRef| {
         let file = cluster.nodes[node].config.as_ref().filter(|_| !is_reported(node))?;
         let is_dynamic = cluster.best_node().state().image().quorum().voters().is_some();
-        let key = if is_dynamic && file.get(BOOTSTRAP_SERVERS).is_some() { BOOTSTRAP_SERVERS } else { STATIC_VOTERS };
+        let key =
+            if is_dynamic && file.get(BOOTSTRAP_SERVERS).is_some() { BOOTSTRAP_SERVERS } else { STATIC_VOTERS_KEY };
         let endpoints = controller_endpoints(cluster, file);
         let entries: Vec<_> = file.addresses(key).collect();
         let mut wrong = entries.iter().filter_map(|&(voter, host, port)| {
@@ -40,9 +41,9 @@ pub(super) fn check_voter_addresses(cluster: &Cluster, known: &[Cause]) -> Vec<C
         };
         let problem = Problem::new(Code::SERVER_PROPERTIES, Location::file(&*file.path), summary);
         let fix = Fix::new(format!("correct the ports in {key}"));
-        Some(Cause::new(problem.severity(severity).kafka(kafka).fix(fix), Scope::Node, [node]))
+        Some(Cause::new(problem.severity(severity).kafka_behavior(kafka).fix(fix), Scope::Node, [node]))
     };
-    cluster.current_nodes().into_iter().filter_map(check).collect()
+    cluster.startable_nodes().into_iter().filter_map(check).collect()
 }
 
 /// Where the controllers listen: by their own files, or else by their registrations. Those may be out of date if
@@ -56,7 +57,7 @@ fn controller_endpoints(cluster: &Cluster, asking: &ServerProperties) -> Vec<End
         let names = file.get("controller.listener.names").unwrap_or_default();
         let listeners = ["listeners", "advertised.listeners"].into_iter().flat_map(|key| file.addresses(key));
         let listeners = listeners.filter(|(name, ..)| names.split(',').any(|own| Some(own.trim()) == *name));
-        let own_entry = file.addresses(STATIC_VOTERS).filter(|(voter, ..)| *voter == Some(&*id.to_string()));
+        let own_entry = file.addresses(STATIC_VOTERS_KEY).filter(|(voter, ..)| *voter == Some(&*id.to_string()));
         endpoints.extend(listeners.chain(own_entry).map(|(_, host, port)| (id, host.to_owned(), port)));
     }
     let image = cluster.best_node().state().image();

@@ -23,14 +23,14 @@ pub struct Totals {
     /// Changes outside the selection.
     pub unselected: u64,
     /// Selected differences that were left out because unreadable records may have caused them.
-    pub withheld: u64,
+    pub hidden_by_damage: u64,
 }
 
 impl Totals {
     fn add(&mut self, verdict: &Verdict) {
         match verdict {
             Verdict::Unselected => self.unselected += 1,
-            Verdict::Withheld => self.withheld += 1,
+            Verdict::HiddenByDamage => self.hidden_by_damage += 1,
             Verdict::Change(change) => {
                 self.changes += 1;
                 *self.by_kind.entry((change.difference.kind(), change.difference.action)).or_default() += 1;
@@ -49,7 +49,7 @@ impl Totals {
 enum Verdict {
     Change(Change),
     Unselected,
-    Withheld,
+    HiddenByDamage,
 }
 
 /// Two states and what to compare of them. It holds no differences: each run computes them again.
@@ -65,12 +65,18 @@ pub struct Comparison<'a> {
 impl<'a> Comparison<'a> {
     /// Prepares a comparison. Differences that damage in either state could explain are withheld.
     pub fn new(before: &'a State, after: &'a State, selection: &'a Selection) -> Self {
-        let losses = Some(RecordLosses::assess(before, after, !selection.by_name));
-        Self { before, after, selection, assessor: RiskAssessor::new(before, after, selection.by_name), losses }
+        let losses = Some(RecordLosses::assess(before, after, !selection.is_cross_cluster));
+        Self {
+            before,
+            after,
+            selection,
+            assessor: RiskAssessor::new(before, after, selection.is_cross_cluster),
+            losses,
+        }
     }
 
     /// Also reports the differences that unreadable records may have caused.
-    pub(crate) fn include_doubtful(self) -> Self {
+    pub(crate) fn include_damage_artifacts(self) -> Self {
         Self { losses: None, ..self }
     }
 
@@ -84,15 +90,22 @@ impl<'a> Comparison<'a> {
             let is_doubtful = self.losses.is_some_and(|losses| losses.may_explain(&difference));
             match self.selection.narrow(difference, object) {
                 None => (is_change && !is_doubtful).then_some(Verdict::Unselected),
-                Some(_) if is_doubtful => Some(Verdict::Withheld),
+                Some(_) if is_doubtful => Some(Verdict::HiddenByDamage),
                 Some(difference) => Some(Verdict::Change(self.assessor.assess(difference))),
             }
         };
         let mut totals = Totals::default();
-        for_each_difference(self.before, self.after, self.selection.by_name, |_| true, assess, &mut |verdict| {
-            totals.add(&verdict);
-            if let Verdict::Change(change) = verdict { emit(change) } else { Ok(()) }
-        })?;
+        for_each_difference(
+            self.before,
+            self.after,
+            self.selection.is_cross_cluster,
+            |_| true,
+            assess,
+            &mut |verdict| {
+                totals.add(&verdict);
+                if let Verdict::Change(change) = verdict { emit(change) } else { Ok(()) }
+            },
+        )?;
         Ok(totals)
     }
 
@@ -113,6 +126,11 @@ impl<'a> Comparison<'a> {
     }
 
     fn describer(&self, reveal: bool) -> Describer<'a> {
-        Describer { before: self.before.image(), after: self.after.image(), reveal, by_name: self.selection.by_name }
+        Describer {
+            before: self.before.image(),
+            after: self.after.image(),
+            reveals_secrets: reveal,
+            is_cross_cluster: self.selection.is_cross_cluster,
+        }
     }
 }

@@ -7,7 +7,7 @@ use crate::image::State;
 /// The defects that make a state unfit for comparison: damaged files, and records that are missing or not understood.
 /// A half-written last batch is not among them, since every copy of a running node may end in one.
 pub(crate) fn damage_problems(state: &State) -> impl Iterator<Item = &Defect> {
-    let is_error = |defect: &Defect| defect.severity == Severity::Error && defect.code.is_damage();
+    let is_error = |defect: &Defect| defect.severity == Severity::Error && defect.code.is_data_damage();
     state.defects().stored().iter().filter(move |defect| is_error(defect) || loses_records(defect, state))
 }
 
@@ -15,7 +15,7 @@ fn loses_records(defect: &Defect, state: &State) -> bool {
     match defect.code {
         Code::TruncatedBatch | Code::ZeroTail => defect.severity == Severity::Error,
         // Some types were withdrawn from Kafka and never changed the state.
-        Code::UnknownRecordType | Code::UnknownRecordVersion => state.unapplied().records > 0,
+        Code::UnknownRecordType | Code::UnknownRecordVersion => state.unapplied().count > 0,
         Code::NoFooter
         | Code::EmptySnapshot
         | Code::HistoryMissing
@@ -25,7 +25,7 @@ fn loses_records(defect: &Defect, state: &State) -> bool {
         | Code::BadArchive
         | Code::MisnamedFile => true,
         Code::EmptyLog => state.image().log().batch_count() == 0,
-        code => code.is_damage() && defect.lost.is_some(),
+        code => code.is_data_damage() && defect.lost.is_some(),
     }
 }
 

@@ -2,14 +2,14 @@
 
 use super::{Action, Change, Difference, RiskCode, RiskLevel};
 use crate::base::ids::Uuid;
-use crate::base::text::{Thousands, counted, format_config_unit, join_and};
+use crate::base::text::{Thousands, counted, humanize_config_value, join_and};
 use crate::image::{Broker, Image, Resource};
 use crate::kafka::codes::{ConfigResourceType, ScramMechanism};
 use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::model::{FieldChange, Id, Kind, Object, ObjectData, Value, entity_name};
 
 /// The risks of a partition that was removed or recreated. They are shown in the row of its topic.
-pub(super) const PARTITION_LOSSES: [RiskCode; 3] =
+pub(super) const PARTITION_LOSS_RISKS: [RiskCode; 3] =
     [RiskCode::TopicRecreated, RiskCode::TopicRemoved, RiskCode::PartitionRemoved];
 
 /// Describes the changes between two images. Equal changes get equal messages, so that they can be grouped.
@@ -17,9 +17,9 @@ pub(super) const PARTITION_LOSSES: [RiskCode; 3] =
 pub(super) struct Describer<'a> {
     pub(super) before: &'a Image,
     pub(super) after: &'a Image,
-    pub(super) reveal: bool,
+    pub(super) reveals_secrets: bool,
     /// Whether the images are from different clusters, so that a missing object does not mean a deletion.
-    pub(super) by_name: bool,
+    pub(super) is_cross_cluster: bool,
 }
 
 impl Describer<'_> {
@@ -33,8 +33,8 @@ impl Describer<'_> {
                 messages.collect::<Vec<_>>().join("; ")
             }
             (Id::Partition(..), action) => self.presence_text(action).to_owned(),
-            (Id::Voter(_), Action::Added | Action::Removed) if self.by_name => "in the quorum".to_owned(),
-            (_, Action::Removed) if self.by_name => {
+            (Id::Voter(_), Action::Added | Action::Removed) if self.is_cross_cluster => "in the quorum".to_owned(),
+            (_, Action::Removed) if self.is_cross_cluster => {
                 let mut added = Difference { action: Action::Added, ..difference.clone() };
                 added.fields.iter_mut().for_each(|field| field.after = field.before.take());
                 self.describe_object(&added)
@@ -45,13 +45,13 @@ impl Describer<'_> {
     }
 
     /// What to say instead of each key, if a broker reports its static configs in only one of the images.
-    pub(super) fn describe_reporting(self, broker: i32) -> Option<&'static str> {
+    pub(super) fn describe_static_reporting(self, broker: i32) -> Option<&'static str> {
         let reports = |image: &Image| {
             let registration = image.cluster().brokers().get(&broker).map(|broker| broker.registration);
             let record = registration.and_then(|registration| image.records().broker(registration));
             record.is_some_and(|record| record.static_configs.present().is_some())
         };
-        match (reports(self.before), reports(self.after), self.by_name) {
+        match (reports(self.before), reports(self.after), self.is_cross_cluster) {
             (false, true, false) => Some("static configs are now reported; the earlier values are unknown"),
             (true, false, false) => Some("static configs are no longer reported"),
             (false, true, true) => Some("static configs are reported only in the second"),
@@ -62,7 +62,7 @@ impl Describer<'_> {
 
     /// What it means that a partition is in one image only, or was recreated.
     pub(super) fn presence_text(self, action: Action) -> &'static str {
-        match (self.by_name, action) {
+        match (self.is_cross_cluster, action) {
             (true, Action::Added) => "only in the second",
             (true, _) => "only in the first",
             (false, Action::Recreated) => "deleted and created again",
@@ -77,7 +77,7 @@ impl Describer<'_> {
         let former_size = counted(size(self.before, former), "partition", "partitions");
         match difference.action {
             Action::Added => self.topic_overview(self.after, id),
-            Action::Removed if self.by_name => self.topic_overview(self.before, id),
+            Action::Removed if self.is_cross_cluster => self.topic_overview(self.before, id),
             Action::Removed => format!("deleted, with {former_size}"),
             Action::Recreated => {
                 let size = size(self.after, id);
@@ -111,7 +111,8 @@ impl Describer<'_> {
         for (key, record) in configs.iter().take(MAX_CONFIGS) {
             let config =
                 Object::new(image.log(), Id::Config(resource.clone(), key.clone()), ObjectData::Record(*record));
-            message += &format!(", {key}={}", self.visible(&config.get("value").unwrap_or(Value::Null)).inline());
+            message +=
+                &format!(", {key}={}", self.reveal_if_allowed(&config.get("value").unwrap_or(Value::Null)).inline());
         }
         match configs.len().saturating_sub(MAX_CONFIGS) {
             0 => message,
@@ -130,7 +131,7 @@ impl Describer<'_> {
         let worst = |codes: &[RiskCode]| risks.iter().map(|risk| risk.code).find(|code| codes.contains(code));
         let mut all: Vec<_> = events.into_iter().map(|(codes, message)| (worst(codes), message)).collect();
         for code in risks.iter().map(|risk| risk.code).filter(|code| code.level() == RiskLevel::High) {
-            if !PARTITION_LOSSES.contains(&code) && all.iter().all(|(other, _)| *other != Some(code)) {
+            if !PARTITION_LOSS_RISKS.contains(&code) && all.iter().all(|(other, _)| *other != Some(code)) {
                 let message = match code {
                     RiskCode::PartitionOffline => "offline",
                     RiskCode::UnderMinIsr => "too few in-sync replicas",
@@ -152,7 +153,7 @@ impl Describer<'_> {
         let mut events: Vec<(&[R], String)> = Vec::new();
         let mut is_offline = false;
         if difference.field("leader").is_some() {
-            let [old, new] = difference.numbers("leader");
+            let [old, new] = difference.old_and_new_numbers("leader");
             let message = match (old, new) {
                 (Some(old), Some(new)) => format!("leader {old} -> {new}{}", self.leader_loss_cause(old)),
                 (Some(old), None) => format!("offline{}", self.leader_loss_cause(old)),
@@ -164,8 +165,8 @@ impl Describer<'_> {
         if difference.field("replicas").is_some() {
             let message = match removed_and_added(difference, "replicas") {
                 // Placement is not comparable across clusters.
-                _ if self.by_name => {
-                    let [old, new] = difference.values("replicas").map(|value| sorted_ids(value).len());
+                _ if self.is_cross_cluster => {
+                    let [old, new] = difference.old_and_new("replicas").map(|value| sorted_ids(value).len());
                     format!("replication factor {old} -> {new}")
                 }
                 (old, new) if old.is_empty() && new.is_empty() => "replicas reordered".to_owned(),
@@ -189,11 +190,11 @@ impl Describer<'_> {
                 events.push((&[R::ReplicaDirectoryLost], message.to_owned()));
             }
         }
-        let adding = sorted_ids(difference.values("addingReplicas")[1]);
+        let adding = sorted_ids(difference.old_and_new("addingReplicas")[1]);
         if !adding.is_empty() {
             events.push((&[], format!("being copied to {}", broker_list(&adding))));
         }
-        if difference.values("leaderRecoveryState")[1].and_then(Value::as_text) == Some("RECOVERING") {
+        if difference.old_and_new("leaderRecoveryState")[1].and_then(Value::as_text) == Some("RECOVERING") {
             events.push((&[R::UncleanElection], "unclean election: records are lost".to_owned()));
         }
         events
@@ -215,13 +216,13 @@ impl Describer<'_> {
     /// Describes a change to anything but a topic or a partition.
     fn describe_object(self, difference: &Difference) -> String {
         let text = |name: &str| {
-            let [before, after] = difference.values(name);
-            after.or(before).map(|value| self.visible(value).inline()).unwrap_or_default()
+            let [before, after] = difference.old_and_new(name);
+            after.or(before).map(|value| self.reveal_if_allowed(value).inline()).unwrap_or_default()
         };
-        let setting = |key: &str| self.describe_values(key, difference.values("value"));
+        let setting = |key: &str| self.describe_values(key, difference.old_and_new("value"));
         match (&difference.id, difference.action) {
             (Id::Feature(feature), _) => {
-                let [old, new] = difference.numbers("level").map(|level| level.unwrap_or(0));
+                let [old, new] = difference.old_and_new_numbers("level").map(|level| level.unwrap_or(0));
                 let name = |level: i64| {
                     let known = i16::try_from(level).ok().and_then(levels::level);
                     known
@@ -230,7 +231,7 @@ impl Describer<'_> {
                 };
                 if old == 0 { name(new) } else { format!("{} -> {}", name(old), name(new)) }
             }
-            (Id::Broker(_) | Id::Controller(_), Action::Added) => match releases(difference) {
+            (Id::Broker(_) | Id::Controller(_), Action::Added) => match releases_before_after(difference) {
                 [_, Some(release)] => format!("registered, Kafka {release}"),
                 [_, None] => "registered".to_owned(),
             },
@@ -263,9 +264,13 @@ impl Describer<'_> {
             }
             (Id::Token(_), Action::Added) => format!("issued to {}", text("owner")),
             (Id::Token(_), Action::Removed) => format!("removed; it was issued to {}", text("owner")),
-            (Id::ZkMigration, _) => {
-                difference.values("state").into_iter().flatten().map(Value::inline).collect::<Vec<_>>().join(" -> ")
-            }
+            (Id::ZkMigration, _) => difference
+                .old_and_new("state")
+                .into_iter()
+                .flatten()
+                .map(Value::inline)
+                .collect::<Vec<_>>()
+                .join(" -> "),
             _ => self.describe_fields(difference),
         }
     }
@@ -283,7 +288,7 @@ impl Describer<'_> {
             parts.push(format!("{no_longer}decommissioned"));
         }
         let status_parts = parts.len();
-        if let [Some(old), Some(new)] = releases(difference) {
+        if let [Some(old), Some(new)] = releases_before_after(difference) {
             parts.push(if old == new { format!("Kafka {new}") } else { format!("Kafka {old} -> {new}") });
         }
         for field in &difference.fields {
@@ -307,12 +312,12 @@ impl Describer<'_> {
     }
 
     fn describe_values(self, label: &str, values: [Option<&Value>; 2]) -> String {
-        let [old, new] = values.map(|value| Some(self.visible(value?)));
+        let [old, new] = values.map(|value| Some(self.reveal_if_allowed(value?)));
         describe_setting(label, old.as_ref(), new.as_ref())
     }
 
-    fn visible(self, value: &Value) -> Value {
-        if self.reveal { value.clone().revealed() } else { value.clone() }
+    fn reveal_if_allowed(self, value: &Value) -> Value {
+        if self.reveals_secrets { value.clone().revealed() } else { value.clone() }
     }
 }
 
@@ -340,7 +345,7 @@ fn sorted_ids(value: Option<&Value>) -> Vec<i64> {
 
 /// The ids that are only in the old list of a field, and those only in the new one.
 fn removed_and_added(difference: &Difference, field: &str) -> (Vec<i64>, Vec<i64>) {
-    let [old, new] = difference.values(field).map(sorted_ids);
+    let [old, new] = difference.old_and_new(field).map(sorted_ids);
     let only = |a: &[i64], b: &[i64]| a.iter().copied().filter(|id| b.binary_search(id).is_err()).collect();
     (only(&old, &new), only(&new, &old))
 }
@@ -366,7 +371,8 @@ pub(super) fn subject(kind: Kind, name: &str) -> String {
 
 /// Describes a change in one sentence, without a full stop. Not for topics or partitions.
 pub(crate) fn describe_change(difference: &Difference, image: &Image, reveal: bool) -> String {
-    let message = Describer { before: image, after: image, reveal, by_name: false }.describe_object(difference);
+    let message = Describer { before: image, after: image, reveals_secrets: reveal, is_cross_cluster: false }
+        .describe_object(difference);
     let subject = subject(difference.kind(), &object_name(difference));
     match (difference.kind(), difference.action) {
         (Kind::Acl, Action::Removed) => format!("ACL removed: {message}"),
@@ -407,7 +413,7 @@ fn broker_status(broker: &Broker) -> &'static str {
 pub(crate) fn describe_setting(key: &str, old: Option<&Value>, new: Option<&Value>) -> String {
     let text = |value: &Value| {
         let text = value.inline();
-        match format_config_unit(key, &text) {
+        match humanize_config_value(key, &text) {
             Some(readable) => format!("{text} ({readable})"),
             None if text.is_empty() => "\"\"".to_owned(),
             None => text,
@@ -422,9 +428,9 @@ pub(crate) fn describe_setting(key: &str, old: Option<&Value>, new: Option<&Valu
 }
 
 /// A node's old and new release, inferred from its supported levels, if these differ.
-fn releases(difference: &Difference) -> [Option<String>; 2] {
-    difference.values(&format!("features.{METADATA_VERSION}")).map(|range| match range {
-        Some(Value::Range(_, max)) => levels::first_release(*max).map(|release| release.to_string()),
+fn releases_before_after(difference: &Difference) -> [Option<String>; 2] {
+    difference.old_and_new(&format!("features.{METADATA_VERSION}")).map(|range| match range {
+        Some(Value::Range(_, max)) => levels::first_production_release(*max).map(|release| release.to_string()),
         _ => None,
     })
 }

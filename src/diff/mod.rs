@@ -97,18 +97,18 @@ impl Difference {
     }
 
     /// The old and the new value of a field. Both are `None` if it does not differ.
-    pub(crate) fn values(&self, name: &str) -> [Option<&Value>; 2] {
+    pub(crate) fn old_and_new(&self, name: &str) -> [Option<&Value>; 2] {
         self.field(name).map_or([None, None], |field| [field.before.as_ref(), field.after.as_ref()])
     }
 
-    /// Like [`Self::values`], for a numeric field.
-    pub(crate) fn numbers(&self, name: &str) -> [Option<i64>; 2] {
-        self.values(name).map(|value| value?.as_i64())
+    /// Like [`Self::old_and_new`], for a numeric field.
+    pub(crate) fn old_and_new_numbers(&self, name: &str) -> [Option<i64>; 2] {
+        self.old_and_new(name).map(|value| value?.as_i64())
     }
 
     /// Whether a field changed to true.
     pub(crate) fn became_true(&self, name: &str) -> bool {
-        self.values(name)[1] == Some(&Value::Bool(true))
+        self.old_and_new(name)[1] == Some(&Value::Bool(true))
     }
 }
 
@@ -123,7 +123,7 @@ pub fn diff<E>(
     emit: &mut dyn FnMut(Difference) -> Result<(), E>,
 ) -> Result<(), E> {
     let narrow = |difference, object: &Object<'_>| selection.narrow(difference, object);
-    for_each_difference(before, after, selection.by_name, |kind| selection.can_select(kind), narrow, emit)
+    for_each_difference(before, after, selection.is_cross_cluster, |kind| selection.can_select(kind), narrow, emit)
 }
 
 /// Compares the objects of the wanted kinds. `map` runs on all cores, and `emit` gets its results in order.
@@ -139,7 +139,7 @@ fn for_each_difference<T: Send, E>(
     const PAIRS_PER_ROUND: usize = 1 << 10;
     let states = ImagePair { before: before.image(), after: after.image() };
     let mut pairs =
-        states.pairs(Kind::ALL.iter().copied().filter(|kind| kind.is_compared() && is_wanted(*kind)).collect());
+        states.pairs(Kind::ALL.iter().copied().filter(|kind| kind.appears_in_diffs() && is_wanted(*kind)).collect());
     let map = |difference, object: &Object<'_>| {
         map(if by_name { cross_cluster::strip_cluster_specific(difference)? } else { difference }, object)
     };

@@ -46,7 +46,7 @@ impl<'a> Pair<'a> {
 
 /// A static quorum may or may not have a record that sets kraft.version to 0, and that is no difference.
 pub(super) fn is_unset_kraft_version(id: &Id, part: Option<ObjectData<'_>>) -> bool {
-    matches!((id, part), (Id::Feature(name), Some(ObjectData::Level(None | Some(0), _))) if **name == *KRAFT_VERSION)
+    matches!((id, part), (Id::Feature(name), Some(ObjectData::FeatureLevel(None | Some(0), _))) if **name == *KRAFT_VERSION)
 }
 
 impl<'a> ImagePair<'a> {
@@ -56,10 +56,10 @@ impl<'a> ImagePair<'a> {
         let (topics, partitions) = (has(Kind::Topic), has(Kind::Partition));
         kinds.into_iter().flat_map(move |kind| -> Box<dyn Iterator<Item = Pair<'a>> + 'a> {
             match kind {
-                Kind::Topic => Box::new(self.topics(true, partitions)),
+                Kind::Topic => Box::new(self.topic_pairs(true, partitions)),
                 Kind::Partition if topics => Box::new(std::iter::empty()),
-                Kind::Partition => Box::new(self.topics(false, true)),
-                Kind::Acl => Box::new(self.acls()),
+                Kind::Partition => Box::new(self.topic_pairs(false, true)),
+                Kind::Acl => Box::new(self.acl_pairs()),
                 kind => Box::new(self.pairs_of_kind(kind)),
             }
         })
@@ -68,7 +68,9 @@ impl<'a> ImagePair<'a> {
     /// Whether a single record defines the object in each state, and the two records are byte-identical.
     #[inline(always)]
     pub(super) fn have_same_record(self, before: ObjectData<'_>, after: ObjectData<'_>) -> bool {
-        let (Some(old), Some(new)) = (before.only_record(), after.only_record()) else { return false };
+        let (Some(old), Some(new)) = (before.sole_defining_record(), after.sole_defining_record()) else {
+            return false;
+        };
         let old = self.before.log().value(old);
         // Equal masks do not mean equal secrets.
         old.is_some_and(|old| old.first() != Some(&Frame::MASKED_VERSION)) && old == self.after.log().value(new)
@@ -90,8 +92,11 @@ impl<'a> ImagePair<'a> {
     }
 
     /// Pairs ACLs by id, then pairs removed and added ACLs that have the same rule.
-    fn acls(self) -> impl Iterator<Item = Pair<'a>> {
-        let rule = |image: &'a Image, part: Option<ObjectData<'a>>| match image.records().read(part?.only_record()?)? {
+    fn acl_pairs(self) -> impl Iterator<Item = Pair<'a>> {
+        let rule = |image: &'a Image, part: Option<ObjectData<'a>>| match image
+            .records()
+            .read(part?.sole_defining_record()?)?
+        {
             MetadataRecord::AccessControlEntry(r) => Some((
                 (r.resource_type, r.resource_name, r.pattern_type),
                 (r.principal, r.host, r.operation, r.permission_type),
@@ -116,7 +121,7 @@ impl<'a> ImagePair<'a> {
     }
 
     /// The topics that may differ, and their partitions, ordered by name.
-    fn topics(self, topics: bool, partitions: bool) -> impl Iterator<Item = Pair<'a>> {
+    fn topic_pairs(self, topics: bool, partitions: bool) -> impl Iterator<Item = Pair<'a>> {
         let (before, after) = (self.before.topics(), self.after.topics());
         let old = before.iter().map(|topic| (Some(topic), after.by_id(topic.id())));
         let new = after.iter().filter(|topic| before.by_id(topic.id()).is_none()).map(|topic| (None, Some(topic)));
@@ -134,7 +139,7 @@ impl<'a> ImagePair<'a> {
         }
         all.retain(|(old, new)| new.is_some() || old.is_none_or(|old| !recreated.contains(&old.id())));
         all.sort_by_key(|(old, new)| new.or(*old).map(|topic| (topic.name(), topic.id())));
-        let reassigned = if topics { self.reassigned_names(&all) } else { Vec::new() };
+        let reassigned = if topics { self.rebound_topic_names(&all) } else { Vec::new() };
         let partitions_of = move |topic: Option<&'a Arc<Topic>>| {
             let topic = topic.filter(|_| partitions).into_iter();
             topic.flat_map(|topic| {
@@ -163,7 +168,7 @@ impl<'a> ImagePair<'a> {
         };
         let object = |image: &'a Image, topic| Object::new(image.log(), Id::Topic(old.id()), ObjectData::Topic(topic));
         let is_same = || {
-            (old.mirror().or(new.mirror()).is_none()
+            (old.mirror_record().or(new.mirror_record()).is_none()
                 && self.have_same_record(ObjectData::Record(old.record()), ObjectData::Record(new.record())))
                 || diff_fields(Kind::Topic, Some(&object(self.before, old)), Some(&object(self.after, new))).is_empty()
         };
@@ -178,7 +183,7 @@ impl<'a> ImagePair<'a> {
     }
 
     /// Names that now resolve to a different topic, although neither topic was added or removed.
-    fn reassigned_names(self, differing: &[TopicPair<'a>]) -> Vec<Pair<'a>> {
+    fn rebound_topic_names(self, differing: &[TopicPair<'a>]) -> Vec<Pair<'a>> {
         let (before, after) = (self.before.topics(), self.after.topics());
         if [before, after].iter().all(|topics| topics.len() == topics.reachable_by_name().count()) {
             return Vec::new();

@@ -12,9 +12,9 @@ use std::str::FromStr;
 pub enum SelectionTerm {
     /// `settings`: what an administrator sets. Topics, partitions and their replicas, dynamic and static configs,
     /// quotas, ACLs, SCRAM credentials and feature levels.
-    Settings,
+    AdminSettings,
     /// `image`: every field of the objects in Kafka's image tree, except the provenance.
-    Image,
+    KafkaImage,
     /// Objects with everything that belongs to them: `topics`, `broker:3`, `/image/acls`.
     Objects(Selector),
     /// A field of any object, or a part of one: `isr`, `features.metadata.version`.
@@ -22,7 +22,7 @@ pub enum SelectionTerm {
 }
 
 fn compared_kinds() -> impl Iterator<Item = Kind> {
-    Kind::ALL.iter().copied().filter(|kind| kind.is_compared())
+    Kind::ALL.iter().copied().filter(|kind| kind.appears_in_diffs())
 }
 
 /// Fails for a term that can match nothing in any cluster.
@@ -32,8 +32,8 @@ impl FromStr for SelectionTerm {
     fn from_str(text: &str) -> Result<Self, String> {
         match text {
             "" => return Err("a value is empty".to_owned()),
-            "settings" => return Ok(Self::Settings),
-            "image" => return Ok(Self::Image),
+            "settings" => return Ok(Self::AdminSettings),
+            "image" => return Ok(Self::KafkaImage),
             _ => {}
         }
         match text.parse::<Selector>().map_err(|error| error.to_string())? {
@@ -63,7 +63,7 @@ fn is_field_or_part(name: &str, parent: &str) -> bool {
 impl SelectionTerm {
     fn can_match(&self, kind: Kind) -> bool {
         match self {
-            Self::Settings => matches!(
+            Self::AdminSettings => matches!(
                 kind,
                 Kind::Feature
                     | Kind::Topic
@@ -74,7 +74,7 @@ impl SelectionTerm {
                     | Kind::Acl
                     | Kind::Scram
             ),
-            Self::Image => kind.is_in_kafka_tree(),
+            Self::KafkaImage => kind.is_in_kafka_tree(),
             Self::Objects(selector) => selector.can_match(kind),
             Self::Field(name) => kind
                 .compared_fields()
@@ -85,8 +85,8 @@ impl SelectionTerm {
     /// Whether the term covers the object itself, which includes its creation and removal.
     fn covers(&self, subject: &Subject<'_>) -> bool {
         match self {
-            Self::Settings => subject.kind.is_some_and(|kind| self.can_match(kind)),
-            Self::Image => subject.id.as_ref().is_some_and(Id::is_in_kafka_tree),
+            Self::AdminSettings => subject.kind.is_some_and(|kind| self.can_match(kind)),
+            Self::KafkaImage => subject.id.as_ref().is_some_and(Id::is_in_kafka_tree),
             Self::Objects(selector) => selector.matches(subject),
             Self::Field(_) => false,
         }
@@ -97,7 +97,7 @@ impl SelectionTerm {
         match self {
             Self::Field(name) => is_field_or_part(&field.name, name),
             // The controller decides the rest.
-            Self::Settings if kind == Kind::Partition => {
+            Self::AdminSettings if kind == Kind::Partition => {
                 matches!(&*field.name, "replicas" | "addingReplicas" | "removingReplicas")
             }
             _ => covers_object,
@@ -108,8 +108,8 @@ impl SelectionTerm {
     fn explicitly_targets(&self, kind: Kind) -> bool {
         match self {
             Self::Objects(Selector::Path(path)) => path.len() > 1 && self.can_match(kind),
-            Self::Objects(selector) => selector.targets(kind),
-            Self::Settings | Self::Image | Self::Field(_) => false,
+            Self::Objects(selector) => selector.targets_directly(kind),
+            Self::AdminSettings | Self::KafkaImage | Self::Field(_) => false,
         }
     }
 }
@@ -125,7 +125,7 @@ pub struct Selection {
     /// Without it they are included only if a term of `only` names them.
     pub include_volatile: bool,
     /// Compares by name, as for two different clusters, ignoring ids, epochs and addresses.
-    pub by_name: bool,
+    pub is_cross_cluster: bool,
 }
 
 impl Selection {
@@ -134,12 +134,12 @@ impl Selection {
     pub(crate) fn snapshot_contents() -> Self {
         let kinds = [Kind::Quota, Kind::Scram, Kind::Feature, Kind::Voter, Kind::StaticConfig];
         let mut only = Vec::from(kinds.map(|kind| SelectionTerm::Objects(Selector::Kind(kind))));
-        only.push(SelectionTerm::Image);
+        only.push(SelectionTerm::KafkaImage);
         Self { only, include_volatile: true, ..Self::default() }
     }
 
     /// Why a comparison of these images cannot find what a term of `only` asks for, even if that has changed.
-    pub(crate) fn blind_spot(&self, term: &SelectionTerm, images: [&Image; 2]) -> Option<&'static str> {
+    pub(crate) fn unmatchable_reason(&self, term: &SelectionTerm, images: [&Image; 2]) -> Option<&'static str> {
         use SelectionTerm::{Field, Objects};
         let kinds = || compared_kinds().filter(|kind| term.can_match(*kind));
         let has_any = |kind, test: &dyn Fn(&Object<'_>) -> bool| {
@@ -149,18 +149,22 @@ impl Selection {
             })
         };
         let is_ignored = |ignored: &SelectionTerm| match (term, ignored) {
-            (Objects(selector), Objects(Selector::Kind(kind))) => selector.targets(*kind),
+            (Objects(selector), Objects(Selector::Kind(kind))) => selector.targets_directly(*kind),
             _ => term == ignored,
         };
         let is_comparable =
             |kind| is_comparable_kind(kind) && !matches!(term, Field(name) if !is_comparable_field(kind, name));
         match term {
             _ if self.ignore.iter().any(is_ignored) => Some("--ignore leaves it out"),
-            _ if self.by_name && !kinds().any(is_comparable) => Some("it is not compared between two clusters"),
-            Objects(selector) if selector.targets(Kind::Voter) && !has_any(Kind::Voter, &|_| true) => {
+            _ if self.is_cross_cluster && !kinds().any(is_comparable) => {
+                Some("it is not compared between two clusters")
+            }
+            Objects(selector) if selector.targets_directly(Kind::Voter) && !has_any(Kind::Voter, &|_| true) => {
                 Some("a static quorum has its voters in server.properties, not in its state")
             }
-            Objects(selector) if selector.targets(Kind::StaticConfig) && !has_any(Kind::StaticConfig, &|_| true) => {
+            Objects(selector)
+                if selector.targets_directly(Kind::StaticConfig) && !has_any(Kind::StaticConfig, &|_| true) =>
+            {
                 Some("no broker reports its static configs")
             }
             // Subfields are named by the cluster, so only the images can show a typo.
@@ -213,7 +217,7 @@ impl Selection {
         let [only, ignore] =
             [&self.only, &self.ignore].map(|terms| Vec::from_iter(terms.iter().map(|term| (term, covers(term)))));
         let volatile = self.include_volatile
-            || only.contains(&(&SelectionTerm::Image, true))
+            || only.contains(&(&SelectionTerm::KafkaImage, true))
             || (kind.is_volatile() && only.iter().any(|(term, covers)| *covers && term.explicitly_targets(kind)));
         // An object that comes or goes is one change, whichever of its fields are selected.
         let is_added_or_removed = difference.action != Action::Changed;

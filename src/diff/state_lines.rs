@@ -26,7 +26,7 @@ pub fn write_state_lines<E>(
 ) -> Result<(), E> {
     const OBJECTS_PER_ROUND: usize = 1 << 12;
     let mut kinds: Vec<Kind> =
-        Kind::ALL.iter().copied().filter(|kind| kind.is_compared() && selection.can_select(*kind)).collect();
+        Kind::ALL.iter().copied().filter(|kind| kind.appears_in_diffs() && selection.can_select(*kind)).collect();
     kinds.sort_by_key(|kind| kind.name());
     for kind in kinds {
         // Labels have no spaces or control characters, so their order is that of their lines.
@@ -79,7 +79,7 @@ fn object_lines(image: &Image, label: &str, id: &Id, selection: &Selection, reve
         let is_unset = |value: &&Value| **value == Value::Null || (id.kind() == Kind::Partition && value.is_empty());
         let value = field.after.as_ref().filter(|value| !is_unset(value))?;
         let mut fact = format!(" {}=", escape(&field.name));
-        value.put(&mut ValueWriter::new(&mut fact, ValueFormat::Plain, reveal));
+        value.put(&mut ValueWriter::new(&mut fact, ValueFormat::MachineReadable, reveal));
         Some(fact)
     };
     let mut facts: Vec<String> = if id.kind() == Kind::Acl {

@@ -1,6 +1,6 @@
 //! Groups identical changes into rows.
 
-use super::describe::{Describer, PARTITION_LOSSES, id_list, kind_nouns, object_name, subject};
+use super::describe::{Describer, PARTITION_LOSS_RISKS, id_list, kind_nouns, object_name, subject};
 use super::{Action, Change, Difference, RiskCode, RiskLevel};
 use crate::base::text::Thousands;
 use crate::kafka::codes::ConfigResourceType;
@@ -61,7 +61,7 @@ impl GroupClass {
     }
 
     /// Whether every object gets a row of its own. Partitions can be millions, so they never do.
-    fn is_unlimited(self) -> bool {
+    fn lists_every_object(self) -> bool {
         self.is_high_risk() && self.kind != Kind::Partition
     }
 }
@@ -88,7 +88,7 @@ struct GroupMember {
 #[derive(Debug)]
 struct TopicResize {
     first: Change,
-    numbers: Vec<i64>,
+    partition_ids: Vec<i64>,
 }
 
 /// Condenses changes, added in diff order, into rows.
@@ -99,7 +99,7 @@ pub(super) struct SummaryBuilder<'a> {
     created_or_deleted_topics: HashSet<String>,
     /// Brokers that began or ceased to report static configs. Each gets one row, not one for every key.
     summarized_brokers: HashSet<i32>,
-    resize: Option<TopicResize>,
+    pending_resize: Option<TopicResize>,
     groups: Vec<Group>,
     group_indexes: HashMap<(GroupClass, Option<String>), usize>,
     group_counts: HashMap<GroupClass, usize>,
@@ -111,7 +111,7 @@ impl<'a> SummaryBuilder<'a> {
             describer,
             created_or_deleted_topics: HashSet::new(),
             summarized_brokers: HashSet::new(),
-            resize: None,
+            pending_resize: None,
             groups: Vec::new(),
             group_indexes: HashMap::new(),
             group_counts: HashMap::new(),
@@ -137,7 +137,7 @@ impl<'a> SummaryBuilder<'a> {
                 return;
             }
             Id::StaticConfig(broker, _) => {
-                if let Some(message) = self.describer.describe_reporting(*broker) {
+                if let Some(message) = self.describer.describe_static_reporting(*broker) {
                     if self.summarized_brokers.insert(*broker) {
                         self.add_to_group(GroupClass { kind, action, risk: None }, message.to_owned(), change);
                     }
@@ -161,24 +161,25 @@ impl<'a> SummaryBuilder<'a> {
 
     fn track_resize(&mut self, change: &Change, number: i32) {
         let key = |change: &Change| (change.difference.id.topic(), change.difference.action);
-        if self.resize.as_ref().is_some_and(|resize| key(&resize.first) != key(change)) {
+        if self.pending_resize.as_ref().is_some_and(|resize| key(&resize.first) != key(change)) {
             self.end_resize();
         }
-        let resize = self.resize.get_or_insert_with(|| TopicResize { first: change.clone(), numbers: Vec::new() });
-        resize.numbers.push(number.into());
+        let resize =
+            self.pending_resize.get_or_insert_with(|| TopicResize { first: change.clone(), partition_ids: Vec::new() });
+        resize.partition_ids.push(number.into());
     }
 
     fn end_resize(&mut self) {
-        let Some(TopicResize { first, numbers }) = self.resize.take() else { return };
+        let Some(TopicResize { first, partition_ids: numbers }) = self.pending_resize.take() else { return };
         let action = first.difference.action;
-        let risk = first.worst_risk().filter(|code| PARTITION_LOSSES.contains(code));
+        let risk = first.worst_risk().filter(|code| PARTITION_LOSS_RISKS.contains(code));
         let message = format!("{} {}", id_list("partition", &numbers), self.describer.presence_text(action));
         self.add_to_group(GroupClass { kind: Kind::Topic, action, risk }, message, &first);
     }
 
     fn add_to_group(&mut self, class: GroupClass, message: String, change: &Change) {
         let mut key = (class, Some(message));
-        if !self.group_indexes.contains_key(&key) && !class.is_unlimited() {
+        if !self.group_indexes.contains_key(&key) && !class.lists_every_object() {
             let groups = self.group_counts.entry(class).or_default();
             *groups += 1;
             if *groups > MAX_GROUPS {
@@ -191,7 +192,7 @@ impl<'a> SummaryBuilder<'a> {
         });
         let group = &mut self.groups[index];
         group.count += 1;
-        let has_room = group.members.len() < MAX_LISTED || class.is_unlimited();
+        let has_room = group.members.len() < MAX_LISTED || class.lists_every_object();
         let is_same_topic = |last: &&mut GroupMember| last.first.difference.id.topic() == change.difference.id.topic();
         if let Some(last) = group.members.last_mut().filter(|last| class.kind == Kind::Partition && is_same_topic(last))
         {
@@ -215,7 +216,7 @@ impl<'a> SummaryBuilder<'a> {
         let mut classes: HashMap<GroupClass, (usize, Option<usize>)> = HashMap::new();
         for group in self.groups {
             let (rows, rest) = classes.entry(group.class).or_default();
-            if group.class.is_unlimited() || (*rows < MAX_LISTED && group.message.is_some()) {
+            if group.class.lists_every_object() || (*rows < MAX_LISTED && group.message.is_some()) {
                 *rows += if group.is_listed_singly() { group.members.len() } else { 1 };
                 listed.push(group);
             } else if let Some(rest) = rest.map(|index| &mut listed[index]) {
@@ -241,13 +242,14 @@ impl Group {
     }
 
     fn is_listed_singly(&self) -> bool {
-        let is_grouped = self.class.kind == Kind::Partition || (self.is_about_nodes() && !self.class.is_unlimited());
+        let is_grouped =
+            self.class.kind == Kind::Partition || (self.is_about_nodes() && !self.class.lists_every_object());
         self.message.is_some() && self.count == self.members.len() as u64 && (self.count == 1 || !is_grouped)
     }
 
     fn into_rows(self) -> Vec<SummaryRow> {
         /// A longer subject would push all messages to the right.
-        const MAX_SUBJECT: usize = 26;
+        const MAX_SUBJECT_LEN: usize = 26;
         let GroupClass { kind, action, risk } = self.class;
         let row = |subject, message, count, changes| SummaryRow { action, risk, subject, message, count, changes };
         if self.is_listed_singly() {
@@ -260,7 +262,7 @@ impl Group {
         let with_names =
             |message: &str| if names.is_empty() { message.to_owned() } else { format!("{message}: {names}") };
         let (subject, message) = match (&self.message, format!("{plural} {names}")) {
-            (Some(message), subject) if self.is_about_nodes() && subject.len() <= MAX_SUBJECT => {
+            (Some(message), subject) if self.is_about_nodes() && subject.len() <= MAX_SUBJECT_LEN => {
                 (subject, message.clone())
             }
             (Some(message), _) => (format!("{} {plural}", Thousands(self.count)), with_names(message)),

@@ -7,7 +7,7 @@
 use super::damaged_header::find_damaged_header;
 use super::fork::{Fork, find_fork};
 use super::log_dirs::LogDir;
-use super::node::{Node, NodeRef, normalize_id};
+use super::node::{Node, NodeRef, normalize_cluster_id};
 use super::overlap::overlap;
 use crate::base::error::Location;
 use crate::base::ids::{NodeId, Offset, Uuid};
@@ -27,11 +27,11 @@ pub struct Cluster {
     /// One for each pair of histories.
     pub forks: Vec<Fork>,
     /// Pairs of nodes with no offset in common, so that a shared history is assumed and not proven.
-    pub unconnected: Vec<(NodeRef, NodeRef)>,
+    pub non_overlapping_pairs: Vec<(NodeRef, NodeRef)>,
     /// Batches whose offset or epoch is damaged, as another copy shows. The CRC covers neither.
     pub damaged_headers: BTreeMap<NodeRef, Location>,
     /// The copy to keep: the newest intact one of the history that has the best claim.
-    pub best: NodeRef,
+    pub best_node_ref: NodeRef,
 }
 
 /// Nodes whose logs differ only in length.
@@ -73,7 +73,8 @@ impl Voters {
     /// The voters according to one node.
     pub(crate) fn from_node(node: &Node) -> Self {
         let voters = node.state().image().quorum().voters().into_iter().flat_map(|set| &set.voters);
-        let directories = voters.filter(|voter| voter.directory != Uuid::ZERO).map(|voter| (voter.id, voter.directory));
+        let directories =
+            voters.filter(|voter| voter.directory_id != Uuid::ZERO).map(|voter| (voter.id, voter.directory_id));
         Self { ids: node.voter_ids(), directories: directories.collect() }
     }
 
@@ -96,8 +97,14 @@ impl Cluster {
         let (histories, unconnected) = split_histories(&nodes);
         let history = |nodes| History { nodes, committed_below: Offset(0), commit_proof: None };
         let histories = histories.into_iter().map(history).collect();
-        let mut cluster =
-            Self { nodes, histories, forks: Vec::new(), unconnected, damaged_headers: BTreeMap::new(), best: 0 };
+        let mut cluster = Self {
+            nodes,
+            histories,
+            forks: Vec::new(),
+            non_overlapping_pairs: unconnected,
+            damaged_headers: BTreeMap::new(),
+            best_node_ref: 0,
+        };
         // There is nothing to compare, and so no reason to replay the log yet.
         if cluster.nodes.len() == 1 {
             return cluster;
@@ -114,7 +121,7 @@ impl Cluster {
                 (history.committed_below, history.commit_proof) = (end, Some(proof));
             }
         }
-        cluster.best = cluster.choose_best();
+        cluster.best_node_ref = cluster.choose_best();
         cluster
     }
 
@@ -124,20 +131,20 @@ impl Cluster {
 
     /// The node with the copy to keep.
     pub fn best_node(&self) -> &Node {
-        &self.nodes[self.best]
+        &self.nodes[self.best_node_ref]
     }
 
     /// The cluster.id of the copy to keep, or of another one if that is better formed.
     pub fn id(&self) -> Option<&str> {
         let nodes = std::iter::once(self.best_node()).chain(self.nodes.iter().map(Arc::as_ref));
         let ids = nodes.filter_map(|node| Some((node.has_records(), node.cluster_id()?)));
-        ids.min_by_key(|(has_records, id)| (!has_records, normalize_id(id) != Some(id))).map(|(_, id)| id)
+        ids.min_by_key(|(has_records, id)| (!has_records, normalize_cluster_id(id) != Some(id))).map(|(_, id)| id)
     }
 
     /// The `server.properties` of its nodes, followed by the `given` ones of other nodes.
     pub(crate) fn server_properties(&self, given: &[ServerProperties]) -> Vec<ServerProperties> {
         let mut files: Vec<_> =
-            self.current_nodes().into_iter().filter_map(|node| self.nodes[node].config.clone()).collect();
+            self.startable_nodes().into_iter().filter_map(|node| self.nodes[node].config.clone()).collect();
         let ids: Vec<_> = files.iter().map(ServerProperties::node_id).collect();
         files.extend(given.iter().filter(|file| !ids.contains(&file.node_id())).cloned());
         files
@@ -150,10 +157,11 @@ impl Cluster {
     }
 
     /// The nodes that a start would run: of several copies of a node only the best, and no single files.
-    pub fn current_nodes(&self) -> Vec<NodeRef> {
+    pub fn startable_nodes(&self) -> Vec<NodeRef> {
         let mut by_id: BTreeMap<Option<NodeId>, NodeRef> = BTreeMap::new();
         for node in self.node_refs().filter(|&node| self.nodes[node].metadata_dir().is_some()) {
-            let rank = |node: NodeRef| (node == self.best, self.agrees_with_best(node), self.nodes[node].log_end());
+            let rank =
+                |node: NodeRef| (node == self.best_node_ref, self.agrees_with_best(node), self.nodes[node].log_end());
             let chosen = by_id.entry(self.nodes[node].id()).or_insert(node);
             if rank(node) > rank(*chosen) {
                 *chosen = node;
@@ -183,7 +191,7 @@ impl Cluster {
         let waiting = self.nodes.iter().filter(|node| node.log.segments().is_empty()).flat_map(|node| &node.log_dirs);
         waiting.flat_map(|dir| &dir.repairs).find_map(|(plan, _)| {
             let lacks = |dir: &LogDir| dir.repairs.iter().all(|(own, _)| own != plan);
-            let mut nodes = self.current_nodes();
+            let mut nodes = self.startable_nodes();
             nodes.retain(|&node| self.nodes[node].log_dirs.iter().any(lacks));
             (!nodes.is_empty()).then_some((plan.as_str(), nodes))
         })
@@ -196,12 +204,12 @@ impl Cluster {
 
     /// Whether a node's log differs from the copy to keep only in length.
     pub(crate) fn agrees_with_best(&self, node: NodeRef) -> bool {
-        self.history_of(self.best).nodes.contains(&node)
+        self.history_of(self.best_node_ref).nodes.contains(&node)
     }
 
     /// Whether a node's files have errors, or another copy shows that they do.
     pub(crate) fn is_damaged(&self, node: NodeRef) -> bool {
-        self.nodes[node].damage_counts().0 > 0 || self.damaged_headers.contains_key(&node)
+        self.nodes[node].damage_errors_warnings().0 > 0 || self.damaged_headers.contains_key(&node)
     }
 
     /// The offsets at which other histories leave this one.
@@ -256,7 +264,7 @@ impl Cluster {
             let node = &self.nodes[index];
             let start = node.batches().next().map_or(node.log_end().1, |batch| batch.header().base_offset);
             let extent = (node.has_records(), !self.is_damaged(index), node.log_end());
-            (extent, Reverse(node.damage_counts()), Reverse(start), voters.contains(node))
+            (extent, Reverse(node.damage_errors_warnings()), Reverse(start), voters.contains(node))
         };
         history.nodes.iter().rev().copied().max_by_key(rank).unwrap_or(0)
     }

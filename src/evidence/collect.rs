@@ -1,12 +1,12 @@
 //! Finds the nodes in a set of paths, and decides which directories and files belong to which node.
 
-use super::grouping::{IdCollision, find_collisions, group};
+use super::grouping::{IdCollision, find_collisions, group_by_cluster};
 use super::manifest::Manifest;
 use super::{Cluster, Node};
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::problem::{Code, Defect};
 use crate::evidence::log_dirs::{LogDir, registered_dirs};
-use crate::log::{BUNDLE_MANIFEST, DiscoveredDirs, GIVEN_CONFIG, Log, LogOptions, ServerProperties, discover};
+use crate::log::{BUNDLE_MANIFEST, DiscoveredDirs, Log, LogOptions, SUPPLIED_CONFIG_FILE, ServerProperties, discover};
 use crate::source::Files;
 use std::collections::BTreeSet;
 use std::io;
@@ -58,7 +58,8 @@ pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOpt
     nodes.iter_mut().for_each(|node| collector.add_configured_disks(node));
     nodes.sort_by(|a, b| (a.id(), a.path()).cmp(&(b.id(), b.path())));
     let mut evidence = collector.evidence;
-    evidence.clusters = group(nodes.into_iter().map(Arc::new).collect()).into_iter().map(Cluster::new).collect();
+    evidence.clusters =
+        group_by_cluster(nodes.into_iter().map(Arc::new).collect()).into_iter().map(Cluster::new).collect();
     evidence.collisions = find_collisions(&evidence.clusters);
     if evidence.clusters.is_empty() {
         evidence.unreadable.append(&mut evidence.ignored);
@@ -107,21 +108,30 @@ impl Collector<'_> {
                 Err(error) => self.evidence.unreadable.push(error),
             }
         }
-        if found.has_nodes() || !found.unreadable_dirs.is_empty() {
+        if found.has_kafka_data() || !found.unreadable_dirs.is_empty() {
             return self.discovery.append(found);
         }
         self.discovery.configs.append(&mut found.configs);
         // A single file, or an error that says what it is instead.
         match Log::open(path, self.options) {
-            Ok(log) => self.discovery.files.push(log.files().first().map_or(path, |file| file.path()).to_owned()),
-            Err(error) if is_unrelated(&error, &files, path) => self.evidence.ignored.push(error),
+            Ok(log) => self
+                .discovery
+                .standalone_snapshots
+                .push(log.files().first().map_or(path, |file| file.path()).to_owned()),
+            Err(error) if is_not_kafka_data(&error, &files, path) => self.evidence.ignored.push(error),
             Err(error) => self.evidence.unreadable.push(error),
         }
     }
 
     fn load_nodes(&mut self) -> Vec<Node> {
         let DiscoveredDirs {
-            metadata_dirs, emptied_dirs, files, mut log_dirs, configs, unreadable_dirs: denied, ..
+            metadata_dirs,
+            empty_metadata_dirs: emptied_dirs,
+            standalone_snapshots: files,
+            mut log_dirs,
+            configs,
+            unreadable_dirs: denied,
+            ..
         } = std::mem::take(&mut self.discovery);
         let denied = denied.iter().map(|dir| Error::io(io::ErrorKind::PermissionDenied.into(), dir));
         self.evidence.unreadable.extend(denied);
@@ -166,7 +176,7 @@ impl Collector<'_> {
             node.config = self.find_config(node);
         }
         for path in configs {
-            self.add_unformatted(&path, &mut nodes);
+            self.add_unformatted_node(&path, &mut nodes);
         }
         nodes
     }
@@ -175,7 +185,7 @@ impl Collector<'_> {
     fn check_bundle(&mut self, manifest: &Path, nodes: &mut [Node]) {
         let manifest =
             &if manifest == Path::new(BUNDLE_MANIFEST) { Path::new(".").join(manifest) } else { manifest.into() };
-        let (files, root) = (self.files(manifest), manifest.parent().unwrap_or(manifest));
+        let (files, root) = (self.storage_for(manifest), manifest.parent().unwrap_or(manifest));
         let Err(message) = Manifest::check(&files, manifest) else { return };
         let defect = Defect::new(Code::BadArchive, Location::file(&**manifest), message.clone());
         let own = nodes.iter_mut().filter(|node| files.canonical(node.path()).starts_with(files.canonical(root)));
@@ -190,7 +200,7 @@ impl Collector<'_> {
             |entry: &PathBuf| ["lost+found", "remote-log-index-cache"].iter().any(|name| entry.ends_with(name));
         for path in paths {
             if self.evidence.ignored.iter().any(|error| error.location().file.as_deref() == Some(path))
-                && self.files(path).list(path).is_ok_and(|all| all.is_empty() || all.iter().any(is_disk_marker))
+                && self.storage_for(path).list(path).is_ok_and(|all| all.is_empty() || all.iter().any(is_disk_marker))
                 && registered_dirs(node.state().image(), id.0).len() > node.log_dirs.len()
             {
                 node.log_dirs.extend(LogDir::read(path, self.options));
@@ -209,18 +219,18 @@ impl Collector<'_> {
     /// Sorts paths, and keeps one of those that lead to the same place.
     fn deduplicate(&self, mut paths: Vec<PathBuf>) -> Vec<PathBuf> {
         let mut seen = BTreeSet::new();
-        paths.retain(|path| seen.insert(self.files(path).canonical(path)));
+        paths.retain(|path| seen.insert(self.storage_for(path).canonical(path)));
         paths.sort();
         paths
     }
 
-    fn files(&self, path: &Path) -> Files {
+    fn storage_for(&self, path: &Path) -> Files {
         self.options.storage(path).unwrap_or_default()
     }
 
     /// The log directory around a metadata directory, unless that is only a copy of the metadata.
     fn parent_log_dir(&self, metadata: &Path) -> Option<PathBuf> {
-        let files = self.files(metadata);
+        let files = self.storage_for(metadata);
         let parent = files.parent(metadata).filter(|_| files.is_dir(metadata))?;
         let parent = if parent == Path::new("") { PathBuf::from(".") } else { parent };
         let is_named = metadata.file_name().is_none_or(|name| name.to_string_lossy().starts_with("__cluster_metadata"));
@@ -229,7 +239,7 @@ impl Collector<'_> {
 
     /// The log directories in the same directory as `dir`.
     fn siblings(&self, dir: &Path) -> Vec<PathBuf> {
-        let files = self.files(dir);
+        let files = self.storage_for(dir);
         let canonical = files.canonical(dir);
         let parent = files.parent(dir).map(|parent| if parent == Path::new("") { PathBuf::from(".") } else { parent });
         let mut paths = parent.and_then(|parent| files.list(&parent).ok()).unwrap_or_default();
@@ -242,7 +252,7 @@ impl Collector<'_> {
     fn add_sibling_disks(&self, node: &mut Node) {
         let [own] = node.log_dirs.as_slice() else { return };
         let is_same_node = |path: &PathBuf| {
-            let other = crate::log::MetaProperties::load(&self.files(path), &path.join("meta.properties"));
+            let other = crate::log::MetaProperties::load(&self.storage_for(path), &path.join("meta.properties"));
             other.ok().flatten().zip(own.properties()).is_some_and(|(other, own)| {
                 (other.node_id, &other.cluster_id) == (own.node_id, &own.cluster_id)
                     && (other.directory_id != own.directory_id || own.directory_id.is_none())
@@ -268,11 +278,11 @@ impl Collector<'_> {
 
     /// The `server.properties` in or beside a node's log directory. One that other nodes share must name this node.
     fn find_config(&self, node: &Node) -> Option<ServerProperties> {
-        if let Ok(given) = ServerProperties::load(node.log.storage(), &node.config_dir()?.join(GIVEN_CONFIG)) {
+        if let Ok(given) = ServerProperties::load(node.log.storage(), &node.config_dir()?.join(SUPPLIED_CONFIG_FILE)) {
             return Some(given);
         }
         let dir = &node.log_dirs.first()?.path;
-        let files = self.files(dir);
+        let files = self.storage_for(dir);
         let parent = files.parent(dir);
         let candidates = [Some(dir.to_path_buf()), parent.clone(), parent.map(|parent| parent.join("config"))];
         let mut paths = candidates.into_iter().flatten().map(|dir| dir.join("server.properties"));
@@ -287,7 +297,7 @@ impl Collector<'_> {
     /// Whether a directory exists, and has nothing but what a new or wiped disk has.
     fn is_blank_disk(&self, dir: &Path) -> bool {
         let is_marker = |path: &PathBuf| path.ends_with("lost+found") || path.ends_with(".lock");
-        self.files(dir).list(dir).is_ok_and(|entries| entries.iter().all(is_marker))
+        self.storage_for(dir).list(dir).is_ok_and(|entries| entries.iter().all(is_marker))
     }
 
     /// Adds the blank disks that a node's configuration names. In a copy they are looked for beside its first one.
@@ -295,7 +305,7 @@ impl Collector<'_> {
         let (Some(config), Some(first)) = (&node.config, node.log_dirs.first().map(|dir| dir.path.clone())) else {
             return;
         };
-        let files = self.files(&first);
+        let files = self.storage_for(&first);
         let is_same = |one: &Path, other: &Path| files.canonical(one) == files.canonical(other);
         let is_in_place = config.log_dirs().iter().any(|dir| dir.is_absolute() && is_same(dir, &first));
         for dir in config.log_dirs() {
@@ -309,8 +319,8 @@ impl Collector<'_> {
     }
 
     /// Adds the node of a `server.properties` whose log directory is beside it, and is blank.
-    fn add_unformatted(&mut self, path: &Path, nodes: &mut Vec<Node>) {
-        let files = self.files(path);
+    fn add_unformatted_node(&mut self, path: &Path, nodes: &mut Vec<Node>) {
+        let files = self.storage_for(path);
         let Ok(config) = ServerProperties::load(&files, path) else { return };
         let dir = config.log_dirs().first().and_then(|dir| Some(path.with_file_name(dir.file_name()?)));
         let is_new = |dir: &PathBuf| self.is_blank_disk(dir) && nodes.iter().all(|node| node.path() != dir);
@@ -328,7 +338,7 @@ impl Collector<'_> {
 }
 
 /// Whether a path failed to open only because it is something else, which a directory search would skip too.
-fn is_unrelated(error: &Error, files: &Files, path: &Path) -> bool {
+fn is_not_kafka_data(error: &Error, files: &Files, path: &Path) -> bool {
     let is_named = path.extension().is_some_and(|extension| extension == "checkpoint");
     let is_damaged = files.archive().is_some() && !files.defects(path).is_empty();
     matches!(error.kind(), ErrorKind::NoMetadata | ErrorKind::NotMetadata { .. }) && !is_named && !is_damaged

@@ -8,7 +8,7 @@ use crate::log::{Batch, FileKind};
 use std::sync::Arc;
 
 /// The bytes of baseOffset, batchLength and partitionLeaderEpoch.
-const UNCHECKED_BYTES: usize = 16;
+const BYTES_OUTSIDE_CRC: usize = 16;
 
 /// The first batch of a node that is out of sequence, and that another node has with the right offset and epoch. The
 /// place has the right offset.
@@ -16,12 +16,12 @@ pub(super) fn find_damaged_header(node: NodeRef, all_nodes: &[Arc<Node>]) -> Opt
     let log = &all_nodes[node].log;
     suspect_batches(&all_nodes[node]).into_iter().filter_map(|index| log.batch(index)).find_map(|batch| {
         let neighbor =
-            |step| batch.index().checked_add_signed(step).filter(|index| batch.file().batches().contains(index));
+            |step| batch.index().checked_add_signed(step).filter(|index| batch.file().batch_range().contains(index));
         let [before, after] = [-1, 1].map(|step| log.batch(neighbor(step)?));
-        let FileKind::Segment { base } = batch.file().kind() else { return None };
+        let FileKind::Segment { base_offset: base } = batch.file().kind() else { return None };
         let offset = before.map_or(base, |before| before.header().next_offset());
         let is_same =
-            |a: &Batch<'_>, b: &Batch<'_>| a.bytes().get(UNCHECKED_BYTES..) == b.bytes().get(UNCHECKED_BYTES..);
+            |a: &Batch<'_>, b: &Batch<'_>| a.bytes().get(BYTES_OUTSIDE_CRC..) == b.bytes().get(BYTES_OUTSIDE_CRC..);
         // If the log continued from the wrong header, the histories really differ.
         let is_followed = |intact: &Batch<'_>, after: Batch<'_>| {
             let right = intact.log().batch_at_offset(intact.header().next_offset());

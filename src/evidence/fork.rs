@@ -54,10 +54,10 @@ pub(super) fn are_clones(left: &[Arc<Node>], right: &[Arc<Node>]) -> bool {
     };
     let shared: Vec<_> = ids(left).intersection(&ids(right)).copied().collect();
     let leaders = first_leader(left_node, difference.offset).zip(first_leader(right_node, difference.offset));
-    let is_split = shared == [None] && leaders.is_some_and(|(one, other)| are_disjoint(one, other));
+    let is_split = shared == [None] && leaders.is_some_and(|(one, other)| have_disjoint_votes(one, other));
     // A copy without meta.properties may be of any node, and one leader does not write an offset twice.
     let may_be_same = difference.left.1 == difference.right.1 && ids(left).union(&ids(right)).any(Option::is_none);
-    if shared.is_empty() && !may_be_same || is_split || is_reset(left_node, right_node, &difference) {
+    if shared.is_empty() && !may_be_same || is_split || is_disk_rollback(left_node, right_node, &difference) {
         return false;
     }
     let is_alone = [left_node, right_node].iter().all(|node| node.voter_ids().len() == 1);
@@ -82,7 +82,7 @@ fn older_side(left: &Node, right: &Node, difference: &RecordDifference) -> Optio
 }
 
 /// Whether these are two lives of the only voter's disk, one after the other.
-fn is_reset(left: &Node, right: &Node, difference: &RecordDifference) -> bool {
+fn is_disk_rollback(left: &Node, right: &Node, difference: &RecordDifference) -> bool {
     let is_same_disk = left.directory_id().is_some() && left.directory_id() == right.directory_id();
     is_same_disk && left.voter_ids().len() == 1 && older_side(left, right, difference).is_some()
 }
@@ -96,10 +96,10 @@ pub(super) fn find_fork(all_nodes: &[Arc<Node>], left: &[NodeRef], right: &[Node
     let (offset, last_common) = (difference.offset, shared.last_common.map(|(offset, _)| offset));
     let fork = |kind, rejected, reasons| Some(Fork { nodes, offset, last_common, kind, rejected, reasons });
     match older_side(left_node, right_node, &difference) {
-        Some(old) if is_reset(left_node, right_node, &difference) => {
+        Some(old) if is_disk_rollback(left_node, right_node, &difference) => {
             return fork(ForkKind::Reset, Some(nodes[old]), Vec::new());
         }
-        Some(old) if offset == Offset(0) && !shared.converges => {
+        Some(old) if offset == Offset(0) && !shared.has_same_tail => {
             let is_voter = |id| all_nodes[nodes[old]].voter_ids().contains(&id);
             if all_nodes[nodes[1 - old]].voter_ids().into_iter().all(is_voter) {
                 return fork(ForkKind::Reformatted, Some(nodes[1 - old]), Vec::new());
@@ -121,18 +121,23 @@ pub(super) fn find_fork(all_nodes: &[Arc<Node>], left: &[NodeRef], right: &[Node
     // Later elections prove nothing: the voters may have been replaced one by one.
     let leaders = [first_leader(left_node, offset), first_leader(right_node, offset)];
     let describe_votes = |leader: &EpochLeader| {
-        format!("leader {} of epoch {} got votes only from {}", leader.leader, leader.epoch, join_and(&leader.granting))
+        format!(
+            "leader {} of epoch {} got votes only from {}",
+            leader.leader,
+            leader.epoch,
+            join_and(&leader.granting_voters)
+        )
     };
     if let [Some(one), Some(other)] = leaders
-        && are_disjoint(one, other)
+        && have_disjoint_votes(one, other)
     {
         proofs.push(format!("{}, and {}", describe_votes(one), describe_votes(other)));
     }
     // The typical case is a node that was started with a different voter list and elected itself.
     let mut minorities = nodes.into_iter().zip(leaders).filter_map(|(node, leader)| {
-        let leader = leader.filter(|leader| !leader.granting.is_empty())?;
+        let leader = leader.filter(|leader| !leader.granting_voters.is_empty())?;
         let voters = voters_before(&all_nodes[node], offset)?;
-        let granted = leader.granting.iter().filter(|id| voters.contains(id)).count();
+        let granted = leader.granting_voters.iter().filter(|id| voters.contains(id)).count();
         (granted <= voters.len() / 2).then_some((node, leader, voters))
     });
     let minority = minorities.next().filter(|_| minorities.next().is_none());
@@ -181,7 +186,9 @@ fn voters_before(node: &Node, offset: Offset) -> Option<&[NodeId]> {
 }
 
 /// Whether no node voted in both elections, so that they cannot belong to one quorum.
-fn are_disjoint(one: &EpochLeader, other: &EpochLeader) -> bool {
-    let voted: BTreeSet<NodeId> = one.granting.iter().copied().collect();
-    !voted.is_empty() && !other.granting.is_empty() && !other.granting.iter().any(|node| voted.contains(node))
+fn have_disjoint_votes(one: &EpochLeader, other: &EpochLeader) -> bool {
+    let voted: BTreeSet<NodeId> = one.granting_voters.iter().copied().collect();
+    !voted.is_empty()
+        && !other.granting_voters.is_empty()
+        && !other.granting_voters.iter().any(|node| voted.contains(node))
 }

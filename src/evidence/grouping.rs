@@ -4,7 +4,7 @@
 use super::cluster::split_histories;
 use super::fork::are_clones;
 use super::overlap::overlap;
-use super::{Cluster, Node, normalize_id};
+use super::{Cluster, Node, normalize_cluster_id};
 use crate::base::ids::{NodeId, Offset};
 use crate::evidence::log_dirs::registered_dirs;
 use crate::model::analysis::admin_endpoints;
@@ -45,11 +45,11 @@ pub enum Relation {
 type NodeGroup = Vec<Arc<Node>>;
 
 fn cluster_id(node: &Node) -> Option<&str> {
-    normalize_id(node.cluster_id()?)
+    normalize_cluster_id(node.cluster_id()?)
 }
 
 /// Groups nodes by cluster. Clusters with an id come first, and the nodes of each are sorted by id and path.
-pub(super) fn group(mut nodes: NodeGroup) -> Vec<NodeGroup> {
+pub(super) fn group_by_cluster(mut nodes: NodeGroup) -> Vec<NodeGroup> {
     if nodes.len() < 2 {
         return nodes.into_iter().map(|node| vec![node]).collect();
     }
@@ -57,13 +57,24 @@ pub(super) fn group(mut nodes: NodeGroup) -> Vec<NodeGroup> {
     nodes.sort_by_key(|node| (cluster_id(node).is_none(), !node.has_records()));
     let mut groups: Vec<NodeGroup> = Vec::new();
     for node in nodes {
-        let named = groups.iter().filter(|group| group.iter().any(|other| cluster_id(other).is_some())).count();
-        let verdicts = groups.iter().map(|group| group.iter().find_map(|other| shares_records(&node, other)));
+        let named = groups
+            .iter()
+            .filter(|group_by_cluster| group_by_cluster.iter().any(|other| cluster_id(other).is_some()))
+            .count();
+        let verdicts = groups
+            .iter()
+            .map(|group_by_cluster| group_by_cluster.iter().find_map(|other| shares_records(&node, other)));
         let verdicts: Vec<Option<bool>> = verdicts.collect();
         let by_id = || {
-            let shares_id = |group: &NodeGroup| group.iter().any(|other| cluster_id(other) == cluster_id(&node));
-            let matches = |group: &NodeGroup| shares_id(group) || cluster_id(&node).is_none() && named <= 1;
-            groups.iter().zip(&verdicts).position(|(group, verdict)| verdict.is_none() && matches(group))
+            let shares_id = |group_by_cluster: &NodeGroup| {
+                group_by_cluster.iter().any(|other| cluster_id(other) == cluster_id(&node))
+            };
+            let matches =
+                |group_by_cluster: &NodeGroup| shares_id(group_by_cluster) || cluster_id(&node).is_none() && named <= 1;
+            groups
+                .iter()
+                .zip(&verdicts)
+                .position(|(group_by_cluster, verdict)| verdict.is_none() && matches(group_by_cluster))
         };
         match verdicts.iter().position(|verdict| *verdict == Some(true)).or_else(by_id) {
             Some(index) => groups[index].push(node),
@@ -73,17 +84,17 @@ pub(super) fn group(mut nodes: NodeGroup) -> Vec<NodeGroup> {
     let mut groups: Vec<NodeGroup> = groups.into_iter().flat_map(split_clones).collect();
     for index in (0..groups.len()).rev() {
         let nodes = groups.remove(index);
-        match groups.iter_mut().find(|cluster| is_missing_nodes(cluster, &nodes)) {
+        match groups.iter_mut().find(|cluster| is_missing_these_nodes(cluster, &nodes)) {
             Some(cluster) => cluster.extend(nodes),
             None => groups.insert(index, nodes),
         }
     }
-    for group in &mut groups {
-        group.sort_by(|a, b| (a.id(), a.path()).cmp(&(b.id(), b.path())));
+    for group_by_cluster in &mut groups {
+        group_by_cluster.sort_by(|a, b| (a.id(), a.path()).cmp(&(b.id(), b.path())));
     }
-    groups.sort_by_cached_key(|group| {
-        let id = group.iter().find_map(|node| cluster_id(node)).map(str::to_owned);
-        (id.is_none(), id, group[0].path().to_owned())
+    groups.sort_by_cached_key(|group_by_cluster| {
+        let id = group_by_cluster.iter().find_map(|node| cluster_id(node)).map(str::to_owned);
+        (id.is_none(), id, group_by_cluster[0].path().to_owned())
     });
     groups
 }
@@ -127,7 +138,7 @@ fn split_clones(nodes: NodeGroup) -> Vec<NodeGroup> {
 
 /// Whether `cluster` is waiting for exactly these nodes, although their records or their cluster.id say otherwise. That
 /// is how a node looks that was formatted again.
-fn is_missing_nodes(cluster: &NodeGroup, nodes: &NodeGroup) -> bool {
+fn is_missing_these_nodes(cluster: &NodeGroup, nodes: &NodeGroup) -> bool {
     let Some(newest) = cluster.iter().filter(|node| !node.voter_ids().is_empty()).max_by_key(|node| node.log_end())
     else {
         return false;
@@ -144,7 +155,7 @@ fn is_missing_nodes(cluster: &NodeGroup, nodes: &NodeGroup) -> bool {
         }
         let is_registered = node.directory_id().is_some_and(|dir| registered_dirs(image, id.0).contains(&dir));
         let is_same_quorum = newest.has_records() || node.voter_ids() == newest.voter_ids();
-        node.damage_counts().0 == 0 && (is_registered || is_missing_voter && is_same_quorum)
+        node.damage_errors_warnings().0 == 0 && (is_registered || is_missing_voter && is_same_quorum)
     })
 }
 
@@ -155,8 +166,8 @@ pub(super) fn find_collisions(clusters: &[Cluster]) -> Vec<IdCollision> {
 }
 
 fn find_collision((index, one): (usize, &Cluster), (other_index, other): (usize, &Cluster)) -> Option<IdCollision> {
-    let id = one.id().and_then(normalize_id);
-    if id != other.id().and_then(normalize_id) {
+    let id = one.id().and_then(normalize_cluster_id);
+    if id != other.id().and_then(normalize_cluster_id) {
         return None;
     }
     let time_span = |cluster: &Cluster| {

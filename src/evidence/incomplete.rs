@@ -31,22 +31,23 @@ impl IncompleteState {
     pub(crate) fn from_state(state: &State) -> Option<Self> {
         const MAX_LISTED: usize = 3;
         let unapplied = state.unapplied();
-        if unapplied.records == 0 {
+        if unapplied.count == 0 {
             return None;
         }
         let log = state.image().log();
         let described: Vec<_> =
-            unapplied.first.iter().filter_map(|&record| describe_object(state, log, record)).collect();
-        let all_read = described.len() as u64 == unapplied.records;
+            unapplied.first_records.iter().filter_map(|&record| describe_object(state, log, record)).collect();
+        let all_read = described.len() as u64 == unapplied.count;
         let objects: Vec<String> = described.into_iter().collect::<BTreeSet<_>>().into_iter().collect();
-        let count = counted(Thousands(unapplied.records), "unknown record", "unknown records");
-        let level = unapplied.level.map_or_else(String::new, |level| format!(" at metadata.version {level}"));
+        let count = counted(Thousands(unapplied.count), "unknown record", "unknown records");
+        let level =
+            unapplied.metadata_version.map_or_else(String::new, |level| format!(" at metadata.version {level}"));
         let mut named: Vec<&str> = objects.iter().take(MAX_LISTED).map(String::as_str).collect();
         let more = format!("{} more", objects.len().saturating_sub(MAX_LISTED));
         if objects.len() > MAX_LISTED {
             named.push(&more);
         }
-        let (changes, them, last) = match unapplied.records {
+        let (changes, them, last) = match unapplied.count {
             1 => ("It changes", "it", "it"),
             _ => ("They change", "them", "the last"),
         };
@@ -57,10 +58,11 @@ impl IncompleteState {
         };
         let is_named = |&reference: &RecordRef| {
             let record = log.record(reference);
-            record.is_some_and(|record| matches!(DecodedRecord::decode(log, &record), DecodedRecord::SuppliedOnly(_)))
+            record
+                .is_some_and(|record| matches!(DecodedRecord::decode(log, &record), DecodedRecord::SuppliedOnlyType(_)))
         };
         let mut help = match log.schemas().supplied() {
-            _ if unapplied.first.iter().any(is_named) => {
+            _ if unapplied.first_records.iter().any(is_named) => {
                 format!("The given schemas describe {them}, but this version of kraftlens does not know what they do")
             }
             [] => format!("To read {them}, add --schema with the kafka-metadata jar of that Kafka"),
@@ -75,8 +77,14 @@ impl IncompleteState {
             help + ".",
         ];
         let first_offset =
-            unapplied.first.first().and_then(|&reference| log.origin(reference)).map(|origin| origin.offset);
-        Some(Self { records: unapplied.records, first_offset, metadata_version: unapplied.level, objects, summary })
+            unapplied.first_records.first().and_then(|&reference| log.origin(reference)).map(|origin| origin.offset);
+        Some(Self {
+            records: unapplied.count,
+            first_offset,
+            metadata_version: unapplied.metadata_version,
+            objects,
+            summary,
+        })
     }
 }
 

@@ -28,7 +28,7 @@ pub use grouping::Relation;
 pub(crate) use incomplete::IncompleteState;
 pub(crate) use manifest::{Manifest, sha256};
 pub(crate) use names::short_path;
-pub(crate) use node::{LogEnd, normalize_id, state_changes};
+pub(crate) use node::{LogEnd, normalize_cluster_id, state_changing_records};
 pub use node::{Node, NodeRef};
 pub(crate) use overlap::first_difference;
 pub use overlap::overlap;

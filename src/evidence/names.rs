@@ -6,17 +6,17 @@ use std::path::Path;
 
 impl Cluster {
     /// A node's path, without the directories that all nodes have in common.
-    pub(crate) fn label(&self, node: NodeRef) -> String {
+    pub(crate) fn path_label(&self, node: NodeRef) -> String {
         short_path(self.nodes[node].path(), self.nodes.iter().map(|node| node.path()))
     }
 
     /// `node 1`, or the label if the id is unknown or several copies have it.
-    pub(crate) fn name(&self, node: NodeRef) -> String {
-        self.names(&[node])
+    pub(crate) fn node_name(&self, node: NodeRef) -> String {
+        self.node_names(&[node])
     }
 
     /// `nodes 1 and 2`, or their labels if an id is unknown or several copies have it.
-    pub(crate) fn names(&self, nodes: &[NodeRef]) -> String {
+    pub(crate) fn node_names(&self, nodes: &[NodeRef]) -> String {
         let unique_id = |&node: &NodeRef| {
             let id = self.nodes[node].id()?;
             (self.nodes.iter().filter(|other| other.id() == Some(id)).count() == 1).then_some(id)
@@ -27,7 +27,7 @@ impl Cluster {
                 format!("{} {}", if ids.len() == 1 { "node" } else { "nodes" }, join_and(&ids))
             }
             None if self.nodes.len() == 1 => "this node".to_owned(),
-            None => join_and(&nodes.iter().map(|&node| self.label(node)).collect::<Vec<_>>()),
+            None => join_and(&nodes.iter().map(|&node| self.path_label(node)).collect::<Vec<_>>()),
         }
     }
 }

@@ -3,7 +3,7 @@
 use crate::base::error::Result;
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::base::problem::{Code, Defect, Defects, Severity};
-use crate::evidence::checks::{check_epochs, check_loaded};
+use crate::evidence::checks::{check_epochs, check_startup_files};
 use crate::evidence::log_dirs::LogDir;
 use crate::image::State;
 use crate::log::{Batch, FileKind, Log, LogOptions, METADATA_DIR, MetaProperties, Record, ServerProperties};
@@ -109,7 +109,7 @@ impl Node {
     pub fn defects(&self) -> &Defects {
         self.defects.get_or_init(|| {
             let mut defects = self.state().defects().clone();
-            defects.extend(check_loaded(&self.log));
+            defects.extend(check_startup_files(&self.log));
             self.bundle_defect.iter().for_each(|defect| defects.push(defect.clone()));
             defects
         })
@@ -163,7 +163,7 @@ impl Node {
     /// The offset after the records that follow each other without a missing one.
     pub(crate) fn contiguous_end(&self) -> Offset {
         let mut end = self.log.segments().first().and_then(|file| match file.kind() {
-            FileKind::Segment { base } => Some(base),
+            FileKind::Segment { base_offset: base } => Some(base),
             _ => None,
         });
         end = end.max(self.snapshot_end());
@@ -178,13 +178,13 @@ impl Node {
 
     /// Where its newest complete snapshot ends.
     pub(crate) fn snapshot_end(&self) -> Option<Offset> {
-        self.log.snapshot()?.kind().end()
+        self.log.snapshot()?.kind().snapshot_end()
     }
 
     /// The number of errors and of warnings about damaged files.
-    pub(crate) fn damage_counts(&self) -> (u64, u64) {
+    pub(crate) fn damage_errors_warnings(&self) -> (u64, u64) {
         let (mut errors, mut warnings) = (0, 0);
-        for (code, severity, count) in self.defects().counts().filter(|(code, ..)| code.is_damage()) {
+        for (code, severity, count) in self.defects().counts().filter(|(code, ..)| code.is_data_damage()) {
             // A snapshot with a wrong end offset in its name makes the copy seem further ahead.
             if severity == Severity::Error || code == Code::SnapshotMismatch {
                 errors += count;
@@ -220,7 +220,7 @@ impl Node {
 }
 
 /// The records from offset `from` on that change the state: all but control records and `NoOpRecord`s.
-pub(crate) fn state_changes(log: &Log, from: Offset) -> impl Iterator<Item = Record<'_>> {
+pub(crate) fn state_changing_records(log: &Log, from: Offset) -> impl Iterator<Item = Record<'_>> {
     let batches = log.segments().iter().flat_map(|file| log.file_batches(file));
     let batches = batches.filter(move |batch| batch.header().next_offset() > from && !batch.header().is_control());
     let records =
@@ -229,7 +229,7 @@ pub(crate) fn state_changes(log: &Log, from: Offset) -> impl Iterator<Item = Rec
 }
 
 /// Normalizes a cluster.id: some installations of 3.7 wrote `Some(id)`.
-pub(crate) fn normalize_id(id: &str) -> Option<&str> {
+pub(crate) fn normalize_cluster_id(id: &str) -> Option<&str> {
     let id = id.trim();
     let id = id.strip_prefix("Some(").and_then(|id| id.strip_suffix(')')).unwrap_or(id);
     (!id.is_empty()).then_some(id)

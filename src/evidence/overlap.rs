@@ -20,7 +20,7 @@ pub struct Overlap {
     /// `difference`: it happens when the voter list of a static quorum is changed early in its life.
     pub harmless_difference: Option<Offset>,
     /// Whether the logs end in the same batches despite a `difference`. They then follow one leader.
-    pub converges: bool,
+    pub has_same_tail: bool,
 }
 
 /// The first offset at which two logs hold different records.
@@ -79,7 +79,7 @@ pub fn overlap(left: &Log, right: &Log) -> Overlap {
             if epochs.0 != epochs.1 || !is_idle(&x, &batch_x) || !is_idle(&y, &batch_y) {
                 let last = left.log_end().min(right.log_end()).unwrap_or_default().plus(-1);
                 let batches = left.batch_at_offset(last).zip(right.batch_at_offset(last));
-                overlap.converges = batches.is_some_and(|(x, y)| x.bytes() == y.bytes());
+                overlap.has_same_tail = batches.is_some_and(|(x, y)| x.bytes() == y.bytes());
                 return overlap;
             }
         }

@@ -21,9 +21,9 @@ pub struct SnapshotMismatch {
     /// The first node that has the snapshot and the node that differs, each with its file.
     pub files: [(NodeRef, Arc<Path>); 2],
     /// How many objects differ.
-    pub objects: u64,
+    pub differing_count: u64,
     /// The tree paths of the first ten.
-    pub paths: Vec<String>,
+    pub object_paths: Vec<String>,
 }
 
 /// Compares each snapshot with the first one that has the same id in its history. Skips damaged snapshots, so that
@@ -33,7 +33,7 @@ pub fn compare_snapshots(cluster: &Cluster) -> Vec<SnapshotMismatch> {
     for (index, node) in cluster.nodes.iter().enumerate() {
         for path in node.log.snapshot_paths() {
             // format writes the 0-0 snapshot independently on each node.
-            if let Some(FileKind::Snapshot { end, epoch }) = FileKind::from_finished_snapshot_path(path)
+            if let Some(FileKind::Snapshot { snapshot_end: end, epoch }) = FileKind::from_finished_snapshot_path(path)
                 && end > Offset(0)
             {
                 let history = cluster.history_of(index).nodes[0];
@@ -43,22 +43,23 @@ pub fn compare_snapshots(cluster: &Cluster) -> Vec<SnapshotMismatch> {
     }
     let read = |(node, path): (NodeRef, Arc<Path>)| {
         let state = State::read(Arc::new(Log::open(&path, cluster.nodes[node].log.options()).ok()?));
-        (!state.defects().is_damaged()).then_some(((node, path), state))
+        (!state.defects().has_damage_errors()).then_some(((node, path), state))
     };
     let mut mismatches = Vec::new();
     for files in by_id.into_values().filter(|files| files.len() > 1) {
         let mut readable = files.into_iter().filter_map(read);
         let Some((first, expected)) = readable.next() else { continue };
         for (other, state) in readable {
-            let mut mismatch = SnapshotMismatch { files: [first.clone(), other], objects: 0, paths: Vec::new() };
+            let mut mismatch =
+                SnapshotMismatch { files: [first.clone(), other], differing_count: 0, object_paths: Vec::new() };
             let Ok(()) = diff(&expected, &state, &Selection::snapshot_contents(), &mut |difference: Difference| {
-                mismatch.objects += 1;
-                if mismatch.paths.len() < MAX_LISTED {
-                    mismatch.paths.push(difference.path());
+                mismatch.differing_count += 1;
+                if mismatch.object_paths.len() < MAX_LISTED {
+                    mismatch.object_paths.push(difference.path());
                 }
                 Ok::<_, Infallible>(())
             });
-            mismatches.extend((mismatch.objects > 0).then_some(mismatch));
+            mismatches.extend((mismatch.differing_count > 0).then_some(mismatch));
         }
     }
     mismatches

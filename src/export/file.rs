@@ -39,7 +39,10 @@ impl OutputFile {
         let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
         let file = builder.prefix(".kraftlens-").suffix(".partial").tempfile_in(dir);
         // The kind alone, because the message of `tempfile` names the temporary file.
-        let file = file.map_err(|error| write_error(error.kind().into(), dir))?;
+        let file = file.map_err(|error| match error.kind() {
+            kind @ io::ErrorKind::NotFound => write_error(io::Error::new(kind, "no such directory"), dir),
+            kind => write_error(kind.into(), dir),
+        })?;
         Ok(Self { writer: BufWriter::with_capacity(1 << 16, file), path: path.to_owned(), replace: options.replace })
     }
 

@@ -29,7 +29,7 @@ pub struct HistoryOptions {
     /// If it selects partitions, only these are counted, and the broker events that affected them are included.
     pub selection: Selection,
     /// Whether secrets are shown.
-    pub reveal: bool,
+    pub reveals_secrets: bool,
 }
 
 /// A stretch of the log during which something was the case.
@@ -41,9 +41,9 @@ pub struct Interval {
     /// The first record of the event that ended it, or the last record of the log.
     pub end: LogPoint,
     /// Whether it was already the case where the log begins.
-    pub began_earlier: bool,
+    pub began_before_log: bool,
     /// Whether it is still the case where the log ends.
-    pub ongoing: bool,
+    pub is_ongoing: bool,
 }
 
 /// What was the case during an interval.
@@ -98,11 +98,11 @@ named! {
 
 impl Interval {
     pub(crate) fn duration(&self) -> Elapsed {
-        Elapsed { ms: self.end.millis_since(self.start), ongoing: self.ongoing }
+        Elapsed { ms: self.end.millis_since(self.start), is_ongoing: self.is_ongoing }
     }
 
     /// The name of its kind in JSON and CSV.
-    pub fn name(&self) -> &'static str {
+    pub fn kind_name(&self) -> &'static str {
         match self.kind {
             IntervalKind::Leader { .. } => "leader",
             IntervalKind::NoLeader => "no-leader",
@@ -163,10 +163,10 @@ pub(crate) enum ProblemOnset<'a> {
 
 impl ClusterHistory {
     /// The events with all folds opened, in log order.
-    pub(crate) fn all_events(&self) -> Vec<&ClusterEvent> {
+    pub(crate) fn unfolded_events(&self) -> Vec<&ClusterEvent> {
         let (mut all, mut folded) = (Vec::new(), Vec::from_iter(self.events.iter().rev()));
         while let Some(event) = folded.pop() {
-            if event.is_fold() {
+            if event.is_aggregate() {
                 folded.extend(event.children.iter().rev());
             } else {
                 all.push(event);
@@ -181,9 +181,10 @@ impl ClusterHistory {
         fn containing(events: &[ClusterEvent], offset: Offset) -> Option<&ClusterEvent> {
             let started = &events[..events.partition_point(|event| event.start.offset <= offset)];
             let mut spanning = started.iter().rev().filter(|event| offset <= event.end.offset);
-            spanning.find_map(|event| if event.is_fold() { containing(&event.children, offset) } else { Some(event) })
+            spanning
+                .find_map(|event| if event.is_aggregate() { containing(&event.children, offset) } else { Some(event) })
         }
-        let has_cause = !interval.began_earlier && interval.kind != IntervalKind::NoLeader;
+        let has_cause = !interval.began_before_log && interval.kind != IntervalKind::NoLeader;
         containing(&self.events, interval.start.offset).filter(|_| has_cause)
     }
 
@@ -191,9 +192,9 @@ impl ClusterHistory {
     /// partitions, or else replicas out of sync. A problem that overlaps one of these belongs to the same incident. One
     /// that is older than the log is ignored if there are others.
     pub(crate) fn problem_onset(&self) -> ProblemOnset<'_> {
-        let started_in_log = || self.intervals.iter().filter(|interval| !interval.began_earlier);
+        let started_in_log = || self.intervals.iter().filter(|interval| !interval.began_before_log);
         for is_problem in [Interval::is_outage, Interval::is_out_of_sync] {
-            let Some(mut first) = started_in_log().find(|interval| interval.ongoing && is_problem(interval)) else {
+            let Some(mut first) = started_in_log().find(|interval| interval.is_ongoing && is_problem(interval)) else {
                 continue;
             };
             for earlier in started_in_log().rev().filter(|interval| is_problem(interval)) {
@@ -203,13 +204,13 @@ impl ClusterHistory {
             }
             let was_up = |other: &Interval| {
                 matches!(other.kind, IntervalKind::Broker { state: BrokerPhase::Up, .. })
-                    && (other.began_earlier || other.start.offset < first.start.offset)
+                    && (other.began_before_log || other.start.offset < first.start.offset)
             };
             let onset =
                 if self.intervals.iter().any(was_up) { ProblemOnset::StartedWith } else { ProblemOnset::BeforeLog };
             return onset(first);
         }
-        let mut ongoing = self.intervals.iter().filter(|interval| interval.ongoing);
+        let mut ongoing = self.intervals.iter().filter(|interval| interval.is_ongoing);
         let preexisting = ongoing.find(|interval| interval.is_outage() || interval.is_out_of_sync());
         preexisting.map_or(ProblemOnset::NoProblem, ProblemOnset::BeforeLog)
     }

@@ -28,7 +28,7 @@ impl LogPoint {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Elapsed {
     /// Whether it had not ended when the log ends, so that `ms` is a lower bound.
-    pub ongoing: bool,
+    pub is_ongoing: bool,
     pub ms: i64,
 }
 
@@ -67,15 +67,15 @@ pub(crate) enum ClusterEventKind {
     /// A step in the life of the controller with this id.
     Controller(i32, ControllerChange),
     /// A broker registered with other static configs than before (KIP-1326). Each key is a child.
-    StaticConfigs { broker: i32 },
+    StaticConfigChange { broker: i32 },
     /// The children are the configs that were created or deleted with the topic.
     Topic { change: TopicChange, id: Uuid, name: Arc<str>, partitions: u64 },
     /// Partitions changed, and no broker event explains it: an election on request, a reassignment, a slow follower.
-    Partitions,
+    PartitionChanges,
     /// Any other object changed: a config, feature, ACL, quota, credential or token.
     Object(Box<ObjectUpdate>),
     /// These offsets, both inclusive, are not in the files or are damaged.
-    Missing { first: Offset, last: Offset },
+    MissingOffsets { first: Offset, last: Offset },
     /// A controlled shutdown, a registration and the broker's return.
     Restart { broker: i32 },
     /// Restarts of several brokers, and the leader elections that restore the balance.
@@ -133,9 +133,9 @@ pub(crate) enum ControllerChange {
     /// Patched Kafka marked it with the entry `__decommissioned_controller`, and left it these feature ranges.
     Decommissioned(RangeForm),
     /// Patched Kafka gave it permissive feature ranges, without that entry.
-    MadePermissive,
+    FeatureRangesOpened,
     /// It registered normally after it had been decommissioned.
-    Returned,
+    Recommissioned,
     Unregistered,
     /// The record names an id that had no registration.
     UnregisteredUnknown,
@@ -168,15 +168,15 @@ pub struct PartitionEffects {
     /// Lost their leader.
     pub offline: u64,
     /// Got a leader after they had been offline.
-    pub online: u64,
+    pub back_online: u64,
     /// Got a leader that was not in sync.
-    pub unclean: u64,
+    pub unclean_elections: u64,
     /// Lost an in-sync replica. Only counted when no broker event explains it.
     pub out_of_sync: u64,
     /// Began a reassignment.
-    pub reassigning: u64,
+    pub reassignments_begun: u64,
     /// Completed or canceled a reassignment.
-    pub reassigned: u64,
+    pub reassignments_ended: u64,
     /// The first few of those that went offline: `orders-3`.
     pub offline_names: Vec<String>,
     /// How long it took until none of those that went offline was offline any more.
@@ -194,11 +194,11 @@ impl PartitionEffects {
     fn add(&mut self, other: &Self) {
         self.leader_changes += other.leader_changes;
         self.offline += other.offline;
-        self.online += other.online;
-        self.unclean += other.unclean;
+        self.back_online += other.back_online;
+        self.unclean_elections += other.unclean_elections;
         self.out_of_sync += other.out_of_sync;
-        self.reassigning += other.reassigning;
-        self.reassigned += other.reassigned;
+        self.reassignments_begun += other.reassignments_begun;
+        self.reassignments_ended += other.reassignments_ended;
         self.offline_duration = self.offline_duration.max(other.offline_duration);
         for name in &other.offline_names {
             if self.offline_names.len() < MAX_NAMES && !self.offline_names.contains(name) {
@@ -227,12 +227,12 @@ impl ClusterEvent {
     }
 
     /// Whether it only folds other events, and has no record of its own.
-    pub(crate) fn is_fold(&self) -> bool {
+    pub(crate) fn is_aggregate(&self) -> bool {
         matches!(self.kind, K::Restart { .. } | K::RollingRestart | K::Group)
     }
 
     /// The name of its kind in JSON and CSV, such as `broker-down` or `config-changed`.
-    pub fn name(&self) -> String {
+    pub fn kind_name(&self) -> String {
         let name = match &self.kind {
             K::Election { .. } => "election",
             K::Broker(_, change) => change.name(),
@@ -241,16 +241,18 @@ impl ClusterEvent {
                 ControllerChange::Restarted => "controller-restarted",
                 ControllerChange::VoterAdded => "voter-added",
                 ControllerChange::VoterRemoved => "voter-removed",
-                ControllerChange::Decommissioned(_) | ControllerChange::MadePermissive => "controller-decommissioned",
-                ControllerChange::Returned => "controller-returned",
+                ControllerChange::Decommissioned(_) | ControllerChange::FeatureRangesOpened => {
+                    "controller-decommissioned"
+                }
+                ControllerChange::Recommissioned => "controller-returned",
                 ControllerChange::Unregistered => "controller-unregistered",
                 ControllerChange::UnregisteredUnknown => "controller-unregistered-unknown",
             },
-            K::StaticConfigs { .. } => "broker-reconfigured",
+            K::StaticConfigChange { .. } => "broker-reconfigured",
             K::Topic { change, .. } => change.name(),
-            K::Partitions => "partitions-changed",
+            K::PartitionChanges => "partitions-changed",
             K::Object(update) => return format!("{}-{}", update.id.kind(), update.action),
-            K::Missing { .. } => "missing",
+            K::MissingOffsets { .. } => "missing",
             K::Restart { .. } => "restart",
             K::RollingRestart => "rolling-restart",
             K::Group => "group",
@@ -263,12 +265,12 @@ impl ClusterEvent {
         use ControllerChange::{VoterAdded, VoterRemoved};
         let id = match &self.kind {
             K::Election { leader, .. } => Id::Controller(leader.0),
-            K::Broker(id, _) | K::StaticConfigs { broker: id } | K::Restart { broker: id } => Id::Broker(*id),
+            K::Broker(id, _) | K::StaticConfigChange { broker: id } | K::Restart { broker: id } => Id::Broker(*id),
             K::Controller(id, VoterAdded | VoterRemoved) => Id::Voter(*id),
             K::Controller(id, _) => Id::Controller(*id),
             K::Topic { id, name, .. } => return Some(ObjectKey::new(&Id::Topic(*id), Some(name))),
             K::Object(update) => update.id.clone(),
-            K::Partitions | K::Missing { .. } | K::RollingRestart | K::Group => return None,
+            K::PartitionChanges | K::MissingOffsets { .. } | K::RollingRestart | K::Group => return None,
         };
         Some(ObjectKey::new(&id, None))
     }
@@ -279,7 +281,7 @@ impl ClusterEvent {
     }
 
     /// The change, if this is a [`ClusterEventKind::Object`].
-    pub(crate) fn update(&self) -> Option<&ObjectUpdate> {
+    pub(crate) fn object_update(&self) -> Option<&ObjectUpdate> {
         match &self.kind {
             ClusterEventKind::Object(update) => Some(update),
             _ => None,
@@ -296,7 +298,10 @@ impl ClusterEvent {
             K::Controller(_, change) => change == ControllerChange::UnregisteredUnknown,
             _ => false,
         };
-        let own = if self.effects.offline > 0 || self.effects.unclean > 0 || matches!(self.kind, K::Missing { .. }) {
+        let own = if self.effects.offline > 0
+            || self.effects.unclean_elections > 0
+            || matches!(self.kind, K::MissingOffsets { .. })
+        {
             Some(Severity::Error)
         } else {
             (is_failure || self.effects.out_of_sync > 0).then_some(Severity::Warning)

@@ -6,7 +6,7 @@ use super::{
     BrokerChange, ClusterEvent, ClusterEventKind as Kind, ControllerChange, Elapsed, Interval, IntervalKind,
     PartitionEffects, ReleaseChange, TopicChange,
 };
-use crate::base::text::{Clock, HumanDuration, Thousands, counted, join_and};
+use crate::base::text::{HumanDuration, ShortUtc, Thousands, counted, join_and};
 use crate::diff::{describe_setting, id_list};
 use crate::model::analysis::RangeForm;
 use crate::model::{self, Id};
@@ -14,17 +14,17 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 /// Durations of a second or more are shown without milliseconds.
-fn rounded_span(ms: i64) -> HumanDuration {
+fn rounded_duration(ms: i64) -> HumanDuration {
     HumanDuration(if ms < 1000 { ms } else { ms - ms % 1000 })
 }
 
 /// `for 6m`, or `until the log ends (48m)`; with `{:#}` the duration alone.
 impl fmt::Display for Elapsed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match rounded_span(self.ms) {
+        match rounded_duration(self.ms) {
             span if f.alternate() => write!(f, "{span}"),
-            HumanDuration(..1000) if self.ongoing => write!(f, "until the log ends"),
-            span if self.ongoing => write!(f, "until the log ends ({span})"),
+            HumanDuration(..1000) if self.is_ongoing => write!(f, "until the log ends"),
+            span if self.is_ongoing => write!(f, "until the log ends ({span})"),
             span => write!(f, "for {span}"),
         }
     }
@@ -80,9 +80,9 @@ impl ControllerChange {
             Self::VoterRemoved => "removed from the voters",
             Self::Decommissioned(RangeForm::Kept) => "decommissioned (marked, feature ranges kept)",
             Self::Decommissioned(RangeForm::Missing) => "decommissioned (marked, without feature ranges)",
-            Self::MadePermissive => "decommissioned (permissive ranges, not marked)",
+            Self::FeatureRangesOpened => "decommissioned (permissive ranges, not marked)",
             Self::Decommissioned(RangeForm::Permissive) => "decommissioned (marked, with permissive ranges)",
-            Self::Returned => "back in service after being decommissioned",
+            Self::Recommissioned => "back in service after being decommissioned",
             Self::Unregistered => "unregistered",
             Self::UnregisteredUnknown => "unregistered, but had no registration",
         }
@@ -95,15 +95,15 @@ impl ClusterEvent {
         // A controlled shutdown normally takes seconds.
         let is_shutdown = matches!(self.kind, Kind::Broker(_, BrokerChange::ShuttingDown));
         let shortest = if is_shutdown { 30_000 } else { 1_000 };
-        self.title_with(self.duration.filter(|elapsed| elapsed.ms >= shortest || elapsed.ongoing))
+        self.title_with_duration(self.duration.filter(|elapsed| elapsed.ms >= shortest || elapsed.is_ongoing))
     }
 
     /// The title without a duration: `broker 2 down`.
-    pub(crate) fn headline(&self) -> String {
-        self.title_with(None)
+    pub(crate) fn title_without_duration(&self) -> String {
+        self.title_with_duration(None)
     }
 
-    fn title_with(&self, elapsed: Option<Elapsed>) -> String {
+    fn title_with_duration(&self, elapsed: Option<Elapsed>) -> String {
         let took = elapsed.map_or_else(String::new, |elapsed| format!(" in {elapsed:#}"));
         let elapsed = elapsed.map_or_else(String::new, |elapsed| format!(" {elapsed}"));
         match &self.kind {
@@ -111,7 +111,7 @@ impl ClusterEvent {
                 let again = if *previous == Some(*leader) { " again" } else { "" };
                 format!("controller {leader} becomes leader{again} (epoch {epoch}){elapsed}")
             }
-            Kind::Broker(..) | Kind::Controller(..) | Kind::StaticConfigs { .. } => {
+            Kind::Broker(..) | Kind::Controller(..) | Kind::StaticConfigChange { .. } => {
                 self.node_title(std::slice::from_ref(self)) + &elapsed
             }
             Kind::Topic { change, name, partitions, .. } => match (change, partition_count(*partitions)) {
@@ -119,12 +119,12 @@ impl ClusterEvent {
                 (TopicChange::Deleted, count) => format!("topic {name} deleted ({count})"),
                 (TopicChange::PartitionsAdded, count) => format!("{count} added to topic {name}"),
             },
-            Kind::Partitions => self.effects.describe(None).join("; "),
+            Kind::PartitionChanges => self.effects.describe(None).join("; "),
             Kind::Object(update) => update.description.clone(),
-            Kind::Missing { first, last } => format!("offsets {first} to {last} are missing or damaged"),
+            Kind::MissingOffsets { first, last } => format!("offsets {first} to {last} are missing or damaged"),
             Kind::Restart { broker } => format!("broker {broker} restarted{took}"),
             Kind::RollingRestart => {
-                let restarts = || self.children.iter().filter(|child| child.kind != Kind::Partitions);
+                let restarts = || self.children.iter().filter(|child| child.kind != Kind::PartitionChanges);
                 let are_together = restarts().map(|one| one.start).max() < restarts().map(|one| one.end).min();
                 let how = if are_together { "simultaneous" } else { "rolling" };
                 format!("{how} restart of {}{took}", describe_nodes("broker", restarts()))
@@ -145,17 +145,17 @@ impl ClusterEvent {
 
     /// The title of a `group` of events like this one.
     fn group_title(&self, group: &Self) -> String {
-        let (count, until) = (Thousands(group.children.len() as u64), Clock(group.end.time));
+        let (count, until) = (Thousands(group.children.len() as u64), ShortUtc(group.end.time));
         match &self.kind {
-            Kind::Broker(..) | Kind::Controller(..) | Kind::StaticConfigs { .. } => {
+            Kind::Broker(..) | Kind::Controller(..) | Kind::StaticConfigChange { .. } => {
                 let title = self.node_title(&group.children);
                 let is_repeated = group.children.iter().all(|other| node_id(other) == node_id(self));
-                let are_ongoing = group.children.iter().all(|other| other.duration.is_some_and(|its| its.ongoing));
+                let are_ongoing = group.children.iter().all(|other| other.duration.is_some_and(|its| its.is_ongoing));
                 let longest = group.children.iter().map(|other| other.duration).max().flatten();
-                match longest.filter(|longest| longest.ms >= 1000 || longest.ongoing) {
+                match longest.filter(|longest| longest.ms >= 1000 || longest.is_ongoing) {
                     _ if is_repeated => format!("{title} {count} times, until {until}"),
                     Some(longest) if are_ongoing => format!("{title} {longest}"),
-                    Some(longest) if !longest.ongoing => format!("{title} for up to {longest:#}"),
+                    Some(longest) if !longest.is_ongoing => format!("{title} for up to {longest:#}"),
                     _ => title,
                 }
             }
@@ -180,14 +180,14 @@ impl ClusterEvent {
     }
 
     /// The first few children, as `describe` names them.
-    fn first_children(&self, describe: impl Fn(&Self) -> Option<String>) -> Option<String> {
+    fn list_first_children(&self, describe: impl Fn(&Self) -> Option<String>) -> Option<String> {
         let names: Vec<String> = self.children.iter().take(MAX_NAMES).filter_map(describe).collect();
         (!names.is_empty()).then(|| list_with_more(&names, self.children.len()))
     }
 
     fn describe_settings(&self) -> Option<String> {
-        self.first_children(|child| {
-            let update = child.update()?;
+        self.list_first_children(|child| {
+            let update = child.object_update()?;
             let (Id::Config(_, key) | Id::StaticConfig(_, key)) = &update.id else { return None };
             Some(describe_setting(key, update.before.as_ref(), update.after.as_ref()))
         })
@@ -199,24 +199,24 @@ impl ClusterEvent {
         let mut details = Vec::from_iter(release);
         match &self.kind {
             Kind::Election { silence_ms, .. } => {
-                details.extend(silence_ms.map(|ms| format!("there was none for up to {}", rounded_span(ms))));
+                details.extend(silence_ms.map(|ms| format!("there was none for up to {}", rounded_duration(ms))));
             }
             // Internal topics have the same configs everywhere.
             Kind::Topic { change: TopicChange::Created, name, .. } if name.starts_with("__") => {}
             Kind::Topic { change: TopicChange::Deleted, .. } => {
                 details.push(self.describe_settings().unwrap_or_else(|| "it had no configs of its own".to_owned()));
             }
-            Kind::Topic { .. } | Kind::StaticConfigs { .. } => details.extend(self.describe_settings()),
-            Kind::Missing { .. } => details.push("what happened there is unknown".to_owned()),
+            Kind::Topic { .. } | Kind::StaticConfigChange { .. } => details.extend(self.describe_settings()),
+            Kind::MissingOffsets { .. } => details.push("what happened there is unknown".to_owned()),
             Kind::Restart { .. } | Kind::RollingRestart => {
                 details.push(self.describe_restart_outage());
                 details.extend(self.effects.describe_unclean());
                 return details;
             }
-            Kind::Partitions => return details,
+            Kind::PartitionChanges => return details,
             Kind::Group => details.extend(match self.children.first() {
-                Some(first) if matches!(first.kind, Kind::StaticConfigs { .. }) => first.describe_settings(),
-                _ => self.first_children(|child| match &child.kind {
+                Some(first) if matches!(first.kind, Kind::StaticConfigChange { .. }) => first.describe_settings(),
+                _ => self.list_first_children(|child| match &child.kind {
                     Kind::Topic { name, .. } => Some(name.to_string()),
                     Kind::Object(update) if update.id.kind() != model::Kind::Acl => Some(update.id.name(None)),
                     _ => None,
@@ -240,7 +240,7 @@ impl ClusterEvent {
         let verb = if offline_names.len() == 1 { "was" } else { "were" };
         match offline_duration {
             _ if *offline == 0 => "it took no partition offline".to_owned(),
-            Some(elapsed) if is_sum && !elapsed.ongoing => {
+            Some(elapsed) if is_sum && !elapsed.is_ongoing => {
                 format!("{subject} {verb} offline, at most {elapsed} at a time")
             }
             Some(elapsed) => format!("{subject} {verb} offline {elapsed}"),
@@ -264,24 +264,24 @@ impl PartitionEffects {
             (count > 0).then(|| format!("{subject} {}", if count == 1 { one } else { many }))
         };
         let count = |count: u64, one, many| phrase(partition_count(count), count, one, many);
-        let offline_for = self.offline_duration.filter(|own| !own.ongoing || Some(*own) != elapsed);
+        let offline_for = self.offline_duration.filter(|own| !own.is_ongoing || Some(*own) != elapsed);
         let offline = named_partitions(&self.offline_names, self.offline);
         let offline = phrase(offline, self.offline, "goes offline", "go offline");
         let phrases = [
             offline.map(|text| offline_for.map_or_else(|| text.clone(), |elapsed| format!("{text} {elapsed}"))),
-            count(self.online, "is online again", "are online again"),
+            count(self.back_online, "is online again", "are online again"),
             count(self.leader_changes, "gets a new leader", "get a new leader"),
             self.describe_unclean(),
             count(self.out_of_sync, "loses an in-sync replica", "lose an in-sync replica"),
-            count(self.reassigning, "begins a reassignment", "begin a reassignment"),
-            count(self.reassigned, "ends a reassignment", "end a reassignment"),
+            count(self.reassignments_begun, "begins a reassignment", "begin a reassignment"),
+            count(self.reassignments_ended, "ends a reassignment", "end a reassignment"),
         ];
         phrases.into_iter().flatten().collect()
     }
 
     fn describe_unclean(&self) -> Option<String> {
-        (self.unclean > 0)
-            .then(|| format!("unclean election in {}, so records may be lost", partition_count(self.unclean)))
+        (self.unclean_elections > 0)
+            .then(|| format!("unclean election in {}, so records may be lost", partition_count(self.unclean_elections)))
     }
 }
 

@@ -5,18 +5,18 @@ use crate::image::METADATA_VERSION;
 use crate::model::{self, Id};
 use std::collections::{HashMap, HashSet};
 
-const SECOND: i64 = 1_000;
-const MINUTE: i64 = 60 * SECOND;
+const SECOND_MS: i64 = 1_000;
+const MINUTE_MS: i64 = 60 * SECOND_MS;
 /// The longest time that a restart takes, and the longest pause within a rolling restart.
-const MAX_RESTART_MS: i64 = 30 * MINUTE;
+const MAX_RESTART_MS: i64 = 30 * MINUTE_MS;
 /// Twice the default of `leader.imbalance.check.interval.seconds`, after which leaders return to a restarted broker.
-const REBALANCE_MS: i64 = 10 * MINUTE;
+const LEADER_REBALANCE_MS: i64 = 10 * MINUTE_MS;
 /// How many events may lie between two that are folded.
 const MAX_FOLD_DISTANCE: usize = 20;
 
 /// Folds `events`, which are in log order.
 pub(super) fn fold(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
-    fold_bursts(fold_nodes(fold_rolling_restarts(fold_restarts(events))))
+    fold_bursts(fold_same_node_steps(fold_rolling_restarts(fold_restarts(events))))
 }
 
 /// Replaces each list of events, given by ascending indexes, by one event of the given kind.
@@ -24,10 +24,10 @@ fn fold_into(events: Vec<ClusterEvent>, folds: impl IntoIterator<Item = (Kind, V
     let mut slots: Vec<_> = events.into_iter().map(Some).collect();
     for (kind, members) in folds {
         let children: Vec<_> = members.iter().filter_map(|index| slots[*index].take()).collect();
-        let last = children.iter().filter(|child| child.kind != Kind::Partitions).map(|child| child.end).max();
+        let last = children.iter().filter(|child| child.kind != Kind::PartitionChanges).map(|child| child.end).max();
         let mut folded = ClusterEvent::new(kind, children[0].start);
         children.into_iter().for_each(|child| folded.add_child(child));
-        folded.duration = last.map(|last| Elapsed { ms: last.millis_since(folded.start), ongoing: false });
+        folded.duration = last.map(|last| Elapsed { ms: last.millis_since(folded.start), is_ongoing: false });
         slots[members[0]] = Some(folded);
     }
     slots.into_iter().flatten().collect()
@@ -72,7 +72,7 @@ fn fold_rolling_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
                 members.push(index);
             }
             (Kind::Restart { broker }, _) => rounds.push((HashSet::from([*broker]), vec![index])),
-            (Kind::Partitions, Some((_, members))) if is_rebalance && is_within(REBALANCE_MS) => {
+            (Kind::PartitionChanges, Some((_, members))) if is_rebalance && is_within(LEADER_REBALANCE_MS) => {
                 members.push(index);
                 continue;
             }
@@ -93,7 +93,7 @@ fn fold_rolling_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
 pub(super) fn node_id(event: &ClusterEvent) -> Option<i32> {
     match event.kind {
         Kind::Broker(id, _) | Kind::Controller(id, _) => Some(id),
-        Kind::StaticConfigs { broker } | Kind::Restart { broker } => Some(broker),
+        Kind::StaticConfigChange { broker } | Kind::Restart { broker } => Some(broker),
         Kind::Election { leader, .. } => Some(leader.0),
         _ => None,
     }
@@ -110,9 +110,9 @@ fn is_same_step(a: &ClusterEvent, b: &ClusterEvent) -> bool {
         b.start.millis_since(a.start) <= ms && a.release == b.release && a.effects.is_empty() && b.effects.is_empty()
     };
     match (&a.kind, &b.kind) {
-        (Kind::Broker(_, change), Kind::Broker(_, other)) => change == other && is_close(SECOND),
-        (Kind::Controller(_, change), Kind::Controller(_, other)) => change == other && is_close(SECOND),
-        (Kind::StaticConfigs { .. }, Kind::StaticConfigs { .. }) => {
+        (Kind::Broker(_, change), Kind::Broker(_, other)) => change == other && is_close(SECOND_MS),
+        (Kind::Controller(_, change), Kind::Controller(_, other)) => change == other && is_close(SECOND_MS),
+        (Kind::StaticConfigChange { .. }, Kind::StaticConfigChange { .. }) => {
             fn setting(key: &ClusterEvent) -> Option<impl PartialEq> {
                 let Kind::Object(update) = &key.kind else { return None };
                 let Id::StaticConfig(_, name) = &update.id else { return None };
@@ -133,7 +133,7 @@ fn join_group(group: &mut ClusterEvent, event: ClusterEvent) {
 }
 
 /// Folds the same step of several nodes: `brokers 1, 2 and 3 up`.
-fn fold_nodes(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
+fn fold_same_node_steps(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
     let mut folded: Vec<ClusterEvent> = Vec::new();
     // For each node, the first line that comes after all of its events so far.
     let mut earliest: HashMap<i32, usize> = HashMap::new();
@@ -157,11 +157,13 @@ fn continues_burst(a: &ClusterEvent, b: &ClusterEvent) -> bool {
     let is_level = |id: &Id| matches!(id, Id::Feature(name) if **name == *METADATA_VERSION);
     match (&a.kind, &b.kind) {
         (Kind::Object(a), Kind::Object(b)) => {
-            a.id.kind() == b.id.kind() && !is_level(&a.id) && !is_level(&b.id) && is_within(SECOND)
+            a.id.kind() == b.id.kind() && !is_level(&a.id) && !is_level(&b.id) && is_within(SECOND_MS)
         }
-        (Kind::Topic { change, .. }, Kind::Topic { change: other, .. }) => change == other && is_within(SECOND),
-        (Kind::Election { .. }, Kind::Election { .. }) => is_within(MINUTE),
-        (Kind::Partitions, Kind::Partitions) => a.severity() == b.severity() && is_within(REBALANCE_MS),
+        (Kind::Topic { change, .. }, Kind::Topic { change: other, .. }) => change == other && is_within(SECOND_MS),
+        (Kind::Election { .. }, Kind::Election { .. }) => is_within(MINUTE_MS),
+        (Kind::PartitionChanges, Kind::PartitionChanges) => {
+            a.severity() == b.severity() && is_within(LEADER_REBALANCE_MS)
+        }
         // A node that keeps restarting.
         (Kind::Broker(..) | Kind::Controller(..), _) => (&a.kind, &a.release) == (&b.kind, &b.release),
         _ => false,

@@ -9,14 +9,14 @@ use crate::log::{FileKind, IgnoredFile, Log};
 pub(super) fn log_events<'a>(log: &Log, files: &[IgnoredFile], after: Offset) -> Vec<ObjectEvent<'a>> {
     let snapshot = |file: &IgnoredFile| {
         let name = file.path.file_name()?.to_string_lossy();
-        let FileKind::Snapshot { end, epoch } = FileKind::from_name(&name)? else { return None };
+        let FileKind::Snapshot { snapshot_end: end, epoch } = FileKind::from_name(&name)? else { return None };
         let text = format!("a snapshot was taken here: {end}-{epoch}");
         (file.kind == "checkpoint" && end > log.apply_from())
-            .then(|| ObjectEvent::log_event(ObjectEventKind::Snapshot, end, text))
+            .then(|| ObjectEvent::log_event(ObjectEventKind::SnapshotTaken, end, text))
     };
     let missing = missing_offsets(log).filter(|(first, ..)| *first > after).map(|(first, last, code)| {
         let text = format!("offsets {first} to {last} are missing: what changed there is unknown [{code}]");
-        ObjectEvent::log_event(ObjectEventKind::Missing, first, text)
+        ObjectEvent::log_event(ObjectEventKind::MissingOffsets, first, text)
     });
     let mut events: Vec<_> = files.iter().filter_map(snapshot).chain(missing).collect();
     events.sort_by_key(|event| event.offset);

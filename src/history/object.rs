@@ -4,7 +4,7 @@ use super::log_events::log_events;
 use super::{HistoryBounds, ObjectEvent, ObjectEventKind};
 use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
 use crate::base::problem::Defect;
-use crate::image::{Change, DecodedRecord, Image, Observer, Pass, Progress, Records, State, Transaction};
+use crate::image::{Change, DecodedRecord, Image, Observer, Progress, RecordResolver, ReplayPass, State, Transaction};
 use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::log::{Batch, Log};
 use crate::model::{
@@ -68,13 +68,13 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
 
     /// Reads all of `log`, which must be the log this history was created for. Returns `None` if cancelled.
     pub fn read(self, log: &'a Arc<Log>, progress: &dyn Progress) -> Option<(State, Self)> {
-        let mut pass = Pass::new(log, self.emit_pre_snapshot_records());
+        let mut pass = ReplayPass::new(log, self.emit_pre_snapshot_records());
         if !pass.read_with_progress(0..log.batch_count(), progress) {
             return None;
         }
-        let pending = pass.replay().pending().to_vec();
+        let pending = pass.replay().pending_records().to_vec();
         let history = pass.observer();
-        history.emit_unapplied(ObjectEventKind::Pending, &pending, "its transaction has not ended");
+        history.emit_unapplied(ObjectEventKind::InOpenTransaction, &pending, "its transaction has not ended");
         history.finish();
         Some(pass.finish_with_observer())
     }
@@ -147,7 +147,17 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         }
         let leader = origin.as_ref().filter(|o| !o.in_snapshot).and_then(|o| self.leaders.get(&o.epoch).copied());
         let record = schema_name(self.log, record_ref);
-        (self.sink)(&ObjectEvent { kind, about, record, origin, leader, fields, note, offset, time });
+        (self.sink)(&ObjectEvent {
+            kind,
+            subject: about,
+            record_type: record,
+            origin,
+            leader,
+            fields,
+            note,
+            offset,
+            time,
+        });
     }
 
     /// Emits an event for a record that was not applied normally.
@@ -160,7 +170,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
 
     /// Emits events for records that had no effect.
     fn emit_unapplied(&mut self, kind: ObjectEventKind, held_records: &[RecordRef], note: &str) {
-        let records = Records::from_log(self.log);
+        let records = RecordResolver::from_log(self.log);
         // Learn the names of topics whose creation was never applied.
         for record in held_records.iter().filter_map(|&record_ref| records.read(record_ref)) {
             self.names.insert_if_absent(&record);
@@ -173,15 +183,15 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
     }
 
     /// The subject of a change, including its principal or leader if it has one.
-    fn about(&self, change: &ObjectChange<'_>) -> Subject<'a> {
+    fn change_subject(&self, change: &ObjectChange<'_>) -> Subject<'a> {
         let named = self.names.subject(change.id.clone());
         match (&change.id, change.after.or(change.before)) {
             (Id::EpochLeader(_), Some(ObjectData::EpochLeader(leader))) => {
-                Subject { owner: Some(leader.leader.to_string().into()), ..named }
+                Subject { principal_or_leader: Some(leader.leader.to_string().into()), ..named }
             }
-            (Id::Acl(_) | Id::Token(_), Some(ObjectData::Record(record_ref))) => {
-                Records::from_log(self.log).read(record_ref).map_or(named, |record| self.names.record_subject(&record))
-            }
+            (Id::Acl(_) | Id::Token(_), Some(ObjectData::Record(record_ref))) => RecordResolver::from_log(self.log)
+                .read(record_ref)
+                .map_or(named, |record| self.names.record_subject(&record)),
             _ => named,
         }
     }
@@ -197,21 +207,27 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         if change.is_side_effect && fields.is_empty() {
             return;
         }
-        let is_in_snapshot = self.log.record_batch(record_ref).is_some_and(|batch| batch.in_snapshot());
+        let is_in_snapshot = self.log.batch_of_record(record_ref).is_some_and(|batch| batch.in_snapshot());
         let kind = match (change.before, change.after) {
             _ if is_in_snapshot => ObjectEventKind::InSnapshot,
             (None, _) => ObjectEventKind::Created,
             (Some(_), Some(_)) => ObjectEventKind::Changed,
             (Some(_), None) => ObjectEventKind::Removed,
         };
-        self.emit(kind, record_ref, about, fields, level_note(&change.id, change.after).filter(|_| !is_in_snapshot));
+        self.emit(
+            kind,
+            record_ref,
+            about,
+            fields,
+            metadata_version_name(&change.id, change.after).filter(|_| !is_in_snapshot),
+        );
     }
 }
 
 /// Kafka's name of a metadata.version.
-fn level_note(id: &Id, after: Option<ObjectData<'_>>) -> Option<String> {
+fn metadata_version_name(id: &Id, after: Option<ObjectData<'_>>) -> Option<String> {
     match (id, after) {
-        (Id::Feature(name), Some(ObjectData::Level(Some(level), _))) if **name == *METADATA_VERSION => {
+        (Id::Feature(name), Some(ObjectData::FeatureLevel(Some(level), _))) if **name == *METADATA_VERSION => {
             levels::level(level).map(|known| known.name.to_owned())
         }
         _ => None,
@@ -229,7 +245,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
             if let Some(decoded) = DecodedRecord::decode(self.log, &record).parsed() {
                 self.names.insert_if_absent(&decoded.record);
                 let note = "its batch is damaged, and is not applied";
-                self.emit_record(ObjectEventKind::Untrusted, record.reference(), &decoded.record, note);
+                self.emit_record(ObjectEventKind::InDamagedBatch, record.reference(), &decoded.record, note);
             }
         }
     }
@@ -239,10 +255,10 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
     }
 
     fn change(&mut self, record_ref: RecordRef, change: &Change) {
-        let records = Records::from_log(self.log);
+        let records = RecordResolver::from_log(self.log);
         match change {
             Change::Topic { .. } => records.read(record_ref).iter().for_each(|record| self.names.insert(record)),
-            Change::Leader { after, .. } => {
+            Change::QuorumLeader { after, .. } => {
                 self.leaders.insert(after.epoch, after.leader);
             }
             _ => {}
@@ -253,7 +269,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
             if change.is_side_effect && is_reported {
                 return;
             }
-            let about = self.about(&change);
+            let about = self.change_subject(&change);
             if self.selector.matches(&about) {
                 is_reported |= !change.is_side_effect;
                 self.emit_change(record_ref, about, &change);
@@ -263,7 +279,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
 
     fn conflict(&mut self, record_ref: RecordRef, defect: &Defect, applied: bool) {
         let kind = if applied { ObjectEventKind::AppliedWithWarning } else { ObjectEventKind::Refused };
-        if let Some(record) = Records::from_log(self.log).read(record_ref) {
+        if let Some(record) = RecordResolver::from_log(self.log).read(record_ref) {
             self.emit_record(kind, record_ref, &record, &format!("{} [{}]", defect.summary, defect.code));
         }
     }
@@ -271,7 +287,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
     fn undecodable(&mut self, record_ref: RecordRef, defect: &Defect) {
         // Only the bytes before the leftover show what the record is about.
         let record = self.log.record(record_ref).map(|record| record::read(record.value().unwrap_or_default()));
-        if let Some(Err(record::ParseError::Leftover(_, partial, _))) = record {
+        if let Some(Err(record::ParseError::TrailingBytes(_, partial, _))) = record {
             let note = format!("{} [{}]", defect.summary, defect.code);
             self.emit_record(ObjectEventKind::Undecoded, record_ref, &partial, &note);
         }
@@ -285,7 +301,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
 
 /// The name of the schema of a record.
 pub(crate) fn schema_name(log: &Log, record_ref: RecordRef) -> Option<&'static str> {
-    let control = log.record_batch(record_ref)?.header().is_control();
+    let control = log.batch_of_record(record_ref)?.header().is_control();
     let record = log.record(record_ref)?;
     if control {
         let kind = crate::log::control_type(record.key().unwrap_or_default())?;

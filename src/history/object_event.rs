@@ -21,17 +21,17 @@ pub enum ObjectEventKind {
     /// A record that was not understood.
     Undecoded,
     /// A record in a batch with a bad CRC, or after damage.
-    Untrusted,
+    InDamagedBatch,
     /// A record of a transaction that was aborted.
     Aborted,
     /// A record in a transaction that is still open.
-    Pending,
+    InOpenTransaction,
     /// A record older than the initial snapshot.
     BeforeSnapshot,
     /// A snapshot was taken.
-    Snapshot,
+    SnapshotTaken,
     /// Offsets are missing: what changed there is unknown.
-    Missing,
+    MissingOffsets,
     /// The followed log was truncated, invalidating events from this offset on.
     Truncated,
 }
@@ -47,12 +47,12 @@ impl ObjectEventKind {
             Self::Refused => ("refused", "did not apply"),
             Self::AppliedWithWarning => ("warning", "applied, but a controller would refuse it"),
             Self::Undecoded => ("unread", "not understood, did not apply"),
-            Self::Untrusted => ("untrusted", "damaged, did not apply"),
+            Self::InDamagedBatch => ("untrusted", "damaged, did not apply"),
             Self::Aborted => ("aborted", "aborted, did not apply"),
-            Self::Pending => ("pending", "pending"),
+            Self::InOpenTransaction => ("pending", "pending"),
             Self::BeforeSnapshot => ("earlier", "has a record"),
-            Self::Snapshot => ("snapshot", ""),
-            Self::Missing => ("missing", ""),
+            Self::SnapshotTaken => ("snapshot", ""),
+            Self::MissingOffsets => ("missing", ""),
             Self::Truncated => ("cut", ""),
         }
     }
@@ -67,7 +67,7 @@ impl ObjectEventKind {
 
     /// Whether the event concerns an object rather than the log.
     pub(crate) fn is_object_event(self) -> bool {
-        !matches!(self, Self::Snapshot | Self::Missing | Self::Truncated)
+        !matches!(self, Self::SnapshotTaken | Self::MissingOffsets | Self::Truncated)
     }
 }
 
@@ -77,9 +77,9 @@ pub struct ObjectEvent<'a> {
     /// What happened to the object.
     pub kind: ObjectEventKind,
     /// The affected object.
-    pub about: Subject<'a>,
+    pub subject: Subject<'a>,
     /// The record's schema name, if the event comes from a record.
-    pub record: Option<&'static str>,
+    pub record_type: Option<&'static str>,
     /// Where that record is.
     pub origin: Option<Origin>,
     /// The leader of the record's epoch, if known.
@@ -97,15 +97,15 @@ pub struct ObjectEvent<'a> {
 impl ObjectEvent<'_> {
     /// The object that it is about, if its record names one.
     pub(crate) fn key(&self) -> Option<ObjectKey> {
-        Some(ObjectKey::new(self.about.id.as_ref()?, self.about.topic.map(Text::to_str).as_deref()))
+        Some(ObjectKey::new(self.subject.id.as_ref()?, self.subject.topic.map(Text::to_str).as_deref()))
     }
 
     /// Creates an event about the log itself.
     pub(crate) fn log_event(kind: ObjectEventKind, offset: Offset, note: String) -> Self {
         Self {
             kind,
-            about: Subject::default(),
-            record: None,
+            subject: Subject::default(),
+            record_type: None,
             origin: None,
             leader: None,
             fields: Vec::new(),

@@ -1,6 +1,6 @@
 //! What each metadata record does to the image.
 
-use super::{Change, Conflict, Image, Partition, Records};
+use super::{Change, Conflict, Image, Partition, RecordResolver};
 
 use crate::base::problem::Code;
 use crate::base::text::Quoted;
@@ -31,11 +31,11 @@ impl Image {
                 no_conflict(self.topics.set_partition(r.topic_id, partition)?)
             }
             R::PartitionChange(r) => {
-                no_conflict(self.topics.change_partition(handle, r, Records::from_log(&self.log))?)
+                no_conflict(self.topics.change_partition(handle, r, RecordResolver::from_log(&self.log))?)
             }
             R::Config(r) => no_conflict(self.configs.set(handle, r)),
-            R::FenceBroker(r) => no_conflict(self.cluster.fence(handle, r.id, r.epoch, true)?),
-            R::UnfenceBroker(r) => no_conflict(self.cluster.fence(handle, r.id, r.epoch, false)?),
+            R::FenceBroker(r) => no_conflict(self.cluster.set_fenced(handle, r.id, r.epoch, true)?),
+            R::UnfenceBroker(r) => no_conflict(self.cluster.set_fenced(handle, r.id, r.epoch, false)?),
             R::RemoveTopic(r) => {
                 let before = self.topics.remove(handle, r)?;
                 let configs = self.configs.remove_topic(before.name());
@@ -60,7 +60,7 @@ impl Image {
             R::ClientQuota(r) => no_conflict(self.quotas.set(handle, r)),
             R::ProducerIds(r) => {
                 let after = (r.next_producer_id, handle);
-                let before = self.producer_ids.replace(after);
+                let before = self.next_producer_id.replace(after);
                 let conflict = before.and_then(|before| check_producer_ids(before, after));
                 Ok((Change::ProducerIds { before, after }, conflict))
             }
@@ -72,12 +72,12 @@ impl Image {
                 no_conflict(self.acls.remove(&r.id).ok_or_else(absent)?)
             }
             R::ZkMigrationState(r) => {
-                let before = self.migration;
+                let before = self.zk_migration;
                 // If the state is unchanged, keep the record that first set it.
                 let since = before.filter(|(state, _)| *state == r.zk_migration_state);
                 let after = since.unwrap_or((r.zk_migration_state, handle));
-                self.migration = Some(after);
-                no_conflict(Change::Migration { before, after })
+                self.zk_migration = Some(after);
+                no_conflict(Change::ZkMigration { before, after })
             }
             R::RegisterController(r) => no_conflict(self.cluster.register_controller(handle, r)?),
             R::UnregisterController(r) => Ok(self.cluster.unregister_controller(handle, r.controller_id)),
@@ -99,9 +99,9 @@ impl Image {
 fn check_producer_ids(before: (i64, RecordRef), after: (i64, RecordRef)) -> Option<Conflict> {
     (after.0 <= before.0).then(|| {
         Conflict::new(Code::InvalidValue, after.1, "the next producer id does not increase, so ids are reused")
-            .values(format!("more than {}", before.0), after.0.to_string())
-            .against(before.1, format!("the next producer id is {}", before.0))
-            .applied()
+            .expected_found(format!("more than {}", before.0), after.0.to_string())
+            .conflicts_with(before.1, format!("the next producer id is {}", before.0))
+            .mark_applied()
     })
 }
 
@@ -116,5 +116,5 @@ fn check_principals(handle: RecordRef, record: &DelegationTokenRecord<'_>) -> Re
 // Kafka: the image tolerates an absent user; ScramControlManager stops at it.
 fn absent_credential(handle: RecordRef, user: &str) -> Conflict {
     let summary = format!("the SCRAM credential of {} is removed but does not exist", Quoted(user));
-    Conflict::new(Code::RemovesNothing, handle, summary).applied()
+    Conflict::new(Code::RemovesNothing, handle, summary).mark_applied()
 }

@@ -7,7 +7,7 @@ use super::objects::cluster::{Broker, Controller};
 use super::objects::configs::{Resource, ResourceConfigs};
 use super::objects::partition::Partition;
 use super::objects::quorum::{EpochLeader, VoterSet};
-use super::objects::quotas::{Entity, Quota};
+use super::objects::quotas::{Quota, QuotaEntity};
 use super::objects::topics::Topic;
 use crate::base::ids::Uuid;
 use crate::source::RecordRef;
@@ -82,11 +82,11 @@ pub enum Change {
         after: Option<RecordRef>,
     },
     /// A quota was set or removed.
-    Quota { entity: Entity, key: Arc<str>, before: Option<Quota>, after: Option<Quota> },
+    Quota { entity: QuotaEntity, key: Arc<str>, before: Option<Quota>, after: Option<Quota> },
     /// The next producer id.
     ProducerIds { before: Option<(i64, RecordRef)>, after: (i64, RecordRef) },
     /// An object defined by a single record was set or removed: an ACL, a SCRAM credential, a delegation token.
-    Record {
+    AclScramOrToken {
         /// The record that set it before.
         before: Option<RecordRef>,
         /// The record that sets it now.
@@ -97,11 +97,11 @@ pub enum Change {
     /// A control record replaced the whole voter set.
     Voters { before: Option<Arc<VoterSet>>, after: Arc<VoterSet> },
     /// A leader began an epoch.
-    Leader {
+    QuorumLeader {
         /// The previous leader in the log.
         before: Option<Arc<EpochLeader>>,
         after: Arc<EpochLeader>,
     },
     /// The state of the ZooKeeper migration.
-    Migration { before: Option<(i8, RecordRef)>, after: (i8, RecordRef) },
+    ZkMigration { before: Option<(i8, RecordRef)>, after: (i8, RecordRef) },
 }

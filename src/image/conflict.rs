@@ -14,11 +14,11 @@ struct ConflictDetails {
     code: Code,
     record: RecordRef,
     summary: String,
-    values: Option<(String, String)>,
-    other: Option<(RecordRef, String)>,
-    applied: bool,
+    expected_found: Option<(String, String)>,
+    conflicting_record: Option<(RecordRef, String)>,
+    is_applied: bool,
     severity: Option<Severity>,
-    kafka: Option<&'static str>,
+    kafka_behavior: Option<&'static str>,
     controller_continues: bool,
 }
 
@@ -28,29 +28,29 @@ impl Conflict {
             code,
             record,
             summary: summary.into(),
-            values: None,
-            other: None,
-            applied: false,
+            expected_found: None,
+            conflicting_record: None,
+            is_applied: false,
             severity: None,
-            kafka: None,
+            kafka_behavior: None,
             controller_continues: false,
         }))
     }
 
-    pub(super) fn values(mut self, expected: impl Into<String>, found: impl Into<String>) -> Self {
-        self.0.values = Some((expected.into(), found.into()));
+    pub(super) fn expected_found(mut self, expected: impl Into<String>, found: impl Into<String>) -> Self {
+        self.0.expected_found = Some((expected.into(), found.into()));
         self
     }
 
     /// Adds the record that this one conflicts with, and a description of it.
-    pub(super) fn against(mut self, record: RecordRef, description: impl Into<String>) -> Self {
-        self.0.other = Some((record, description.into()));
+    pub(super) fn conflicts_with(mut self, record: RecordRef, description: impl Into<String>) -> Self {
+        self.0.conflicting_record = Some((record, description.into()));
         self
     }
 
     /// Notes that the record was applied anyway.
-    pub(super) fn applied(mut self) -> Self {
-        self.0.applied = true;
+    pub(super) fn mark_applied(mut self) -> Self {
+        self.0.is_applied = true;
         self
     }
 
@@ -59,8 +59,8 @@ impl Conflict {
         self
     }
 
-    pub(super) fn kafka(mut self, behavior: &'static str) -> Self {
-        self.0.kafka = Some(behavior);
+    pub(super) fn kafka_behavior(mut self, behavior: &'static str) -> Self {
+        self.0.kafka_behavior = Some(behavior);
         self
     }
 
@@ -71,7 +71,7 @@ impl Conflict {
     }
 
     /// Whether missing records from before the first offset read could explain the conflict.
-    pub(super) fn may_lack_history(&self) -> bool {
+    pub(super) fn may_be_missing_history(&self) -> bool {
         match self.0.code {
             Code::UnknownTopic
             | Code::UnknownPartition
@@ -80,14 +80,14 @@ impl Conflict {
             | Code::UnknownAcl
             | Code::RemovesNothing => true,
             // The end of a transaction that began earlier.
-            Code::BadTransaction => self.0.other.is_none(),
+            Code::BadTransaction => self.0.conflicting_record.is_none(),
             _ => false,
         }
     }
 
     /// Whether the record was applied despite the conflict.
     pub(crate) fn is_applied(&self) -> bool {
-        self.0.applied
+        self.0.is_applied
     }
 
     /// The record that caused the conflict.
@@ -102,19 +102,19 @@ impl Conflict {
         if let Some(severity) = details.severity {
             defect = defect.severity(severity);
         }
-        if let Some((expected, found)) = details.values {
-            defect = defect.values(expected, found);
+        if let Some((expected, found)) = details.expected_found {
+            defect = defect.expected_found(expected, found);
         }
-        if let Some((record, description)) = details.other {
+        if let Some((record, description)) = details.conflicting_record {
             defect = defect.conflicts_with(record_location(log, record), description);
         }
-        defect.rest_loads = (!details.controller_continues).then_some(true);
-        let default = if details.applied {
+        defect.loads_without_record = (!details.controller_continues).then_some(true);
+        let default = if details.is_applied {
             "the controller stops at this record; brokers apply it"
         } else {
             "the controller stops at this record; brokers skip it"
         };
-        defect.kafka(details.kafka.unwrap_or(default))
+        defect.kafka_behavior(details.kafka_behavior.unwrap_or(default))
     }
 }
 

@@ -19,16 +19,16 @@ pub(crate) enum DecodedRecord<'a> {
     /// Decoded with the built-in schemas.
     Typed(ParsedRecord<'a>),
     /// Decoded with a user-supplied schema. The typed record has the fields common to both schemas, matched by name.
-    ByName(ParsedRecord<'a>, Box<DynamicRecord<'a>>),
+    SuppliedSchema(ParsedRecord<'a>, Box<DynamicRecord<'a>>),
     /// An unknown version that the newest known layout decodes with no trailing bytes. Only used if the user asked to
     /// assume compatibility.
-    Assumed(ParsedRecord<'a>, Box<DynamicRecord<'a>>, Frame<'a>),
+    AssumedCompatible(ParsedRecord<'a>, Box<DynamicRecord<'a>>, Frame<'a>),
     /// A type that only a user-supplied schema knows. It has no effect on the image.
-    SuppliedOnly(Box<DynamicRecord<'a>>),
+    SuppliedOnlyType(Box<DynamicRecord<'a>>),
     /// Decoded with a user-supplied schema, but the values do not fit the built-in fields.
     Incompatible(Box<DynamicRecord<'a>>, Box<EncodeError>),
     /// Decoded with a user-supplied schema, with trailing bytes.
-    Leftover(Box<DynamicRecord<'a>>),
+    TrailingBytes(Box<DynamicRecord<'a>>),
     /// Could not be decoded.
     Undecodable(ParseError<'a>),
 }
@@ -58,7 +58,7 @@ impl<'a> DecodedRecord<'a> {
         };
         let decoded = match decoded {
             Ok(decoded) if decoded.leftover.is_empty() => Box::new(decoded),
-            Ok(decoded) => return Self::Leftover(Box::new(decoded)),
+            Ok(decoded) => return Self::TrailingBytes(Box::new(decoded)),
             Err(_) if assumed.is_some() => return Self::typed(value),
             Err(error) => return Self::Undecodable(error),
         };
@@ -67,13 +67,13 @@ impl<'a> DecodedRecord<'a> {
             Some(reencoded) => reencoded,
             None => match reencode_as_builtin(schemas, &decoded) {
                 Ok(Some(bytes)) => log.set_reencoded_value(handle, bytes),
-                Ok(None) => return Self::SuppliedOnly(decoded),
+                Ok(None) => return Self::SuppliedOnlyType(decoded),
                 Err(error) => return Self::Incompatible(decoded, Box::new(error)),
             },
         };
         match (record::read(reencoded), assumed) {
-            (Ok(parsed), None) => Self::ByName(parsed, decoded),
-            (Ok(parsed), Some(frame)) => Self::Assumed(parsed, decoded, frame),
+            (Ok(parsed), None) => Self::SuppliedSchema(parsed, decoded),
+            (Ok(parsed), Some(frame)) => Self::AssumedCompatible(parsed, decoded, frame),
             // Not expected: we encoded these bytes ourselves.
             (Err(error), _) => Self::Undecodable(error),
         }
@@ -89,7 +89,7 @@ impl<'a> DecodedRecord<'a> {
     /// The typed record to apply to an image, if any.
     pub(crate) fn parsed(&self) -> Option<&ParsedRecord<'a>> {
         match self {
-            Self::Typed(parsed) | Self::ByName(parsed, _) | Self::Assumed(parsed, ..) => Some(parsed),
+            Self::Typed(parsed) | Self::SuppliedSchema(parsed, _) | Self::AssumedCompatible(parsed, ..) => Some(parsed),
             _ => None,
         }
     }
@@ -97,11 +97,11 @@ impl<'a> DecodedRecord<'a> {
     /// The record as decoded with a user-supplied or assumed schema, if one was used.
     pub(crate) fn dynamic(&self) -> Option<&DynamicRecord<'a>> {
         match self {
-            Self::ByName(_, decoded)
-            | Self::Assumed(_, decoded, _)
-            | Self::SuppliedOnly(decoded)
+            Self::SuppliedSchema(_, decoded)
+            | Self::AssumedCompatible(_, decoded, _)
+            | Self::SuppliedOnlyType(decoded)
             | Self::Incompatible(decoded, _)
-            | Self::Leftover(decoded) => Some(decoded),
+            | Self::TrailingBytes(decoded) => Some(decoded),
             Self::Typed(_) | Self::Undecodable(_) => None,
         }
     }
@@ -110,17 +110,17 @@ impl<'a> DecodedRecord<'a> {
     pub(crate) fn frame(&self) -> Option<Frame<'a>> {
         match self {
             Self::Typed(parsed) => Some(parsed.frame),
-            Self::Assumed(_, _, frame) => Some(*frame),
-            Self::ByName(_, decoded)
-            | Self::SuppliedOnly(decoded)
+            Self::AssumedCompatible(_, _, frame) => Some(*frame),
+            Self::SuppliedSchema(_, decoded)
+            | Self::SuppliedOnlyType(decoded)
             | Self::Incompatible(decoded, _)
-            | Self::Leftover(decoded) => Some(decoded.frame),
+            | Self::TrailingBytes(decoded) => Some(decoded.frame),
             Self::Undecodable(ParseError::Frame(_)) => None,
             Self::Undecodable(
                 ParseError::UnknownType(frame)
                 | ParseError::UnknownVersion(frame)
-                | ParseError::Body(frame, _)
-                | ParseError::Leftover(frame, ..),
+                | ParseError::MalformedBody(frame, _)
+                | ParseError::TrailingBytes(frame, ..),
             ) => Some(*frame),
         }
     }
@@ -138,12 +138,12 @@ impl<'a> DecodedRecord<'a> {
     pub(crate) fn defect(&self, location: impl FnOnce() -> Location) -> Option<Defect> {
         let record = |frame: &Frame<'_>| format!("{} of version {}", self.type_name(), frame.version);
         let (code, message) = match self {
-            Self::Typed(_) | Self::ByName(..) | Self::SuppliedOnly(_) => {
+            Self::Typed(_) | Self::SuppliedSchema(..) | Self::SuppliedOnlyType(_) => {
                 let tags = self.unknown_tags();
                 return (tags > 0).then(|| unknown_tags_defect(location(), self.type_name(), tags));
             }
             Self::Undecodable(error) => return Some(parse_error_defect(location(), error)),
-            Self::Assumed(_, decoded, frame) => {
+            Self::AssumedCompatible(_, decoded, frame) => {
                 let applied = format!("applied with the layout of version {}, as requested", decoded.frame.version);
                 (Code::UnknownRecordVersion, format!("{} is newer than any known version; {applied}", record(frame)))
             }
@@ -151,7 +151,7 @@ impl<'a> DecodedRecord<'a> {
                 Code::UnknownRecordVersion,
                 format!("{} is described by --schema, but cannot be applied: {error}", record(&decoded.frame)),
             ),
-            Self::Leftover(decoded) => {
+            Self::TrailingBytes(decoded) => {
                 let (record, bytes) = (record(&decoded.frame), counted(decoded.leftover.len(), "byte", "bytes"));
                 (Code::LeftoverBytes, format!("{record} with {bytes} after its end, according to --schema"))
             }
@@ -168,14 +168,14 @@ impl<'a> DecodedRecord<'a> {
     }
 
     /// Whether the record cannot be applied even though it might affect the image.
-    pub(crate) fn is_lost(&self) -> bool {
-        !matches!(self, Self::SuppliedOnly(_)) && self.parsed().is_none()
+    pub(crate) fn is_effect_lost(&self) -> bool {
+        !matches!(self, Self::SuppliedOnlyType(_)) && self.parsed().is_none()
     }
 
     /// The typed record, even if it has trailing bytes.
-    pub(crate) fn record(&self) -> Option<&MetadataRecord<'a>> {
+    pub(crate) fn record_even_if_trailing(&self) -> Option<&MetadataRecord<'a>> {
         match self {
-            Self::Undecodable(ParseError::Leftover(_, record, _)) => Some(record),
+            Self::Undecodable(ParseError::TrailingBytes(_, record, _)) => Some(record),
             _ => self.parsed().map(|parsed| &parsed.record),
         }
     }
@@ -190,7 +190,8 @@ pub(crate) fn type_name(api_key: i16) -> &'static str {
 pub(crate) fn unknown_tags_defect(location: Location, name: &str, tags: u32) -> Defect {
     let tags = counted(tags, "tagged field", "tagged fields");
     let message = format!("{name} with {tags} that no known release writes");
-    Defect::new(Code::UnknownTag, location, message).kafka("ignores them, and drops them from the next snapshot")
+    Defect::new(Code::UnknownTag, location, message)
+        .kafka_behavior("ignores them, and drops them from the next snapshot")
 }
 
 /// What Kafka does with a record that it cannot decode.
@@ -201,12 +202,12 @@ const STOPS_EVERY_NODE: &str =
 /// Builds the defect for a record that cannot be decoded.
 pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> Defect {
     let stops = |defect: Defect, kafka| {
-        Defect { rest_loads: Some(true), ..defect }.startup_effect(StartupEffect::FailsReading, kafka)
+        Defect { loads_without_record: Some(true), ..defect }.startup_effect(StartupEffect::FailsReading, kafka)
     };
     let defect = match error {
         ParseError::Frame(FrameError::Kafka28Preview) => {
             let message = "record of the 2.8 preview format, which Kafka cannot upgrade and no later release reads";
-            Defect::new(Code::PreviewFrame, location, message).values("frame version 1", "frame version 0")
+            Defect::new(Code::PreviewFrame, location, message).expected_found("frame version 1", "frame version 0")
         }
         ParseError::Frame(FrameError::Malformed(
             _,
@@ -226,31 +227,32 @@ pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> 
             let message =
                 format!("{} has version {version}, which is newer than any known version", type_name(api_key));
             let defect = Defect::new(Code::UnknownRecordVersion, location, message)
-                .values(format!("version {} at most", highest_version(api_key)), format!("version {version}"));
+                .expected_found(format!("version {} at most", highest_version(api_key)), format!("version {version}"));
             // Kafka: AbstractApiMessageSerde; the generated readers check versions of nested structs only.
             if !has_nested_structs(api_key) {
-                return defect.kafka("reads it as the highest version it knows; a controller stops if that fails");
+                return defect
+                    .kafka_behavior("reads it as the highest version it knows; a controller stops if that fails");
             }
             defect
         }
-        ParseError::Body(Frame { api_key, version, .. }, error) => {
+        ParseError::MalformedBody(Frame { api_key, version, .. }, error) => {
             let (name, position) = (type_name(*api_key), error.position);
             let message = format!("{name} of version {version}: {error}, at byte {position} of its value");
             let defect = Defect::new(Code::BadRecord, location, message);
             // Kafka: the generated readers ignore the size of a known tag and read the value by its type.
-            if let CursorErrorKind::TagSize { size, used, .. } = error.kind {
+            if let CursorErrorKind::TagSizeMismatch { size, used, .. } = error.kind {
                 return defect
-                    .values(counted(used, "byte", "bytes"), counted(size, "byte", "bytes"))
-                    .kafka("ignores this size and uses the field's own type");
+                    .expected_found(counted(used, "byte", "bytes"), counted(size, "byte", "bytes"))
+                    .kafka_behavior("ignores this size and uses the field's own type");
             }
             defect
         }
-        ParseError::Leftover(frame, _, left) => {
+        ParseError::TrailingBytes(frame, _, left) => {
             let (name, bytes) = (type_name(frame.api_key), counted(left.len(), "byte", "bytes"));
             let layout = describe_old_layout(frame);
             let layout = layout.as_deref().unwrap_or("a different layout with the same version number");
             let message = format!("{name} of version {} with {bytes} after its end: {layout}", frame.version);
-            Defect::new(Code::LeftoverBytes, location, message).values("0 bytes left", format!("{bytes} left"))
+            Defect::new(Code::LeftoverBytes, location, message).expected_found("0 bytes left", format!("{bytes} left"))
         }
     };
     stops(defect, STOPS_EVERY_NODE)
@@ -261,15 +263,16 @@ pub(super) fn retired_type_defect(location: Location) -> Defect {
     let description = describe_retired_type(6).unwrap_or_default();
     let mut defect =
         Defect::new(Code::UnknownRecordType, location, format!("record of type 6 version 0: {description}"))
-            .kafka("up to 3.4 it has no effect; a controller of 3.5 and later stops at this record");
-    defect.rest_loads = Some(true);
+            .kafka_behavior("up to 3.4 it has no effect; a controller of 3.5 and later stops at this record");
+    defect.loads_without_record = Some(true);
     defect
 }
 
 /// Whether a record type has an untagged list of structs.
 fn has_nested_structs(api_key: i16) -> bool {
     let is_struct_list = |field: &Field| {
-        matches!(&field.kind, Type::Array(item) if matches!(**item, Type::Struct(_))) && field.tagged.is_empty()
+        matches!(&field.kind, Type::Array(item) if matches!(**item, Type::Struct(_)))
+            && field.tagged_versions.is_empty()
     };
     let schema = Schemas::builtin().metadata(api_key);
     schema.is_some_and(|schema| schema.layout.fields.iter().any(is_struct_list))

@@ -12,11 +12,11 @@ use std::time::Duration;
 
 /// The state of a log that a node writes to.
 ///
-/// [`advance`](Self::advance) polls once for new records and applies them; it never waits. To show a live state, call
+/// [`poll_and_apply`](Self::poll_and_apply) polls once for new records and applies them; it never waits. To show a live state, call
 /// it every `POLL_INTERVAL`.
 ///
-/// Each returned [`State`] is independent and immutable, like one from [`State::read`], and shares unchanged data with
-/// the previous one. To observe each change, call [`poll`](Self::poll) and then [`read`](Self::read) with an
+/// Each returned [`State`] is independent and immutable, like one from [`State::apply_new_records`], and shares unchanged data with
+/// the previous one. To observe each change, call [`poll`](Self::poll) and then [`apply_new_records`](Self::apply_new_records) with an
 /// [`Observer`] instead of `advance`.
 #[derive(Debug)]
 pub struct LiveState {
@@ -36,7 +36,7 @@ pub enum LiveUpdate {
         /// The new snapshots, as indexes into [`Log::ignored_files`].
         snapshots: Range<usize>,
     },
-    /// The whole log is read again, usually because the node truncated or replaced it ([`Divergence::is_loss`]).
+    /// The whole log is read again, usually because the node truncated or replaced it ([`Divergence::has_lost_records`]).
     Diverged(Divergence),
 }
 
@@ -61,11 +61,11 @@ impl LiveState {
     /// Fails like [`Log::open`], or if the input cannot grow; see [`Follower::new`].
     pub fn open(path: &Path, options: LogOptions) -> Result<Self> {
         let mut live = Self::new(path, options)?;
-        live.read(NoObserver);
+        live.apply_new_records(NoObserver);
         Ok(live)
     }
 
-    /// Opens a log without replaying it. The next [`read`](Self::read) replays all of it.
+    /// Opens a log without replaying it. The next [`apply_new_records`](Self::apply_new_records) replays all of it.
     ///
     /// # Errors
     /// As [`open`](Self::open).
@@ -104,18 +104,18 @@ impl LiveState {
     ///
     /// # Errors
     /// On an I/O error, or if the directory no longer exists.
-    pub fn advance(&mut self) -> Result<Option<LiveUpdate>> {
+    pub fn poll_and_apply(&mut self) -> Result<Option<LiveUpdate>> {
         let update = self.poll()?;
         if update.is_some() {
-            self.read(NoObserver);
+            self.apply_new_records(NoObserver);
         }
         Ok(update)
     }
 
-    /// Polls for new records. They are applied by the next [`read`](Self::read).
+    /// Polls for new records. They are applied by the next [`apply_new_records`](Self::apply_new_records).
     ///
     /// # Errors
-    /// As [`advance`](Self::advance).
+    /// As [`poll_and_apply`](Self::poll_and_apply).
     pub fn poll(&mut self) -> Result<Option<LiveUpdate>> {
         let Some(update) = self.follower.poll(&self.log)? else {
             return Ok(None);
@@ -137,7 +137,7 @@ impl LiveState {
     }
 
     /// Applies all unread records, notifying the observer, and returns the observer.
-    pub fn read<O: Observer>(&mut self, observer: O) -> O {
+    pub fn apply_new_records<O: Observer>(&mut self, observer: O) -> O {
         let log = Arc::clone(&self.log);
         // Move instead of cloning, so that unshared data can be updated in place.
         let paused = std::mem::replace(&mut self.paused, PausedPass::new(&log, |_| true));

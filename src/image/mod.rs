@@ -34,16 +34,16 @@ pub use objects::partition::{Partition, PartitionView};
 pub use objects::partition_counts::PartitionCounts;
 pub(crate) use objects::quorum::{EpochLeader, QuorumKind};
 pub use objects::quorum::{Quorum, Voter, VoterSet};
-pub(crate) use objects::quotas::{Entity, Quota, Quotas};
+pub(crate) use objects::quotas::{Quota, QuotaEntity, Quotas};
 pub(crate) use objects::record_map::RecordMap;
 pub use objects::topics::{Topic, Topics};
-pub(crate) use records::Records;
+pub(crate) use records::RecordResolver;
 pub use replay::observer::Observer;
 pub(crate) use replay::observer::{EventFilter, NoObserver};
 
 pub(crate) use objects::transaction::{Transaction, TransactionEnd};
 pub use progress::Progress;
-pub(crate) use replay::state::Pass;
+pub(crate) use replay::state::ReplayPass;
 pub use replay::state::State;
 pub use replay::tally::TypeTally;
 pub(crate) use replay::transactions::Replay;
@@ -80,12 +80,12 @@ pub struct Image {
     topics: Topics,
     configs: Configs,
     quotas: Quotas,
-    producer_ids: Option<(i64, RecordRef)>,
+    next_producer_id: Option<(i64, RecordRef)>,
     acls: RecordMap<Uuid>,
     scram: RecordMap<(i8, Arc<str>)>,
     tokens: RecordMap<Arc<str>>,
     quorum: Quorum,
-    migration: Option<(i8, RecordRef)>,
+    zk_migration: Option<(i8, RecordRef)>,
 }
 
 impl Image {
@@ -100,11 +100,11 @@ impl Image {
             topics: Topics::default(),
             configs: Configs::default(),
             quotas: Quotas::default(),
-            producer_ids: None,
+            next_producer_id: None,
             acls: RecordMap::default(),
             scram: RecordMap::default(),
             tokens: RecordMap::default(),
-            migration: None,
+            zk_migration: None,
         }
     }
 
@@ -114,8 +114,8 @@ impl Image {
     }
 
     /// Resolves the image's handles to records.
-    pub fn records(&self) -> Records<'_> {
-        Records::from_log(&self.log)
+    pub fn records(&self) -> RecordResolver<'_> {
+        RecordResolver::from_log(&self.log)
     }
 
     /// How far into the log the image was read.
@@ -148,8 +148,8 @@ impl Image {
     }
 
     /// The next producer id to allocate and the record that set it; `None` if none was ever allocated.
-    pub(crate) fn producer_ids(&self) -> Option<(i64, RecordRef)> {
-        self.producer_ids
+    pub(crate) fn next_producer_id(&self) -> Option<(i64, RecordRef)> {
+        self.next_producer_id
     }
 
     /// ACLs by id.
@@ -199,8 +199,8 @@ impl Image {
 
     /// The state of the ZooKeeper migration: 0 none, 1 migration, 2 pre-migration, 3 post-migration
     /// (`ZkMigrationState`; a 3.4 log means 1 and 2 the other way round).
-    pub(crate) fn migration(&self) -> Option<(i8, RecordRef)> {
-        self.migration
+    pub(crate) fn zk_migration(&self) -> Option<(i8, RecordRef)> {
+        self.zk_migration
     }
 
     /// Whether nothing has been set yet, ignoring controller registrations and quorum state.
@@ -213,12 +213,12 @@ impl Image {
     fn sample_records(&self) -> impl Iterator<Item = RecordRef> {
         let samples = [
             self.features.metadata_version().map(|(_, handle)| handle),
-            self.features.others().next().map(|(.., handle)| handle),
+            self.features.non_metadata_features().next().map(|(.., handle)| handle),
             self.cluster.brokers().values().next().map(|broker| broker.registration),
             self.topics.iter().next().map(|topic| topic.record()),
             self.configs.iter().find_map(|(_, keys)| keys.values().next().copied()),
             self.quotas.iter().find_map(|(_, keys)| keys.values().next()).map(|quota| quota.record),
-            self.producer_ids.map(|(_, handle)| handle),
+            self.next_producer_id.map(|(_, handle)| handle),
             self.acls.iter().next().map(|(_, handle)| handle),
             self.scram.iter().next().map(|(_, handle)| handle),
             self.tokens.iter().next().map(|(_, handle)| handle),
@@ -234,8 +234,8 @@ impl Image {
     /// Whether a broker is in one of a partition's lists. Over millions of partitions, this is faster than reading the
     /// lists.
     #[inline]
-    pub fn has_broker(&self, partition: &Partition, list: BrokerList, broker: i32) -> bool {
-        self.records().has_broker(partition, list, broker)
+    pub fn is_broker_in_list(&self, partition: &Partition, list: BrokerList, broker: i32) -> bool {
+        self.records().is_broker_in_list(partition, list, broker)
     }
 
     /// Decodes a broker's records. Returns `None` if the file no longer contains them.

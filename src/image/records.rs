@@ -2,7 +2,7 @@
 
 use crate::kafka::codes::MirrorState;
 use crate::kafka::levels::{self, Level};
-use crate::log::{Log, Trust};
+use crate::log::{Log, TrustMode};
 use crate::record::{self, Frame, MetadataRecord, RegisterBrokerRecord, RegisterControllerRecord};
 use crate::source::RecordRef;
 use std::borrow::Cow;
@@ -10,9 +10,9 @@ use std::borrow::Cow;
 /// Resolves record handles. Every handle in an image points to a record that decoded when it was applied. If it no
 /// longer decodes (a mapped file was overwritten), lookups return `None`.
 #[derive(Clone, Copy, Debug)]
-pub struct Records<'a>(&'a Log);
+pub struct RecordResolver<'a>(&'a Log);
 
-impl<'a> Records<'a> {
+impl<'a> RecordResolver<'a> {
     pub(crate) fn from_log(log: &'a Log) -> Self {
         Self(log)
     }
@@ -73,16 +73,17 @@ impl<'a> Records<'a> {
     }
 
     /// The lowest metadata.version that writes this record's type; `None` if every level does.
-    pub(crate) fn first_level(self, handle: RecordRef) -> Option<&'static Level> {
-        if self.0.record_batch(handle)?.header().is_control() {
+    pub(crate) fn min_metadata_version(self, handle: RecordRef) -> Option<&'static Level> {
+        if self.0.batch_of_record(handle)?.header().is_control() {
             return None;
         }
-        levels::first_to_write(Frame::parse(self.value(handle)?).ok()?.api_key, 0)
+        levels::first_level_writing(Frame::parse(self.value(handle)?).ok()?.api_key, 0)
     }
 
     /// Whether the record's batch has a valid CRC. Other records are only applied on request. Their names may be
     /// corrupt, so none of their values is safe to show.
     pub(crate) fn has_valid_crc(self, handle: RecordRef) -> bool {
-        self.0.trust() != Trust::Untrusted || self.0.record_batch(handle).is_some_and(|batch| batch.has_valid_crc())
+        self.0.trust() != TrustMode::AllReadable
+            || self.0.batch_of_record(handle).is_some_and(|batch| batch.has_valid_crc())
     }
 }

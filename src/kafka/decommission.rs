@@ -1,14 +1,14 @@
 //! A decommissioned controller is identified by an entry in the Features list of its registration.
 
 /// The name of the entry. No feature of that name exists and none can be finalized.
-pub const DECOMMISSIONED: &str = "__decommissioned_controller";
+pub const DECOMMISSIONED_FEATURE: &str = "__decommissioned_controller";
 
 /// The version range written with the entry.
 pub(crate) const DECOMMISSIONED_RANGE: (i16, i16) = (1, 1);
 
 /// Whether these feature names indicate a decommissioned controller. The range and any duplicates are irrelevant.
 pub(crate) fn is_decommissioned<'a>(names: impl IntoIterator<Item = &'a str>) -> bool {
-    names.into_iter().any(|name| name == DECOMMISSIONED)
+    names.into_iter().any(|name| name == DECOMMISSIONED_FEATURE)
 }
 
 #[cfg(test)]

@@ -30,15 +30,15 @@ pub struct FeatureLevel {
     pub level: i16,
     /// The metadata.version from which new clusters get this level by default. This is not a minimum: an existing
     /// cluster may use the level at a lower metadata.version.
-    pub bootstrap: i16,
+    pub bootstrap_metadata_version: i16,
     /// The first release in which this is a production level; `None` if there is none yet.
-    pub since: Option<Release>,
+    pub production_since: Option<Release>,
     /// The minimum levels of other features that this level requires.
     pub requires: &'static [(&'static str, i16)],
 }
 
 const fn feature_level(level: i16, bootstrap: i16, since: Release) -> FeatureLevel {
-    FeatureLevel { level, bootstrap, since: Some(since), requires: &[] }
+    FeatureLevel { level, bootstrap_metadata_version: bootstrap, production_since: Some(since), requires: &[] }
 }
 
 /// Every feature that releases up to 4.5 know above level 0, other than metadata.version.
@@ -53,7 +53,12 @@ pub const FEATURES: &[Feature] = &[
     // A draft of 4.5 (KIP-1279), where only nodes with unstable.feature.versions.enable support it.
     Feature {
         name: "mirror.version",
-        levels: &[FeatureLevel { level: 1, bootstrap: MIRRORS, since: None, requires: &[(METADATA_VERSION, MIRRORS)] }],
+        levels: &[FeatureLevel {
+            level: 1,
+            bootstrap_metadata_version: MIRRORS,
+            production_since: None,
+            requires: &[(METADATA_VERSION, MIRRORS)],
+        }],
     },
     Feature {
         name: "share.version",
@@ -69,18 +74,23 @@ pub const FEATURES: &[Feature] = &[
 impl Feature {
     /// The highest level that a release supports; 0 if it lacks the feature.
     pub(crate) fn latest_level(&self, release: Release) -> i16 {
-        self.levels.iter().filter(|l| l.since.is_some_and(|since| since <= release)).map(|l| l.level).max().unwrap_or(0)
+        self.levels
+            .iter()
+            .filter(|l| l.production_since.is_some_and(|since| since <= release))
+            .map(|l| l.level)
+            .max()
+            .unwrap_or(0)
     }
 
     /// Whether any release has a production level above 0.
     pub(crate) fn is_released(&self) -> bool {
-        self.levels.iter().any(|level| level.since.is_some())
+        self.levels.iter().any(|level| level.production_since.is_some())
     }
 
     /// The level that a new cluster formatted at a metadata.version gets.
     // Kafka: Feature.defaultLevel goes up and stops at the first level that is too new.
     pub(crate) fn default_level(&self, metadata_version: i16) -> i16 {
-        let reached = self.levels.iter().take_while(|l| l.bootstrap <= metadata_version);
+        let reached = self.levels.iter().take_while(|l| l.bootstrap_metadata_version <= metadata_version);
         reached.last().map_or(0, |l| l.level)
     }
 }
@@ -94,9 +104,9 @@ pub(crate) fn feature(name: &str) -> Option<&'static Feature> {
 /// not list it, which Kafka reads as 0 to 0, or if the release is unknown.
 // Kafka: QuorumFeatures.defaultSupportedFeatureMap leaves out features whose latest level is 0.
 pub fn supported_range(name: &str, release: Release) -> Option<(i16, i16)> {
-    let latest_metadata = levels::latest_production(release)?;
+    let latest_metadata = levels::latest_production_level(release)?;
     if name == METADATA_VERSION {
-        return Some((levels::lowest_supported(release), latest_metadata));
+        return Some((levels::lowest_supported_level(release), latest_metadata));
     }
     let latest = feature(name)?.latest_level(release);
     (latest > 0).then_some((0, latest))

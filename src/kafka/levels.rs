@@ -20,11 +20,11 @@ pub struct Level {
     /// Whether Kafka says that it changed metadata records; a downgrade across such a level is refused.
     pub changes_metadata: bool,
     /// The RegisterBrokerRecord version written at this level.
-    pub register_broker: i16,
+    pub broker_record_version: i16,
     /// The version of RegisterControllerRecord; controllers do not register below level 15.
-    pub register_controller: Option<i16>,
+    pub controller_record_version: Option<i16>,
     /// The version of PartitionRecord, and below `EXPLICIT_LEADER_EPOCHS` also of PartitionChangeRecord.
-    pub partition: i16,
+    pub partition_record_version: i16,
     /// The earlier release that already knows this level as unstable. Its meaning may change before it is released:
     /// level 22 of 3.9 became level 23 of 4.0.
     pub unstable_in: Option<Release>,
@@ -43,7 +43,16 @@ const fn row(
     unstable_in: Option<Release>,
     description: &'static str,
 ) -> Level {
-    Level { level, name, changes_metadata, register_broker, register_controller, partition, unstable_in, description }
+    Level {
+        level,
+        name,
+        changes_metadata,
+        broker_record_version: register_broker,
+        controller_record_version: register_controller,
+        partition_record_version: partition,
+        unstable_in,
+        description,
+    }
 }
 
 /// Every level that a release up to 4.5 knows, from 1 upwards without gaps.
@@ -111,7 +120,7 @@ const RELEASES: &[(Release, i16)] = &[
 pub(crate) const NEXT_RELEASE: (Release, &[i16]) = (Release::new(4, 5), &[33, 34, 35]);
 
 /// The lowest level that 4.0 and later read: 3.3-IV3.
-pub(crate) const MINIMUM_4X: i16 = 7;
+pub(crate) const MIN_LEVEL_FOR_4X: i16 = 7;
 
 /// From this level on, the log shows that a broker is in controlled shutdown: 3.3-IV3.
 pub(crate) const CONTROLLED_SHUTDOWN: i16 = 7;
@@ -123,7 +132,7 @@ pub(crate) const MIGRATION: i16 = 8;
 pub(crate) const TRANSACTIONS: i16 = 13;
 
 /// From this level on, controllers register: 3.7-IV0.
-pub(crate) const CONTROLLERS_REGISTER: i16 = 15;
+pub(crate) const CONTROLLER_REGISTRATION: i16 = 15;
 
 /// From this level on, partitions name the log directories of replicas: 3.7-IV2.
 pub(crate) const DIRECTORIES: i16 = 17;
@@ -138,7 +147,7 @@ pub(crate) const HIGHEST_OF_4_1: i16 = 27;
 pub(crate) const CORDONED_DIRECTORIES: i16 = 30;
 
 /// From this level on, a controller's registration can be deleted: 4.4-IV2.
-pub(crate) const CONTROLLERS_UNREGISTER: i16 = 33;
+pub(crate) const CONTROLLER_UNREGISTRATION: i16 = 33;
 
 /// From this level on, partition changes carry the leader epoch instead of implying an increment with each leader:
 /// 4.5-IV1.
@@ -146,7 +155,7 @@ pub(crate) const EXPLICIT_LEADER_EPOCHS: i16 = 35;
 
 /// From this release on, a feature change requires all live voters to be registered, rather than all static voters.
 // Kafka: KAFKA-20865.
-pub(crate) const LIVE_VOTERS_REGISTER: Release = Release::new(4, 5);
+pub(crate) const DYNAMIC_VOTER_CHECK_SINCE: Release = Release::new(4, 5);
 
 /// From this level on, topics may be in a cluster mirror: 4.5-IV1.
 pub(crate) const MIRRORS: i16 = 35;
@@ -165,21 +174,21 @@ pub(crate) fn level_by_name(name: &str) -> Option<&'static Level> {
 /// The latest production level of a release given as text, `4.3.1` or `4.3`.
 // Kafka: MetadataVersion.fromVersionString ignores what follows the second dot.
 pub(crate) fn level_of_release(text: &str) -> Option<i16> {
-    text.parse().ok().and_then(latest_production)
+    text.parse().ok().and_then(latest_production_level)
 }
 
 /// The latest production level of a release, or the highest candidate for [`NEXT_RELEASE`]; `None` for an unknown release.
-pub(crate) fn latest_production(release: Release) -> Option<i16> {
+pub(crate) fn latest_production_level(release: Release) -> Option<i16> {
     releases_with_next().find(|(r, _)| *r == release).map(|(_, level)| level)
 }
 
 /// The lowest level that a release reads.
-pub(crate) fn lowest_supported(release: Release) -> i16 {
-    if release.major >= 4 { MINIMUM_4X } else { 1 }
+pub(crate) fn lowest_supported_level(release: Release) -> i16 {
+    if release.major >= 4 { MIN_LEVEL_FOR_4X } else { 1 }
 }
 
 /// The first release where a level is a production level: the oldest that may run a cluster at it.
-pub fn first_release(level: i16) -> Option<Release> {
+pub fn first_production_release(level: i16) -> Option<Release> {
     if level < 1 {
         return None;
     }
@@ -188,13 +197,13 @@ pub fn first_release(level: i16) -> Option<Release> {
 
 /// The first release that knows the level at all, even as unstable.
 pub(crate) fn first_release_knowing(number: i16) -> Option<Release> {
-    level(number)?.unstable_in.or_else(|| first_release(number))
+    level(number)?.unstable_in.or_else(|| first_production_release(number))
 }
 
 /// The releases that read a log at this level: the first, and the last when a later one refuses it.
 pub(crate) fn releases_reading(level: i16) -> Option<(Release, Option<Release>)> {
-    let first = first_release(level)?;
-    Some((first, (level < MINIMUM_4X).then_some(Release::new(3, 9))))
+    let first = first_production_release(level)?;
+    Some((first, (level < MIN_LEVEL_FOR_4X).then_some(Release::new(3, 9))))
 }
 
 /// The published releases with their latest production levels, oldest first.
@@ -228,12 +237,12 @@ impl fmt::Display for LevelText {
 
 /// The lowest level that writes a record of this type (apiKey) in this version; `None` if every level does or no known
 /// level does.
-pub(crate) fn first_to_write(api_key: i16, version: i16) -> Option<&'static Level> {
-    let writes = |row: &&Level| match api_key {
-        0 => row.register_broker >= version,
+pub(crate) fn first_level_writing(api_key: i16, version: i16) -> Option<&'static Level> {
+    let level_writes_record = |row: &&Level| match api_key {
+        0 => row.broker_record_version >= version,
         5 if version > 2 => row.level >= EXPLICIT_LEADER_EPOCHS,
-        3 | 5 => row.partition >= version,
-        27 => row.register_controller.is_some_and(|v| v >= version),
+        3 | 5 => row.partition_record_version >= version,
+        27 => row.controller_record_version.is_some_and(|v| v >= version),
         // Kafka: isScramSupported, isMetadataTransactionSupported, isDelegationTokenSupported, isElrSupported,
         // isControllerUnregistrationSupported.
         11 | 22 => row.level >= 11,
@@ -243,27 +252,27 @@ pub(crate) fn first_to_write(api_key: i16, version: i16) -> Option<&'static Leve
         23..=25 => row.level >= 13,
         10 | 26 => row.level >= 14,
         28 => row.level >= 23,
-        29 => row.level >= CONTROLLERS_UNREGISTER,
+        29 => row.level >= CONTROLLER_UNREGISTRATION,
         30 => row.level >= MIRRORS,
         _ => true,
     };
-    LEVELS.iter().find(writes).filter(|row| row.level > 1)
+    LEVELS.iter().find(level_writes_record).filter(|row| row.level > 1)
 }
 
 /// Whether a record version is a draft: known, and written by no release.
-pub(crate) fn is_draft(api_key: i16, version: i16) -> bool {
+pub(crate) fn is_draft_record(api_key: i16, version: i16) -> bool {
     match api_key {
-        0 => LEVELS.iter().all(|row| row.register_broker < version),
+        0 => LEVELS.iter().all(|row| row.broker_record_version < version),
         30 => true,
         _ => false,
     }
 }
 
 /// Whether a level writes a record of this type in this version, as far as levels decide it.
-pub(crate) fn writes(number: i16, api_key: i16, version: i16) -> bool {
+pub(crate) fn level_writes_record(number: i16, api_key: i16, version: i16) -> bool {
     // The unstable level 22 of 3.9 is what 4.0 released as 23.
     let number = if number == 22 { 23 } else { number };
-    first_to_write(api_key, version).is_none_or(|first| first.level <= number)
+    first_level_writing(api_key, version).is_none_or(|first| first.level <= number)
 }
 
 #[cfg(test)]
@@ -280,15 +289,15 @@ mod tests {
         for line in KAFKA.lines().filter(|l| !l.starts_with('#')) {
             let row: Vec<&str> = line.split('\t').collect();
             let l = level(row[0].parse().unwrap()).unwrap();
-            let controller = l.register_controller.map_or("-".into(), |v| v.to_string());
+            let controller = l.controller_record_version.map_or("-".into(), |v| v.to_string());
             let ours = [
                 l.level.to_string(),
                 l.name.into(),
                 l.changes_metadata.to_string(),
-                l.register_broker.to_string(),
+                l.broker_record_version.to_string(),
                 controller,
-                l.partition.to_string(),
-                l.partition.to_string(),
+                l.partition_record_version.to_string(),
+                l.partition_record_version.to_string(),
             ];
             assert_eq!(ours[..], row[..]);
             seen += 1;
@@ -300,7 +309,7 @@ mod tests {
     fn levels_are_contiguous_and_named_after_release() {
         for (index, l) in LEVELS.iter().enumerate() {
             assert_eq!(usize::try_from(l.level).unwrap(), index + 1);
-            if let Some(release) = first_release(l.level) {
+            if let Some(release) = first_production_release(l.level) {
                 assert!(l.name.starts_with(&format!("{release}-IV")), "{}", l.name);
             }
         }
@@ -315,15 +324,15 @@ mod tests {
         assert_eq!(level_of_release("3.8.1"), Some(20));
         assert_eq!(level_of_release("5.0"), None);
         assert_eq!(level_by_name("4.4-IV2").map(|l| l.level), Some(33));
-        assert_eq!(first_release(31), Some(Release::new(4, 4)));
+        assert_eq!(first_production_release(31), Some(Release::new(4, 4)));
         assert_eq!(first_release_knowing(31), Some(Release::new(4, 3)));
         assert_eq!(first_release_knowing(34), Some(Release::new(4, 4)));
         assert_eq!(
-            [33, 34, 35, 36].map(first_release),
+            [33, 34, 35, 36].map(first_production_release),
             [Some(Release::new(4, 4)), Some(NEXT_RELEASE.0), Some(NEXT_RELEASE.0), None]
         );
         assert_eq!(releases().last(), Some((Release::new(4, 4), 33)));
-        assert_eq!(first_release(0), None);
+        assert_eq!(first_production_release(0), None);
         assert_eq!(releases_reading(4), Some((Release::new(3, 3), Some(Release::new(3, 9)))));
         assert_eq!(releases_reading(7), Some((Release::new(3, 3), None)));
         assert_eq!(LevelText(33).to_string(), "4.4-IV2 (33)");
@@ -333,23 +342,23 @@ mod tests {
     // The first level for which each is...Supported method of MetadataVersion 4.4.0 returns true.
     #[test]
     fn record_types_have_first_level() {
-        let first = |api_key| first_to_write(api_key, 0).map(|l| l.level);
+        let first = |api_key| first_level_writing(api_key, 0).map(|l| l.level);
         for (api_key, level) in [(11, 11), (23, 13), (10, 14), (27, 15), (28, 23), (29, 33)] {
             assert_eq!(first(api_key), Some(level), "{api_key}");
         }
-        let first = |version| first_to_write(17, version).map(|l| l.level);
+        let first = |version| first_level_writing(17, version).map(|l| l.level);
         assert_eq!([1, 2, 3].map(first), [None, Some(17), Some(30)]);
         assert_eq!(
-            [0, 1, 2, 3].map(|version| first_to_write(5, version).map(|l| l.level)),
+            [0, 1, 2, 3].map(|version| first_level_writing(5, version).map(|l| l.level)),
             [None, Some(17), Some(23), Some(35)]
         );
-        assert_eq!(first_to_write(30, 0).map(|l| l.level), Some(35));
-        assert_eq!(first_to_write(2, 0), None);
+        assert_eq!(first_level_writing(30, 0).map(|l| l.level), Some(35));
+        assert_eq!(first_level_writing(2, 0), None);
         // Types up to 21 came with 3.3 at the latest.
         for record in crate::record::schema::Schemas::builtin().all_metadata().iter().filter(|record| record.key > 21) {
-            assert!(first_to_write(record.key, 0).is_some(), "{} came with a level: name it here", record.name());
+            assert!(first_level_writing(record.key, 0).is_some(), "{} came with a level: name it here", record.name());
         }
-        assert!(writes(11, 11, 0) && !writes(10, 22, 0));
+        assert!(level_writes_record(11, 11, 0) && !level_writes_record(10, 22, 0));
     }
 
     // Run with the real controller: 29 to 23 is accepted, 30 to 29 refused.

@@ -78,14 +78,14 @@ pub enum UpgradeType {
 pub(crate) struct ConfigChange {
     /// Entity types, such as `topics`, each with a name; `None` is the default entity. A quota can have two.
     pub entity: Vec<(&'static str, Option<String>)>,
-    /// Keys and values. A value with a comma is put in brackets; one with brackets of its own needs `set_file`.
+    /// Keys and values. A value with a comma is put in brackets; one with brackets of its own needs `add_config_file`.
     pub set: Vec<(String, String)>,
     /// A properties file with keys and values.
-    pub set_file: Option<String>,
+    pub add_config_file: Option<String>,
     /// Keys to delete.
     pub delete: Vec<String>,
     /// Whether to send it to the controllers, which accept it even if no broker is up.
-    pub to_controllers: bool,
+    pub is_sent_to_controllers: bool,
 }
 
 impl ConfigChange {
@@ -120,7 +120,7 @@ pub(crate) struct AclBinding {
     /// Whether the name is a prefix rather than a literal.
     pub is_prefixed: bool,
     /// Whether it allows rather than denies.
-    pub allows: bool,
+    pub is_allow: bool,
     /// Such as `User:alice`.
     pub principal: String,
     /// An address, or `*`.
@@ -134,7 +134,7 @@ impl AdminCommand {
     pub(crate) fn command(&self, endpoints: &Endpoints) -> Command {
         let controllers = endpoints.controllers.join(",");
         let connection = match self {
-            Self::AlterConfigs(change) if change.to_controllers => {
+            Self::AlterConfigs(change) if change.is_sent_to_controllers => {
                 ["--bootstrap-controller", endpoints.controllers.first().map_or("HOST:9093", String::as_str)]
             }
             // The brokers may be down, and so may any one voter.
@@ -238,12 +238,12 @@ impl Argv {
         };
         let list = |items: &[String]| (!items.is_empty()).then(|| items.join(","));
         argv.optional("--add-config", list(&change.set.iter().map(pair).collect::<Vec<_>>()))
-            .optional("--add-config-file", change.set_file.as_ref())
+            .optional("--add-config-file", change.add_config_file.as_ref())
             .optional("--delete-config", list(&change.delete))
     }
 
     fn acl(self, acl: &AclBinding) -> Self {
-        let permission = if acl.allows { "allow" } else { "deny" };
+        let permission = if acl.is_allow { "allow" } else { "deny" };
         let argv = match &acl.resource {
             (option, Some(name)) => self.option(option, name),
             (option, None) => self.args(&[option]),

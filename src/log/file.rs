@@ -11,7 +11,7 @@ pub(crate) const METADATA_DIR: &str = "__cluster_metadata-0";
 
 /// The file that marks a metadata directory as masked. Kafka refuses to start with it, since it expects an offset in
 /// the name of every `.snapshot`.
-pub(crate) const MASKED_MARKER: &str = "masked-do-not-restore.snapshot";
+pub(crate) const MASKED_MARKER_FILE: &str = "masked-do-not-restore.snapshot";
 
 /// How the directory begins in which `apply` keeps a log directory's old files. Kafka skips it, and so does a search.
 pub(crate) const BACKUP_DIR_PREFIX: &str = "__cluster_metadata-0.kraftlens-";
@@ -23,12 +23,12 @@ pub enum FileKind {
     /// A segment of the log.
     Segment {
         /// From the file name, or from the first batch if the name has no offset.
-        base: Offset,
+        base_offset: Offset,
     },
     /// A snapshot.
     Snapshot {
         /// The offset after the last log record in it.
-        end: Offset,
+        snapshot_end: Offset,
         /// The epoch of that last record.
         epoch: Epoch,
     },
@@ -56,14 +56,14 @@ impl FileKind {
         }
         let (base, rest) = split_digits(name, 20)?;
         if rest == ".log" || rest.starts_with(".log.") {
-            return Some(Self::Segment { base: Offset(base) });
+            return Some(Self::Segment { base_offset: Offset(base) });
         }
         let (epoch, rest) = split_digits(rest.strip_prefix('-')?, 10)?;
         let epoch = Epoch(i32::try_from(epoch).ok()?);
         let has_known_suffix = rest == ".checkpoint"
             || rest.starts_with(".checkpoint.")
             || (rest.starts_with('-') && rest.ends_with(".checkpoint.part"));
-        has_known_suffix.then_some(Self::Snapshot { end: Offset(base), epoch })
+        has_known_suffix.then_some(Self::Snapshot { snapshot_end: Offset(base), epoch })
     }
 
     /// Whether it is a snapshot of any sort.
@@ -72,14 +72,14 @@ impl FileKind {
     }
 
     /// The base offset of a segment.
-    pub(crate) fn base(self) -> Option<Offset> {
-        if let Self::Segment { base } = self { Some(base) } else { None }
+    pub(crate) fn base_offset(self) -> Option<Offset> {
+        if let Self::Segment { base_offset: base } = self { Some(base) } else { None }
     }
 
     /// Where a snapshot ends: the offset from which the log continues it.
-    pub(crate) fn end(self) -> Option<Offset> {
+    pub(crate) fn snapshot_end(self) -> Option<Offset> {
         match self {
-            Self::Snapshot { end, .. } => Some(end),
+            Self::Snapshot { snapshot_end: end, .. } => Some(end),
             Self::Bootstrap => Some(Offset(0)),
             Self::Segment { .. } | Self::UnnamedSnapshot { .. } => None,
         }
@@ -97,7 +97,7 @@ impl FileKind {
     /// Whether Kafka can index a batch with this last offset. In a segment it must be 0 to 2^31-1 past the base offset.
     // Kafka: LogSegment.ensureOffsetInRange.
     pub(crate) fn can_hold_offset(self, offset: Offset) -> bool {
-        let Self::Segment { base } = self else {
+        let Self::Segment { base_offset: base } = self else {
             return true;
         };
         let from_base = offset.0.checked_sub(base.0);
@@ -107,7 +107,7 @@ impl FileKind {
     /// Whether its data is only what `format` wrote: `bootstrap.checkpoint` and the 0-0 snapshot.
     // Kafka: Snapshots.BOOTSTRAP_SNAPSHOT_ID.
     pub(crate) fn is_bootstrap(self) -> bool {
-        self == Self::Bootstrap || self == Self::Snapshot { end: Offset(0), epoch: Epoch(0) }
+        self == Self::Bootstrap || self == Self::Snapshot { snapshot_end: Offset(0), epoch: Epoch(0) }
     }
 }
 
@@ -143,12 +143,12 @@ pub(crate) fn has_partition_name(dir: &Path) -> bool {
 }
 
 /// Parses the offset in a log file's name, as leniently as Kafka does. Returns `Err` if it is invalid, and `None` for
-/// other file types, and for [`MASKED_MARKER`], which was not on the node.
+/// other file types, and for [`MASKED_MARKER_FILE`], which was not on the node.
 // Kafka: LogLoader, ProducerStateManager.
 pub(crate) fn parse_log_file_offset(name: &str) -> Option<Result<Offset, ()>> {
     const SUFFIXES: [&str; 7] = [".log", ".index", ".timeindex", ".txnindex", ".snapshot", ".swap", ".cleaned"];
     let digits = name.split('.').next().filter(|_| SUFFIXES.iter().any(|suffix| name.ends_with(suffix)))?;
-    Some(digits.parse().map(Offset).map_err(|_| ())).filter(|_| name != MASKED_MARKER)
+    Some(digits.parse().map(Offset).map_err(|_| ())).filter(|_| name != MASKED_MARKER_FILE)
 }
 
 /// Parses the end offset and epoch in the name of a snapshot, finished or not, as leniently as Kafka does. Returns
@@ -168,9 +168,9 @@ pub struct LogFile {
     pub(crate) kind: FileKind,
     pub(crate) size: u64,
     pub(crate) buffer: BufferId,
-    pub(crate) batches: std::ops::Range<usize>,
-    pub(crate) scanned_to: Position,
-    pub(crate) header_time: Option<Timestamp>,
+    pub(crate) batch_range: std::ops::Range<usize>,
+    pub(crate) tail_start: Position,
+    pub(crate) last_contained_time: Option<Timestamp>,
 
     pub(crate) has_footer: bool,
 }
@@ -197,24 +197,24 @@ impl LogFile {
     }
 
     /// Its index range in the batch table.
-    pub(crate) fn batches(&self) -> std::ops::Range<usize> {
-        self.batches.clone()
+    pub(crate) fn batch_range(&self) -> std::ops::Range<usize> {
+        self.batch_range.clone()
     }
 
     /// The position after its last batch. The rest of the file has no batch reachable through trusted lengths.
-    pub(crate) fn scanned_to(&self) -> Position {
-        self.scanned_to
+    pub(crate) fn tail_start(&self) -> Position {
+        self.tail_start
     }
 
     /// LastContainedLogTimestamp of a snapshot's header: the append time of the last log record in
     /// it. 0 in `bootstrap.checkpoint`, the time of formatting in the 0-0 snapshot.
-    pub fn header_time(&self) -> Option<Timestamp> {
-        self.header_time
+    pub fn last_contained_time(&self) -> Option<Timestamp> {
+        self.last_contained_time
     }
 
     /// Whether it begins with a snapshot header.
     pub fn has_header(&self) -> bool {
-        self.header_time.is_some()
+        self.last_contained_time.is_some()
     }
 
     /// Whether it ends with a snapshot footer.

@@ -5,14 +5,14 @@
 
 use super::batch::header::HEADER_SIZE;
 use super::batch::limits::DecompressionLimits;
-use super::batch::scan::{ScannedFile, ready_length};
+use super::batch::scan::{ScannedFile, scannable_length};
 use super::checks::continuity::check_continuity;
 use super::directory::listing::DirListing;
 use super::directory::side_files::SideFiles;
 use super::open::MAX_ATTEMPTS;
 use super::open::loader::open_growing;
-use super::salvage::tail::search_tail;
-use super::salvage::trust::mark_segments;
+use super::salvage::tail::salvage_tail;
+use super::salvage::trust::mark_applicable_in_log;
 use super::{Batch, IgnoredFile, Log, LogFile, LogOptions};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::{Offset, Position};
@@ -46,15 +46,15 @@ pub struct Divergence {
     /// The end offset of the previous log.
     pub previous_end: Offset,
     /// The logs are identical before this offset.
-    pub offset: Offset,
+    pub diverges_at: Offset,
     /// The new log's first offset, if later than `offset`. The offsets in between are only in a snapshot.
     pub new_start: Option<Offset>,
 }
 
 impl Divergence {
     /// Whether the new log lacks records of the previous one, or does not continue from it.
-    pub fn is_loss(&self) -> bool {
-        self.offset < self.previous_end || self.new_start.is_some()
+    pub fn has_lost_records(&self) -> bool {
+        self.diverges_at < self.previous_end || self.new_start.is_some()
     }
 }
 
@@ -106,14 +106,16 @@ impl Follower {
             return if is_unchanged { Ok(None) } else { self.reopen(log).map(Some) };
         };
         let mut later = listing.segments;
-        later.retain(|(base, _)| Some(*base) != active.kind.base() && Some(*base) >= log.log_end());
+        later.retain(|(base, _)| Some(*base) != active.kind.base_offset() && Some(*base) >= log.log_end());
         let mut appended = match self.read_appended(log, active, !later.is_empty()) {
             Ok(appended) => Vec::from_iter(appended),
             Err(error) => match error.kind() {
                 // It was deleted after all of it had been read, and the log continues elsewhere.
                 io::ErrorKind::NotFound if later.first().map(|next| next.0) == log.log_end() => Vec::new(),
                 // It was deleted or rewritten, or outgrew the reserved address space.
-                io::ErrorKind::NotFound | REWRITTEN | io::ErrorKind::StorageFull => return self.reopen(log).map(Some),
+                io::ErrorKind::NotFound | FILE_REWRITTEN_ERROR | io::ErrorKind::StorageFull => {
+                    return self.reopen(log).map(Some);
+                }
                 _ => return Err(Error::io(error, &active.path)),
             },
         };
@@ -128,14 +130,16 @@ impl Follower {
         if appended.is_empty() && snapshots.is_empty() {
             return Ok(None);
         }
-        appended.iter_mut().for_each(|file| search_tail(file, false, &mut self.limits));
-        let truncation = mark_segments(&mut appended, None, log.trust());
+        appended.iter_mut().for_each(|file| salvage_tail(file, false, &mut self.limits));
+        let truncation = mark_applicable_in_log(&mut appended, None, log.trust());
         // What `format` wrote is state only while the log holds no data.
-        if log.snapshot().is_some_and(|file| file.kind.is_bootstrap()) && appended.iter().any(ScannedFile::has_data) {
+        if log.snapshot().is_some_and(|file| file.kind.is_bootstrap())
+            && appended.iter().any(ScannedFile::has_data_batches)
+        {
             return self.reopen(log).map(Some);
         }
         let mut grown = Log { record_cache: Arc::default(), ..log.clone() };
-        check_continuity(log.newest_batches().next().map(|batch| batch.entry), &appended, &mut grown.defects);
+        check_continuity(log.log_batches_reversed().next().map(|batch| batch.entry), &appended, &mut grown.defects);
         grown.add_files(appended);
         grown.ignored_files.extend(snapshots);
         grown.truncation = grown.truncation.or(truncation);
@@ -152,12 +156,13 @@ impl Follower {
     fn reopen(&mut self, before: &Log) -> Result<LogUpdate> {
         let log = Log::open(before.path(), before.options())?;
         *self = Self { limits: DecompressionLimits::new(log.storage(), log.options()), pending_bad_crc: None };
-        let start = log.segments().first().and_then(|file| file.kind.base());
+        let start = log.segments().first().and_then(|file| file.kind.base_offset());
         let previous_end = before.end().unwrap_or_default();
         // With no batch in common, a snapshot covers everything before the new log's start.
-        let offset = common_end(before, &log).unwrap_or(start.map_or(previous_end, |start| start.min(previous_end)));
+        let offset =
+            common_prefix_end(before, &log).unwrap_or(start.map_or(previous_end, |start| start.min(previous_end)));
         let new_start = start.filter(|start| *start > offset);
-        Ok(LogUpdate::Reopened(log, Divergence { previous_end, offset, new_start }))
+        Ok(LogUpdate::Reopened(log, Divergence { previous_end, diverges_at: offset, new_start }))
     }
 
     /// Reads the bytes appended to a file. `is_sealed` means that it will not grow any more.
@@ -168,16 +173,17 @@ impl Follower {
         let has_header = |batch: Batch<'_>| {
             current.has_bytes_at(batch.position().0, &batch.bytes()[..batch.bytes().len().min(HEADER_SIZE)])
         };
-        if !last.map_or(Ok(true), has_header)? || current.size < file.size {
-            return Err(REWRITTEN.into());
+        if !last.map_or(Ok(true), has_header)? || current.size_at_open < file.size {
+            return Err(FILE_REWRITTEN_ERROR.into());
         }
         // After damage, new batches cannot be reached by following lengths.
-        if current.size == file.size || file.scanned_to.0 < file.size {
+        if current.size_at_open == file.size || file.tail_start.0 < file.size {
             return Ok(None);
         }
         let from = Position(file.size);
-        let ready =
-            |bytes: &[u8]| if is_sealed { bytes.len() } else { ready_length(bytes, from, &mut self.pending_bad_crc) };
+        let ready = |bytes: &[u8]| {
+            if is_sealed { bytes.len() } else { scannable_length(bytes, from, &mut self.pending_bad_crc) }
+        };
         let added = current.append_to(log.source(), file.buffer, ready)?;
         let previous = last.map(|batch| batch.entry);
         Ok((added > 0)
@@ -186,7 +192,7 @@ impl Follower {
 }
 
 /// The error for a file whose known part has changed.
-const REWRITTEN: io::ErrorKind = io::ErrorKind::InvalidData;
+const FILE_REWRITTEN_ERROR: io::ErrorKind = io::ErrorKind::InvalidData;
 
 /// Snapshots in the directory that the log does not know.
 fn new_snapshots(log: &Log, listing: &DirListing) -> Vec<IgnoredFile> {
@@ -196,10 +202,10 @@ fn new_snapshots(log: &Log, listing: &DirListing) -> Vec<IgnoredFile> {
 }
 
 /// The offset up to which two logs have the same batches; `None` if they share none.
-fn common_end(before: &Log, after: &Log) -> Option<Offset> {
+fn common_prefix_end(before: &Log, after: &Log) -> Option<Offset> {
     // Search backward, since logs diverge at the end.
-    let mut new_headers = after.newest_batches().map(|batch| batch.header).peekable();
-    let common = before.newest_batches().map(|batch| batch.header).find(|header| {
+    let mut new_headers = after.log_batches_reversed().map(|batch| batch.header).peekable();
+    let common = before.log_batches_reversed().map(|batch| batch.header).find(|header| {
         while new_headers.next_if(|other| other.base_offset > header.base_offset).is_some() {}
         new_headers.peek() == Some(header)
     });
@@ -209,6 +215,9 @@ fn common_end(before: &Log, after: &Log) -> Option<Offset> {
 impl Log {
     /// Whether this log continues `before`. It may have grown, and old segments may have been deleted.
     pub(crate) fn is_continuation_of(&self, before: &Self) -> bool {
-        before.newest_batches().next().is_none_or(|last| self.newest_batches().any(|batch| batch.header == last.header))
+        before
+            .log_batches_reversed()
+            .next()
+            .is_none_or(|last| self.log_batches_reversed().any(|batch| batch.header == last.header))
     }
 }

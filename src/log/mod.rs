@@ -31,21 +31,21 @@ pub(crate) use batch::table::{Batch, BatchEntry, Origin};
 pub(crate) use directory::content::{FileContent, may_be_log_file};
 pub(crate) use directory::discovery::{BUNDLE_MANIFEST, DiscoveredDirs, LOG_DIR_FILES, discover};
 pub use directory::listing::IgnoredFile;
-pub(crate) use directory::server_properties::{GIVEN_CONFIG, STATIC_VOTERS};
+pub(crate) use directory::server_properties::{STATIC_VOTERS_KEY, SUPPLIED_CONFIG_FILE};
 pub use directory::server_properties::{ServerProperties, parse_voter_ids};
 pub(crate) use directory::side_files::{
     EMPTY_FILE_MESSAGE, LeaderEpochs, QuorumState, SideFileError, SideFiles, is_valid_side_file,
 };
 pub use directory::side_files::{MetaProperties, PartitionMetadata};
-pub(crate) use file::{BACKUP_DIR_PREFIX, MASKED_MARKER, METADATA_DIR, file_name, parse_log_file_offset};
+pub(crate) use file::{BACKUP_DIR_PREFIX, MASKED_MARKER_FILE, METADATA_DIR, file_name, parse_log_file_offset};
 pub use file::{FileKind, LogFile};
 pub use follow::Divergence;
 pub(crate) use follow::{Follower, LogUpdate};
 pub use moment::Moment;
 pub(crate) use open::scan_file;
-pub use recovery::recover;
+pub use recovery::simulate_dir_recovery;
 pub(crate) use salvage::trust::Truncation;
-pub use salvage::trust::Trust;
+pub use salvage::trust::TrustMode;
 
 use crate::base::error::Result;
 use crate::base::ids::{Offset, Position};
@@ -65,15 +65,15 @@ pub struct LogOptions {
     /// The archives that were opened already.
     pub archives: ArchiveCache,
     /// Maximum decompressed size of one batch's records, in bytes.
-    pub max_batch: u64,
+    pub max_batch_bytes: u64,
     /// Total memory budget for the first 1 MiB of compressed batches; each further byte on disk adds 128. A record
     /// costs its size, plus twice its size (at least 1000) for the image. The same applies to everything in a
     /// compressed archive.
-    pub max_expanded: u64,
+    pub decompression_budget: u64,
     /// The offset or time to read up to; `None` means the end.
     pub at: Option<Moment>,
     /// Which batches to apply when there is damage.
-    pub trust: Trust,
+    pub trust: TrustMode,
     /// Which snapshot of a directory is the base of the state.
     pub base: BaseSnapshot,
     /// The schemas to decode records with; `None` means the built-in ones.
@@ -97,8 +97,8 @@ pub enum BaseSnapshot {
     /// one that covers its start. Gives the same state unless records are missing, plus its history.
     Earliest,
     /// Like `Earliest`, but also reads the `*.deleted` files that lead up to the log. [`LogOptions::at`] does that with any
-    /// base, for a moment that needs them. A log that is followed, or read with another [`Trust`], never has them.
-    History,
+    /// base, for a moment that needs them. A log that is followed, or read with another [`TrustMode`], never has them.
+    EarliestWithDeleted,
     /// The newest complete one that ends at this offset or earlier, so that the log from there on is applied.
     Before(Offset),
 }
@@ -108,7 +108,7 @@ impl LogOptions {
     pub(crate) fn storage(&self, path: &Path) -> Result<Files> {
         let options = ArchiveOptions {
             mmap: self.mmap,
-            budget: self.max_expanded,
+            decompression_budget: self.decompression_budget,
             classifier: directory::content::retain_policy,
         };
         let resolve = |path| Files::for_path(path, &self.archives, options);
@@ -124,10 +124,10 @@ impl Default for LogOptions {
         Self {
             mmap: true,
             archives: ArchiveCache::default(),
-            max_batch: 32 << 20,
-            max_expanded: 40 << 20,
+            max_batch_bytes: 32 << 20,
+            decompression_budget: 40 << 20,
             at: None,
-            trust: Trust::default(),
+            trust: TrustMode::default(),
             base: BaseSnapshot::default(),
             schemas: None,
             assume_compatible: false,
@@ -155,9 +155,9 @@ pub struct Log {
     _lease: Arc<BudgetLease>,
     /// The snapshot, if any, then the segments.
     files: Vec<LogFile>,
-    entries: ChunkedList<BatchEntry>,
+    batch_entries: ChunkedList<BatchEntry>,
     /// Sorted by buffer id.
-    owners: ChunkedList<(BufferId, BufferOwner)>,
+    buffer_owners: ChunkedList<(BufferId, BufferOwner)>,
     ignored_files: Vec<IgnoredFile>,
 
     apply_from: Offset,
@@ -188,8 +188,13 @@ impl Log {
     /// Reads the same files as Kafka does at its next start.
     pub(crate) fn reopen_as_kafka(&self) -> Result<Self> {
         let at = self.until.map(Moment::Offset);
-        let options =
-            LogOptions { at, base: BaseSnapshot::Newest, trust: Trust::AsKafka, follow: false, ..self.options.clone() };
+        let options = LogOptions {
+            at,
+            base: BaseSnapshot::Newest,
+            trust: TrustMode::AsKafka,
+            follow: false,
+            ..self.options.clone()
+        };
         Self::open(&self.path, &options)
     }
 
@@ -214,7 +219,7 @@ impl Log {
     pub fn is_masked(&self) -> bool {
         let dir = self.dir().or_else(|| self.files.first()?.path.parent());
         *self.is_masked.get_or_init(|| {
-            dir.is_some_and(|dir| self.storage.is_file(&dir.join(MASKED_MARKER)))
+            dir.is_some_and(|dir| self.storage.is_file(&dir.join(MASKED_MARKER_FILE)))
                 || self.batches().any(|batch| batch.header.is_masked() && batch.has_valid_crc())
         })
     }
@@ -280,7 +285,7 @@ impl Log {
 
     /// Whether [`BaseSnapshot::Earliest`] is certain to select the same base.
     pub(crate) fn has_earliest_base(&self) -> bool {
-        let from_start = FileKind::Segment { base: Offset(0) };
+        let from_start = FileKind::Segment { base_offset: Offset(0) };
         let first = self.segments().first().map(LogFile::kind);
         self.snapshot().is_none() || (!self.has_other_snapshots() && first != Some(from_start))
     }
@@ -307,7 +312,7 @@ impl Log {
     }
 
     /// Whether it has records after the last one that is part of the state.
-    pub(crate) fn has_later_records(&self) -> bool {
+    pub(crate) fn has_records_past_until(&self) -> bool {
         self.until.is_some_and(|until| self.log_end().is_some_and(|end| until.plus(1) < end))
     }
 
@@ -317,7 +322,7 @@ impl Log {
     }
 
     /// Which batches are applied when there is damage.
-    pub(crate) fn trust(&self) -> Trust {
+    pub(crate) fn trust(&self) -> TrustMode {
         self.options.trust
     }
 
@@ -359,71 +364,73 @@ impl Log {
     /// Returns the index of the first segment batch that extends past `offset`, and the indexes from there on of
     /// batches that start at or before it. There is at most one such batch, unless offsets are out of order.
     pub(crate) fn split_batches_at(&self, offset: Offset) -> (usize, Vec<usize>) {
-        let first = self.segments().first().map(|file| file.batches().start);
-        let all = first.unwrap_or(self.entries.len())..self.entries.len();
+        let first = self.segments().first().map(|file| file.batch_range().start);
+        let all = first.unwrap_or(self.batch_entries.len())..self.batch_entries.len();
         let is_included = |entry: &BatchEntry| entry.next_offset() <= offset.plus(1);
-        let straddles = |index: &usize| self.entries.get(*index).is_some_and(|entry| entry.base_offset <= offset);
+        let straddles = |index: &usize| self.batch_entries.get(*index).is_some_and(|entry| entry.base_offset <= offset);
         // After an error the offsets may be out of order, which rules out a binary search.
         if self.defects.max_severity() == Some(Severity::Error) {
             let first_later =
-                all.start + self.entries.range(all.clone()).take_while(|entry| is_included(entry)).count();
+                all.start + self.batch_entries.range(all.clone()).take_while(|entry| is_included(entry)).count();
             return (first_later, (first_later..all.end).filter(straddles).collect());
         }
-        let first_later = self.entries.partition_point(all.clone(), is_included);
+        let first_later = self.batch_entries.partition_point(all.clone(), is_included);
         (first_later, (first_later..all.end).take_while(straddles).collect())
     }
 
     /// The batches of the segments, in reverse order.
-    fn newest_batches(&self) -> impl Iterator<Item = Batch<'_>> {
+    fn log_batches_reversed(&self) -> impl Iterator<Item = Batch<'_>> {
         self.batches().rev().take_while(|batch| !batch.in_snapshot())
     }
 
     /// Resolves the moment to a log offset. Returns `None` for a time before all batches.
     pub(crate) fn offset_at(&self, moment: Moment) -> Option<Offset> {
-        moment.last_offset_in(self.newest_batches().filter(Batch::is_applicable).map(|b| b.header))
+        moment.last_offset_in(self.log_batches_reversed().filter(Batch::is_applicable).map(|b| b.header))
     }
 
     /// How many batches there are in all files.
     pub fn batch_count(&self) -> usize {
-        self.entries.len()
+        self.batch_entries.len()
     }
 
     /// A batch by its table index.
     pub(crate) fn batch(&self, index: usize) -> Option<Batch<'_>> {
-        let entry = self.entries.get(index)?;
-        let file = self.files.get(entry.file as usize)?;
+        let entry = self.batch_entries.get(index)?;
+        let file = self.files.get(entry.file_index as usize)?;
         let header = entry.header(self.source.bytes(file.buffer))?;
         Some(Batch { log: self, file, entry, index, header })
     }
 
     /// All batches, trusted or not, in the order of [`Log::files`].
     pub fn batches(&self) -> impl DoubleEndedIterator<Item = Batch<'_>> {
-        (0..self.entries.len()).filter_map(|index| self.batch(index))
+        (0..self.batch_entries.len()).filter_map(|index| self.batch(index))
     }
 
     /// The batches of one of its files.
     pub fn file_batches(&self, file: &LogFile) -> impl DoubleEndedIterator<Item = Batch<'_>> {
-        file.batches().filter_map(|index| self.batch(index))
+        file.batch_range().filter_map(|index| self.batch(index))
     }
 
     /// The exclusive end offset of the log, or of a snapshot ahead of it. `None` for a standalone snapshot whose end is
     /// unknown.
     pub fn end(&self) -> Option<Offset> {
-        self.snapshot().and_then(|file| file.kind.end()).max(self.log_end())
+        self.snapshot().and_then(|file| file.kind.snapshot_end()).max(self.log_end())
     }
 
     /// The offset after the last applicable batch of the segments, or the last segment's base offset if there is no
     /// such batch. `None` without segments.
     pub fn log_end(&self) -> Option<Offset> {
         let segments = self.segments();
-        let last =
-            segments.iter().rev().find_map(|file| self.entries.range(file.batches()).rev().find(|e| e.is_applicable()));
-        last.map(BatchEntry::next_offset).or_else(|| segments.last()?.kind.base())
+        let last = segments
+            .iter()
+            .rev()
+            .find_map(|file| self.batch_entries.range(file.batch_range()).rev().find(|e| e.is_applicable()));
+        last.map(BatchEntry::next_offset).or_else(|| segments.last()?.kind.base_offset())
     }
 
     fn buffer_owner(&self, buffer: BufferId) -> Option<BufferOwner> {
-        let index = self.owners.partition_point(0..self.owners.len(), |owner| owner.0 < buffer);
-        self.owners.get(index).filter(|owner| owner.0 == buffer).map(|owner| owner.1)
+        let index = self.buffer_owners.partition_point(0..self.buffer_owners.len(), |owner| owner.0 < buffer);
+        self.buffer_owners.get(index).filter(|owner| owner.0 == buffer).map(|owner| owner.1)
     }
 
     fn batch_index_of(&self, reference: RecordRef) -> Option<usize> {
@@ -435,8 +442,8 @@ impl Log {
 
     /// The trusted batch of the segments that holds an offset.
     pub(crate) fn batch_at_offset(&self, offset: Offset) -> Option<Batch<'_>> {
-        let first = self.segments().first()?.batches().start;
-        let after = self.entries.partition_point(first..self.entries.len(), |e| e.base_offset <= offset);
+        let first = self.segments().first()?.batch_range().start;
+        let after = self.batch_entries.partition_point(first..self.batch_entries.len(), |e| e.base_offset <= offset);
         let batch = self.batch(after.checked_sub(1).filter(|index| *index >= first)?)?;
         (batch.is_trusted() && batch.header().last_offset() >= offset).then_some(batch)
     }
@@ -444,15 +451,15 @@ impl Log {
     /// The index of the batch that contains `position`.
     #[inline]
     fn batch_index_at(&self, file: &LogFile, position: Position) -> Option<usize> {
-        let range = file.batches();
+        let range = file.batch_range();
         let first = range.start;
-        let after = self.entries.partition_point(range, |e| e.position <= position);
+        let after = self.batch_entries.partition_point(range, |e| e.position <= position);
         let index = after.checked_sub(1).filter(|index| *index >= first)?;
-        (position < self.entries.get(index)?.end()).then_some(index)
+        (position < self.batch_entries.get(index)?.end_position()).then_some(index)
     }
 
     /// The batch that a record is in.
-    pub fn record_batch(&self, reference: RecordRef) -> Option<Batch<'_>> {
+    pub fn batch_of_record(&self, reference: RecordRef) -> Option<Batch<'_>> {
         self.batch(self.batch_index_of(reference)?)
     }
 
@@ -462,7 +469,7 @@ impl Log {
     pub(crate) fn value(&self, reference: RecordRef) -> Option<&[u8]> {
         let position = usize::try_from(reference.position().0).ok()?;
         let bytes = self.source.bytes(reference.buffer());
-        batch::records::typical_value(bytes, position).or_else(|| {
+        batch::records::read_value_fast(bytes, position).or_else(|| {
             let parser = batch::records::RecordParser::without_header(reference.buffer());
             let read = parser.read(bytes, position, 0);
             read.ok().and_then(|(record, _)| record.value())
@@ -471,7 +478,7 @@ impl Log {
 
     /// Rereads a record. Returns `None` if it is unreadable.
     pub fn record(&self, reference: RecordRef) -> Option<Record<'_>> {
-        let batch = self.record_batch(reference)?;
+        let batch = self.batch_of_record(reference)?;
         let parser = batch::records::RecordParser::new(&batch.header, batch.entry.record_buffer);
         if parser.buffer != reference.buffer() {
             return None;
@@ -484,16 +491,16 @@ impl Log {
     /// Where a record comes from.
     pub(crate) fn origin(&self, reference: RecordRef) -> Option<Origin> {
         self.origin_in_snapshot(reference).or_else(|| {
-            let batch = self.record_batch(reference)?;
+            let batch = self.batch_of_record(reference)?;
             let record = self.record(reference)?;
             Some(batch.origin(&record))
         })
     }
 
     /// Whether a record is in an uncompressed batch of a snapshot whose name and header give its origin.
-    pub(crate) fn is_in_plain_snapshot(&self, reference: RecordRef) -> bool {
+    pub(crate) fn has_snapshot_origin(&self, reference: RecordRef) -> bool {
         let Some(BufferOwner::File(file)) = self.buffer_owner(reference.buffer()) else { return false };
-        self.files.get(file).is_some_and(|file| file.kind.epoch().is_some() && file.header_time.is_some())
+        self.files.get(file).is_some_and(|file| file.kind.epoch().is_some() && file.last_contained_time.is_some())
     }
 
     /// Fast path for uncompressed snapshot records, which all share the file's offset, epoch and time.
@@ -501,11 +508,11 @@ impl Log {
         let BufferOwner::File(file) = self.buffer_owner(reference.buffer())? else {
             return None;
         };
-        let LogFile { kind, path, header_time, .. } = self.files.get(file)?;
+        let LogFile { kind, path, last_contained_time: header_time, .. } = self.files.get(file)?;
         Some(Origin {
             epoch: kind.epoch()?,
             time: (*header_time)?,
-            offset: kind.end().map_or(Offset(-1), |end| end.plus(-1)),
+            offset: kind.snapshot_end().map_or(Offset(-1), |end| end.plus(-1)),
             file: Arc::clone(path),
             position: reference.position(),
             in_snapshot: true,

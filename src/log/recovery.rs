@@ -40,11 +40,11 @@ pub enum RecoveryFailure {
     /// `leader-epoch-checkpoint` cannot be parsed.
     InvalidEpochFile,
     /// A batch is too far from the offset in the name of its segment.
-    OffsetTooFar,
+    SegmentOffsetOverflow,
     /// Offsets decrease in a segment that has no index.
     OffsetDecreases,
     /// No snapshot covers the log start.
-    StartNotCovered,
+    NoSnapshotAtLogStart,
     /// There is a snapshot, but the log's epoch is unknown.
     UnknownEpoch,
 }
@@ -70,7 +70,7 @@ impl SegmentSummary {
     /// Walks the batches of a segment.
     fn from_entries<'e>(base: Offset, size: u64, entries: impl Iterator<Item = &'e BatchEntry>) -> Self {
         let mut summary = Self { size, ..Self::default() };
-        let kind = FileKind::Segment { base };
+        let kind = FileKind::Segment { base_offset: base };
         // The state before the first batch that is too far.
         let mut before_overflow = None;
         let (mut indexed, mut indexed_position) = (None, 0);
@@ -96,7 +96,7 @@ impl SegmentSummary {
         let splits = summary.next_offset.is_some_and(|next| next > base && !kind.can_hold_offset(next.plus(-1)));
         match before_overflow {
             Some(before_overflow) if !splits => {
-                Self { failure: Some(RecoveryFailure::OffsetTooFar), ..before_overflow }
+                Self { failure: Some(RecoveryFailure::SegmentOffsetOverflow), ..before_overflow }
             }
             _ => summary,
         }
@@ -183,7 +183,7 @@ impl RecoveredLog {
         for (base, segment) in &mut segments {
             let has_index = indexes.contains(base);
             if let Some(failure) =
-                segment.failure.filter(|failure| !has_index || *failure == RecoveryFailure::OffsetTooFar)
+                segment.failure.filter(|failure| !has_index || *failure == RecoveryFailure::SegmentOffsetOverflow)
             {
                 return Err(failure);
             }
@@ -211,7 +211,7 @@ impl RecoveredLog {
         snapshots.retain(|(_, end)| *end >= self.start);
         let newest = snapshots.into_iter().max();
         if self.start > Offset(0) && newest.is_none() {
-            return Err(RecoveryFailure::StartNotCovered);
+            return Err(RecoveryFailure::NoSnapshotAtLogStart);
         }
         self.snapshot = newest.map(|(epoch, end)| (end, epoch));
         let Some((end, epoch)) = self.snapshot else {
@@ -241,16 +241,19 @@ pub(super) fn segment_end(storage: &Files, path: &Path, base: Offset) -> Option<
 ///
 /// # Errors
 /// The outer error if the path cannot be opened; the inner one if the node would not start.
-pub fn recover(dir: &Path, options: &LogOptions) -> crate::base::error::Result<Result<RecoveredLog, RecoveryFailure>> {
+pub fn simulate_dir_recovery(
+    dir: &Path,
+    options: &LogOptions,
+) -> crate::base::error::Result<Result<RecoveredLog, RecoveryFailure>> {
     let storage = options.storage(dir)?;
     Ok(RecoveredLog::from_dir(&storage, dir, |path, base| SegmentSummary::from_file(&storage, path, base)))
 }
 
 impl Log {
     /// Simulates recovery of its directory; `None` if a single file was opened.
-    pub fn recovery(&self) -> Option<Result<RecoveredLog, RecoveryFailure>> {
+    pub fn simulate_recovery(&self) -> Option<Result<RecoveredLog, RecoveryFailure>> {
         let summarize = |path: &Path, base| match self.file(path) {
-            Some(file) => SegmentSummary::from_entries(base, file.size, self.entries.range(file.batches())),
+            Some(file) => SegmentSummary::from_entries(base, file.size, self.batch_entries.range(file.batch_range())),
             None => SegmentSummary::from_file(&self.storage, path, base),
         };
         Some(RecoveredLog::from_dir(&self.storage, self.dir()?, summarize))

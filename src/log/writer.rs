@@ -65,7 +65,7 @@ impl BatchWriter {
     }
 
     /// Bytes of the records so far, and how many there are.
-    pub fn size(&self) -> (usize, i32) {
+    pub fn bytes_and_count(&self) -> (usize, i32) {
         (self.records.len(), self.count)
     }
 
@@ -127,7 +127,7 @@ pub struct SnapshotWriter {
     out: Vec<u8>,
     epoch: Epoch,
     write_time: Timestamp,
-    next: Offset,
+    next_offset: Offset,
     batch: Option<BatchWriter>,
 }
 
@@ -150,16 +150,16 @@ impl SnapshotWriter {
         let next = batch.next_offset();
         let mut out = Vec::new();
         batch.write(&mut out);
-        Self { out, epoch, write_time, next, batch: None }
+        Self { out, epoch, write_time, next_offset: next, batch: None }
     }
 
     /// Adds a data record.
     pub fn push(&mut self, value: &[u8]) {
-        let (base, epoch, write_time) = (self.next, self.epoch, self.write_time);
+        let (base, epoch, write_time) = (self.next_offset, self.epoch, self.write_time);
         let batch = self.batch.take().unwrap_or_else(|| BatchWriter::new(base, epoch, write_time));
         let batch = batch.record(None, Some(value));
-        self.next = batch.next_offset();
-        let full = batch.size().0 + value.len() > Self::MAX_BATCH_BYTES;
+        self.next_offset = batch.next_offset();
+        let full = batch.bytes_and_count().0 + value.len() > Self::MAX_BATCH_BYTES;
         self.batch = Some(batch);
         if full {
             self.flush();
@@ -176,7 +176,7 @@ impl SnapshotWriter {
     /// Appends the footer and returns the bytes.
     pub fn finish(mut self) -> Vec<u8> {
         self.flush();
-        BatchWriter::new(self.next, self.epoch, self.write_time)
+        BatchWriter::new(self.next_offset, self.epoch, self.write_time)
             .control()
             .record(Some(&control_key(4)), Some(&[0, 0, 0]))
             .write(&mut self.out);
@@ -184,7 +184,7 @@ impl SnapshotWriter {
     }
 
     /// The bytes so far, without footer.
-    pub fn unfinished(mut self) -> Vec<u8> {
+    pub fn finish_without_footer(mut self) -> Vec<u8> {
         self.flush();
         self.out
     }

@@ -1,7 +1,7 @@
 //! The objects that a record changes.
 
 use super::{Id, ObjectData, TopicNames};
-use crate::image::{Broker, Change, KRAFT_VERSION, Quota, Records, Resource, VoterSet};
+use crate::image::{Broker, Change, KRAFT_VERSION, Quota, RecordResolver, Resource, VoterSet};
 use crate::kafka::codes::ConfigResourceType;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -18,12 +18,16 @@ pub(crate) struct ObjectChange<'a> {
 
 /// Calls `visit` for every object that `change` affects, starting with the record's main object.
 #[deny(clippy::wildcard_enum_match_arm, reason = "every kind of change must be handled")]
-pub(crate) fn for_each_change<'a>(change: &'a Change, records: Records<'a>, visit: &mut dyn FnMut(ObjectChange<'a>)) {
+pub(crate) fn for_each_change<'a>(
+    change: &'a Change,
+    records: RecordResolver<'a>,
+    visit: &mut dyn FnMut(ObjectChange<'a>),
+) {
     use ObjectData as Data;
     let mut emit = |id: Id, before: Option<ObjectData<'a>>, after: Option<ObjectData<'a>>| {
         visit(ObjectChange { id, before, after, is_side_effect: false });
     };
-    let level = |side: &Option<(i16, _)>| side.map(|(level, record)| Data::Level(Some(level), Some(record)));
+    let level = |side: &Option<(i16, _)>| side.map(|(level, record)| Data::FeatureLevel(Some(level), Some(record)));
     match change {
         Change::None => {}
         Change::Feature { name, before, after } => emit(Id::Feature(name.clone()), level(before), level(after)),
@@ -91,7 +95,7 @@ pub(crate) fn for_each_change<'a>(change: &'a Change, records: Records<'a>, visi
             let data = |(next, record)| Data::ProducerIds(Some(next), Some(record));
             emit(Id::ProducerIds, before.map(data), Some(data(*after)));
         }
-        Change::Record { before, after } => {
+        Change::AclScramOrToken { before, after } => {
             let record = after.or(*before).and_then(|record| records.read(record));
             if let Some(id) = record.and_then(|record| TopicNames::default().record_subject(&record).id) {
                 emit(id, before.map(Data::Record), after.map(Data::Record));
@@ -112,8 +116,8 @@ pub(crate) fn for_each_change<'a>(change: &'a Change, records: Records<'a>, visi
                 }
             }
         }
-        Change::Leader { after, .. } => emit(Id::EpochLeader(after.epoch), None, Some(Data::EpochLeader(after))),
-        Change::Migration { before, after } => {
+        Change::QuorumLeader { after, .. } => emit(Id::EpochLeader(after.epoch), None, Some(Data::EpochLeader(after))),
+        Change::ZkMigration { before, after } => {
             let data = |(code, record)| Data::ZkMigration(code, record);
             emit(Id::ZkMigration, before.map(data), Some(data(*after)));
         }
@@ -121,7 +125,7 @@ pub(crate) fn for_each_change<'a>(change: &'a Change, records: Records<'a>, visi
 }
 
 /// The keys of the static configs that a broker reported.
-fn static_config_keys(broker: Option<&Broker>, records: Records<'_>) -> BTreeSet<Arc<str>> {
+fn static_config_keys(broker: Option<&Broker>, records: RecordResolver<'_>) -> BTreeSet<Arc<str>> {
     let configs = broker.and_then(|b| records.broker(b.registration)).and_then(|r| r.static_configs.present());
     configs.into_iter().flat_map(|all| all.iter().map(|config| config.name.to_str().into())).collect()
 }

@@ -23,7 +23,7 @@ pub struct DerivedState<'a> {
     history: OnceLock<NodeHistory>,
     controllers: OnceLock<HashMap<i32, ControllerLifecycle>>,
     /// The same state, replayed from the oldest files. `None` if that is not wanted or would add nothing.
-    replayed: Option<OnceLock<Option<State>>>,
+    full_replay: Option<OnceLock<Option<State>>>,
     /// The ACLs on topics by resource name, each with whether the name is a prefix.
     topic_acls: OnceLock<HashMap<String, Vec<(Uuid, bool)>>>,
 }
@@ -52,27 +52,27 @@ impl<'a> DerivedState<'a> {
             configs: OnceLock::new(),
             history: OnceLock::new(),
             controllers: OnceLock::new(),
-            replayed: None,
+            full_replay: None,
             topic_acls: OnceLock::new(),
         }
     }
 
     /// Finds exact times for objects that the snapshot set. This costs one more read of the log when first needed.
     #[must_use]
-    pub(crate) fn with_history(self) -> Self {
-        Self { replayed: self.state.image().log().has_older_history().then(OnceLock::new), ..self }
+    pub(crate) fn with_full_replay(self) -> Self {
+        Self { full_replay: self.state.image().log().has_older_history().then(OnceLock::new), ..self }
     }
 
     /// Whether two objects in one snapshot can have different times.
-    pub(crate) fn has_history(&self) -> bool {
-        self.replayed.is_some()
+    pub(crate) fn has_full_replay(&self) -> bool {
+        self.full_replay.is_some()
     }
 
     /// The same state, replayed from the oldest files. The first call reads the log again.
-    pub(super) fn replayed(&self) -> Option<&State> {
+    pub(super) fn full_replay(&self) -> Option<&State> {
         let image = self.state.image();
-        let reopen = || image.log().reopen(Some(image.provenance().offset), BaseSnapshot::History).ok();
-        self.replayed.as_ref()?.get_or_init(|| Some(State::read(reopen()?.into()))).as_ref()
+        let reopen = || image.log().reopen(Some(image.provenance().offset), BaseSnapshot::EarliestWithDeleted).ok();
+        self.full_replay.as_ref()?.get_or_init(|| Some(State::read(reopen()?.into()))).as_ref()
     }
 
     /// The ACLs that apply to a topic by its name, a prefix of it, or `*`.

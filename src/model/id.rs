@@ -3,7 +3,7 @@
 use super::{Kind, SideFile};
 use crate::base::ids::{Epoch, Uuid};
 use crate::base::text::{Append as _, path};
-use crate::image::{Entity, Image, KRAFT_VERSION, METADATA_VERSION, Resource, names};
+use crate::image::{Image, KRAFT_VERSION, METADATA_VERSION, QuotaEntity, Resource, names};
 use crate::kafka::codes::{ConfigResourceType, ScramMechanism};
 use itertools::Itertools;
 use std::sync::Arc;
@@ -38,7 +38,7 @@ pub enum Id {
     /// A broker config key, compared between all brokers.
     ConfigDifference(Arc<str>),
     /// One key of the client quotas of an entity.
-    Quota(Entity, Arc<str>),
+    Quota(QuotaEntity, Arc<str>),
     /// The next producer id.
     ProducerIds,
     /// An access control entry, by its id.
@@ -172,7 +172,7 @@ impl Id {
     }
 
     /// The last component of the tree path, unescaped.
-    pub(crate) fn leaf(&self) -> String {
+    pub(crate) fn last_path_component(&self) -> String {
         let mut leaf = String::new();
         self.visit_path(None, &mut |name| {
             name.clone_into(&mut leaf);
@@ -203,9 +203,9 @@ impl Id {
                 None => visit_all(&["image", "topics", "byId"]) && visit(&id.to_string()),
             },
             Self::Partition(id, number) => Self::Topic(*id).visit_path(topic, visit) && visit(&number.to_string()),
-            Self::Config(resource, key) => visit_all(&["image", "configs", &names::resource(resource), key]),
+            Self::Config(resource, key) => visit_all(&["image", "configs", &names::resource_name(resource), key]),
             Self::StaticConfig(broker, key) => visit_all(&["static-configs", &broker.to_string(), key]),
-            Self::Quota(entity, key) => visit_all(&["image", "clientQuotas", &names::entity(entity), key]),
+            Self::Quota(entity, key) => visit_all(&["image", "clientQuotas", &names::entity_name(entity), key]),
             Self::ProducerIds => visit_all(&["image", "producerIds", "nextProducerId"]),
             Self::Acl(id) => visit_all(&["image", "acls", "byId", &id.to_string()]),
             Self::Scram(mechanism, user) => visit_all(&["image", "scram", &mechanism_name(*mechanism), user]),
@@ -236,6 +236,6 @@ pub(crate) fn mechanism_name(code: i8) -> String {
 }
 
 /// The unescaped name of a quota entity: `user=alice,client-id=<default>`.
-pub(crate) fn entity_name(entity: &Entity) -> String {
+pub(crate) fn entity_name(entity: &QuotaEntity) -> String {
     entity.parts().map(|(kind, name)| format!("{kind}={}", name.unwrap_or("<default>"))).join(",")
 }

@@ -63,7 +63,7 @@ impl Kind {
     }
 
     /// Whether objects of this kind appear in diffs and histories.
-    pub fn is_compared(self) -> bool {
+    pub fn appears_in_diffs(self) -> bool {
         !matches!(self, Self::EffectiveConfig | Self::ConfigDifference | Self::Transaction | Self::File | Self::Problem)
     }
 
@@ -75,7 +75,7 @@ impl Kind {
     /// Whether Kafka's image tree includes this kind.
     pub(crate) fn is_in_kafka_tree(self) -> bool {
         let is_ours = matches!(self, Self::Voter | Self::EpochLeader | Self::ZkMigration | Self::StaticConfig);
-        self.is_compared() && !is_ours && self != Self::Provenance
+        self.appears_in_diffs() && !is_ours && self != Self::Provenance
     }
 }
 

@@ -38,13 +38,15 @@ pub(crate) fn find_data_in_image<'a>(image: &'a Image, id: &Id) -> Option<Object
         Id::Provenance => ObjectData::Provenance(image.provenance()),
         Id::Feature(name) if **name == *METADATA_VERSION => {
             let (level, record) = image.features().metadata_version().unzip();
-            ObjectData::Level(level, record)
+            ObjectData::FeatureLevel(level, record)
         }
         Id::Feature(name) if **name == *KRAFT_VERSION => {
             let record = image.quorum().kraft_version().map(|(_, record)| record);
-            ObjectData::Level(image.kraft_level(), record)
+            ObjectData::FeatureLevel(image.kraft_level(), record)
         }
-        Id::Feature(name) => ObjectData::Level(Some(image.features().level(name)), image.features().record(name)),
+        Id::Feature(name) => {
+            ObjectData::FeatureLevel(Some(image.features().level(name)), image.features().record(name))
+        }
         Id::Broker(id) | Id::StaticConfig(id, _) => ObjectData::Broker(cluster.brokers().get(id)?),
         Id::Controller(id) => ObjectData::Controller(cluster.controllers().get(id)?),
         Id::Voter(id) => {
@@ -53,7 +55,7 @@ pub(crate) fn find_data_in_image<'a>(image: &'a Image, id: &Id) -> Option<Object
             ObjectData::Voter(set.voters.iter().rfind(|voter| voter.id.0 == *id)?, set.record)
         }
         Id::EpochLeader(epoch) => ObjectData::EpochLeader(image.quorum().leader_of(*epoch)?),
-        Id::ZkMigration => image.migration().map(|(code, record)| ObjectData::ZkMigration(code, record))?,
+        Id::ZkMigration => image.zk_migration().map(|(code, record)| ObjectData::ZkMigration(code, record))?,
         Id::Topic(id) => ObjectData::Topic(image.topics().by_id(*id)?),
         Id::Partition(id, number) => {
             let topic = image.topics().by_id(*id)?;
@@ -66,7 +68,7 @@ pub(crate) fn find_data_in_image<'a>(image: &'a Image, id: &Id) -> Option<Object
             ObjectData::Quota(quota.value, quota.record)
         }
         Id::ProducerIds => {
-            let (next, record) = image.producer_ids().unzip();
+            let (next, record) = image.next_producer_id().unzip();
             // Kafka: ProducerIdsImage.EMPTY is -1, and a record can also contain -1.
             ObjectData::ProducerIds(next.filter(|next| *next != -1), record)
         }
@@ -107,7 +109,10 @@ pub(crate) fn ids_in_image(image: &Image, kind: Kind) -> Vec<Id> {
         Kind::ProducerIds => vec![Id::ProducerIds],
         Kind::Feature => {
             let known = [METADATA_VERSION, KRAFT_VERSION].map(|name| Id::Feature(name.into()));
-            known.into_iter().chain(image.features().others().map(|(name, ..)| Id::Feature(name.clone()))).collect()
+            known
+                .into_iter()
+                .chain(image.features().non_metadata_features().map(|(name, ..)| Id::Feature(name.clone())))
+                .collect()
         }
         Kind::Broker => cluster.brokers().keys().copied().map(Id::Broker).collect(),
         Kind::Controller => cluster.controllers().keys().copied().map(Id::Controller).collect(),
@@ -118,7 +123,7 @@ pub(crate) fn ids_in_image(image: &Image, kind: Kind) -> Vec<Id> {
         Kind::EpochLeader => {
             image.quorum().leaders().iter().map(|l| Id::EpochLeader(l.epoch)).sorted().dedup().collect()
         }
-        Kind::ZkMigration => image.migration().map(|_| Id::ZkMigration).into_iter().collect(),
+        Kind::ZkMigration => image.zk_migration().map(|_| Id::ZkMigration).into_iter().collect(),
         Kind::Topic => image.topics().sorted_by_name().map(|topic| Id::Topic(topic.id())).collect(),
         Kind::Partition => {
             let topics = image.topics().sorted_by_name();

@@ -3,8 +3,8 @@
 use super::Id;
 use crate::base::problem::{Defect, Problem};
 use crate::image::{
-    Broker, BrokerView, Controller, EpochLeader, Partition, PartitionView, Provenance, Records, Topic, Transaction,
-    Voter,
+    Broker, BrokerView, Controller, EpochLeader, Partition, PartitionView, Provenance, RecordResolver, Topic,
+    Transaction, Voter,
 };
 use crate::log::{IgnoredFile, Log, LogFile, Origin};
 use crate::record::{MetadataRecord, Text};
@@ -16,7 +16,7 @@ use std::cell::OnceCell;
 pub(crate) enum ObjectData<'a> {
     Provenance(Provenance),
     /// A feature level and the record that set it. Level 0 may have no record.
-    Level(Option<i16>, Option<RecordRef>),
+    FeatureLevel(Option<i16>, Option<RecordRef>),
     /// A broker, or one key of its static configs.
     Broker(&'a Broker),
     Controller(&'a Controller),
@@ -49,19 +49,19 @@ impl ObjectData<'_> {
     #[inline(always)]
     fn set_by(self) -> Option<RecordRef> {
         match self {
-            Self::Level(_, record)
+            Self::FeatureLevel(_, record)
             | Self::ProducerIds(_, record)
             | Self::Mirror(record)
             | Self::StaticVoter(record) => record,
-            Self::Broker(broker) => Some(broker.last),
+            Self::Broker(broker) => Some(broker.last_record),
             Self::Controller(controller) => Some(controller.registration),
             Self::Voter(_, record) | Self::ZkMigration(_, record) | Self::Record(record) | Self::Quota(_, record) => {
                 Some(record)
             }
             Self::EpochLeader(leader) => Some(leader.record),
             Self::Topic(topic) => Some(topic.record()),
-            Self::Partition(_, partition) => Some(partition.last()),
-            Self::Transaction(transaction) => Some(transaction.begin),
+            Self::Partition(_, partition) => Some(partition.last_record()),
+            Self::Transaction(transaction) => Some(transaction.begin_record),
             Self::Provenance(_) | Self::Derived | Self::Problem(..) => None,
             Self::File(_) | Self::IgnoredFile(_) => None,
         }
@@ -69,10 +69,10 @@ impl ObjectData<'_> {
 
     /// The record that fully defines the object, or `None` if no single record does.
     #[inline(always)]
-    pub(crate) fn only_record(self) -> Option<RecordRef> {
+    pub(crate) fn sole_defining_record(self) -> Option<RecordRef> {
         match self {
-            Self::Broker(broker) if broker.last != broker.registration => None,
-            Self::Partition(_, partition) if partition.last() != partition.created() => None,
+            Self::Broker(broker) if broker.last_record != broker.registration => None,
+            Self::Partition(_, partition) if partition.last_record() != partition.creation_record() => None,
             Self::Topic(_) | Self::Transaction(_) => None,
             data => data.set_by(),
         }
@@ -90,7 +90,7 @@ pub struct Object<'a> {
     record: OnceCell<Option<MetadataRecord<'a>>>,
     origin: OnceCell<Option<Origin>>,
     /// The min.insync.replicas that its topic sets.
-    pub(super) min_isr: OnceCell<Option<i32>>,
+    pub(super) topic_min_isr: OnceCell<Option<i32>>,
 }
 
 impl<'a> Object<'a> {
@@ -103,7 +103,7 @@ impl<'a> Object<'a> {
             broker: OnceCell::new(),
             record: OnceCell::new(),
             origin: OnceCell::new(),
-            min_isr: OnceCell::new(),
+            topic_min_isr: OnceCell::new(),
         }
     }
 
@@ -111,11 +111,11 @@ impl<'a> Object<'a> {
     pub(crate) fn set_partition(&mut self, partition: &'a Partition) {
         if let (Id::Partition(_, number), ObjectData::Partition(_, data)) = (&mut self.id, &mut self.data) {
             *number = partition.id();
-            let (before, now) = (std::mem::replace(data, partition).last(), partition.last());
+            let (before, now) = (std::mem::replace(data, partition).last_record(), partition.last_record());
             self.partition = OnceCell::new();
             match self.origin.get_mut() {
                 // Within a snapshot only the position differs.
-                Some(Some(origin)) if before.buffer() == now.buffer() && self.log.is_in_plain_snapshot(now) => {
+                Some(Some(origin)) if before.buffer() == now.buffer() && self.log.has_snapshot_origin(now) => {
                     origin.position = now.position();
                 }
                 _ => self.origin = OnceCell::new(),
@@ -136,8 +136,8 @@ impl<'a> Object<'a> {
         self.log
     }
 
-    pub(crate) fn records(&self) -> Records<'a> {
-        Records::from_log(self.log)
+    pub(crate) fn records(&self) -> RecordResolver<'a> {
+        RecordResolver::from_log(self.log)
     }
 
     /// The topic itself, or the topic of a partition.

@@ -72,7 +72,7 @@ impl NamePattern {
     // Kafka: StandardAuthorizerData.checkSection.
     fn is_covered_by(&self, acl: AclPattern<'_>) -> bool {
         let acl_name = acl.name.to_str();
-        match (acl.pattern, &self.pattern) {
+        match (acl.pattern_type, &self.pattern) {
             (AclPatternType::PREFIXED, Some(pattern)) => pattern.matches_prefix(&acl_name),
             (AclPatternType::PREFIXED, None) => self.starts_with(&*acl_name),
             _ => acl_name == "*" || self.matches(&acl_name),
@@ -80,7 +80,7 @@ impl NamePattern {
     }
 
     /// Whether it matches an [`Id::name`], or its part before or after a slash.
-    fn matches_part(&self, name: &str) -> bool {
+    fn matches_id_name(&self, name: &str) -> bool {
         let mut splits = name.match_indices('/').map(|(index, _)| name.split_at(index));
         // A wildcard for a resource must not run on into the key.
         ((self.contains('/') || !name.contains('/')) && self.matches(name))
@@ -143,7 +143,7 @@ impl Selector {
             [first, ..] if &**first == "decommissioned" => {
                 path.splice(..1, ["image", "cluster", "controllers"].map(NamePattern::from));
             }
-            [_, topics, _, _, field] if &**topics == "topics" && !is_number(field) => {
+            [_, topics, _, _, field] if &**topics == "topics" && !is_number_or_wildcard(field) => {
                 path.pop();
             }
             _ => {}
@@ -152,7 +152,7 @@ impl Selector {
     }
 }
 
-fn is_number(name: &NamePattern) -> bool {
+fn is_number_or_wildcard(name: &NamePattern) -> bool {
     name.pattern.is_some() || name.parse::<i32>().is_ok()
 }
 
@@ -182,7 +182,7 @@ impl FromStr for Selector {
             _ => {}
         }
         let Some(kind) = Kind::from_name(&kind.to_ascii_lowercase()) else {
-            let known = Kind::ALL.iter().filter(|kind| kind.is_compared()).map(|kind| kind.name());
+            let known = Kind::ALL.iter().filter(|kind| kind.appears_in_diffs()).map(|kind| kind.name());
             let all = known.clone().chain(["user", "client"]);
             let near = all.filter_map(|known| Some((edit_distance(kind, known)?, known))).min();
             return Err(SelectorError(match near {
@@ -201,21 +201,26 @@ impl FromStr for Selector {
                 None if parsed.pattern.is_some() => Ok(Self::Named(kind, parsed)),
                 None => syntax_error("partition:orders-3"),
             },
-            Kind::Broker | Kind::Controller | Kind::Voter | Kind::EpochLeader if !is_number(&parsed) => {
+            Kind::Broker | Kind::Controller | Kind::Voter | Kind::EpochLeader if !is_number_or_wildcard(&parsed) => {
                 syntax_error(&format!("{kind}:3"))
             }
-            Kind::StaticConfig if !name.split('/').next().is_some_and(|id| is_number(&NamePattern::parse(id))) => {
+            Kind::StaticConfig
+                if !name.split('/').next().is_some_and(|id| is_number_or_wildcard(&NamePattern::parse(id))) =>
+            {
                 syntax_error("static-config:3/log.dirs")
             }
             Kind::Acl if name != "*" && name.parse::<Uuid>().is_err() => {
                 let resource = name.split_once(':').and_then(|(resource, name)| {
-                    Some(Self::Acls(AclResourceType::named(&type_name(resource))?, NamePattern::parse(name)))
+                    Some(Self::Acls(
+                        AclResourceType::named(&normalize_resource_type(resource))?,
+                        NamePattern::parse(name),
+                    ))
                 });
                 resource.map_or_else(|| syntax_error("acl:topic:payments"), Ok)
             }
             Kind::Config => {
                 let (resource, rest) = name.split_once(':').unzip();
-                let resource = NamePattern::parse(&type_name(resource.unwrap_or(name)));
+                let resource = NamePattern::parse(&normalize_resource_type(resource.unwrap_or(name)));
                 let types = ConfigResourceType::ALL.iter().filter_map(|known| known.name());
                 let is_type = types.chain(["UNKNOWN"]).any(|known| resource.matches(known));
                 match rest {
@@ -233,7 +238,7 @@ impl FromStr for Selector {
 }
 
 /// Resource types are uppercase, but accepted in any case.
-fn type_name(typed: &str) -> String {
+fn normalize_resource_type(typed: &str) -> String {
     typed.to_ascii_uppercase().replace('-', "_")
 }
 
@@ -275,16 +280,18 @@ impl Selector {
                 (Kind::Topic | Kind::Broker, Some(Id::Config(resource, _))) => name.matches(&resource.name),
                 (Kind::Topic, _) => is_topic(name),
                 (Kind::Broker, Some(Id::StaticConfig(id, _))) => name.matches(&id.to_string()),
-                (Kind::Controller, Some(Id::EpochLeader(_))) => is_named(subject.owner.as_deref(), name),
-                (_, id) => id.as_ref().is_some_and(|id| name.matches_part(&id.name(topic().as_deref()))),
+                (Kind::Controller, Some(Id::EpochLeader(_))) => is_named(subject.principal_or_leader.as_deref(), name),
+                (_, id) => id.as_ref().is_some_and(|id| name.matches_id_name(&id.name(topic().as_deref()))),
             },
             Self::Acls(kind, name) => {
-                subject.acl_pattern.is_some_and(|acl| acl.kind == *kind && name.is_covered_by(acl))
+                subject.acl_pattern.is_some_and(|acl| acl.resource_type == *kind && name.is_covered_by(acl))
             }
             Self::User(name) => match &subject.id {
                 Some(Id::Scram(_, user)) => name.matches(user),
                 Some(Id::Quota(entity, _)) => is_named(entity.part("user").flatten(), name),
-                _ => is_named(subject.owner.as_deref().and_then(|owner| owner.strip_prefix("User:")), name),
+                _ => {
+                    is_named(subject.principal_or_leader.as_deref().and_then(|owner| owner.strip_prefix("User:")), name)
+                }
             },
             Self::Client(name) => {
                 matches!(&subject.id, Some(Id::Quota(entity, _)) if is_named(entity.part("client-id").flatten(), name))
@@ -301,7 +308,7 @@ impl Selector {
     }
 
     /// Whether the selector targets `kind` directly, as opposed to including it as part of another object.
-    pub(crate) fn targets(&self, kind: Kind) -> bool {
+    pub(crate) fn targets_directly(&self, kind: Kind) -> bool {
         match self {
             Self::Kind(own) | Self::Named(own, _) => *own == kind,
             Self::Partition(..) => kind == Kind::Partition,
@@ -323,12 +330,12 @@ impl Selector {
             Self::User(_) => matches!(kind, Kind::Scram | Kind::Quota | Kind::Acl | Kind::Token),
             Self::Client(_) => kind == Kind::Quota,
             Self::Path(path) => object_dirs(path).any(|(_, own)| *own == kind),
-            _ => self.targets(kind),
+            _ => self.targets_directly(kind),
         }
     }
 
     /// Whether it names particular objects without a wildcard, so that matching none of them suggests a mistake.
-    pub(crate) fn is_exact(&self) -> bool {
+    pub(crate) fn names_exact_objects(&self) -> bool {
         match self {
             Self::All | Self::Kind(_) => false,
             Self::Named(_, name) | Self::Partition(name, _) | Self::Acls(_, name) => name.pattern.is_none(),
@@ -355,10 +362,10 @@ pub(crate) fn selected_paths(selector: &Selector, state: &State) -> Vec<String> 
     let image = state.image();
     let topic = |name: &str| image.topics().by_name(name).or_else(|| image.topics().by_id(name.parse().ok()?));
     let kinds: &[Kind] = match selector {
-        Selector::Named(Kind::Topic, name) if selector.is_exact() => {
+        Selector::Named(Kind::Topic, name) if selector.names_exact_objects() => {
             return topic(name).map(|topic| Id::Topic(topic.id()).path(Some(topic.name()))).into_iter().collect();
         }
-        Selector::Partition(name, number) if selector.is_exact() => {
+        Selector::Partition(name, number) if selector.names_exact_objects() => {
             let topic = topic(name).filter(|topic| topic.partition(*number).is_some());
             let path = topic.map(|topic| Id::Partition(topic.id(), *number).path(Some(topic.name())));
             return path.into_iter().collect();

@@ -3,7 +3,7 @@
 use super::{Id, Kind, Object, ObjectData, entity_name, mechanism_name};
 use crate::base::ids::{Epoch, Uuid};
 use crate::base::text::Append as _;
-use crate::image::{Entity, Image, KRAFT_VERSION, Resource};
+use crate::image::{Image, KRAFT_VERSION, QuotaEntity, Resource};
 use crate::kafka::codes::{AclPatternType, AclResourceType, ConfigResourceType};
 use crate::record::{ControlRecord, MetadataRecord, Text};
 use serde::Serialize;
@@ -20,7 +20,7 @@ pub struct Subject<'l> {
     /// The topic name, if known. Empty means all topics.
     pub topic: Option<Text<'l>>,
     /// The principal of an ACL or token, or the leader of an epoch.
-    pub owner: Option<Cow<'l, str>>,
+    pub principal_or_leader: Option<Cow<'l, str>>,
     /// The resources that an ACL applies to.
     pub acl_pattern: Option<AclPattern<'l>>,
 }
@@ -28,8 +28,8 @@ pub struct Subject<'l> {
 /// The resources that an ACL applies to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AclPattern<'l> {
-    pub(super) kind: AclResourceType,
-    pub(super) pattern: AclPatternType,
+    pub(super) resource_type: AclResourceType,
+    pub(super) pattern_type: AclPatternType,
     pub(super) name: Text<'l>,
 }
 
@@ -139,9 +139,9 @@ impl Subject<'_> {
 impl Object<'_> {
     /// Describes the object for a selector to match, under `id`, which is its current or former id.
     pub(crate) fn subject_as(&self, id: Id) -> Subject<'_> {
-        let Subject { owner, acl_pattern, .. } = match (self.data(), &id) {
+        let Subject { principal_or_leader: owner, acl_pattern, .. } = match (self.data(), &id) {
             (ObjectData::EpochLeader(leader), _) => {
-                Subject { owner: Some(leader.leader.to_string().into()), ..Subject::default() }
+                Subject { principal_or_leader: Some(leader.leader.to_string().into()), ..Subject::default() }
             }
             (_, Id::Acl(_) | Id::Token(_)) => {
                 self.record().map(|record| TopicNames::default().record_subject(record)).unwrap_or_default()
@@ -149,7 +149,7 @@ impl Object<'_> {
             _ => Subject::default(),
         };
         let topic = self.topic().map(|topic| Text::new(topic.name().as_bytes()));
-        Subject { kind: Some(id.kind()), topic, id: Some(id), owner, acl_pattern }
+        Subject { kind: Some(id.kind()), topic, id: Some(id), principal_or_leader: owner, acl_pattern }
     }
 }
 
@@ -158,13 +158,13 @@ impl Object<'_> {
 pub(crate) struct TopicNames<'l> {
     seen: HashMap<Uuid, Text<'l>, foldhash::fast::RandomState>,
     /// The image before the first record seen.
-    before: Option<&'l Image>,
+    base_image: Option<&'l Image>,
 }
 
 impl<'l> TopicNames<'l> {
     /// Starts with the topic names in `before`.
     pub(crate) fn from_image(before: &'l Image) -> Self {
-        Self { seen: HashMap::default(), before: Some(before) }
+        Self { seen: HashMap::default(), base_image: Some(before) }
     }
 
     pub(crate) fn insert(&mut self, record: &MetadataRecord<'l>) {
@@ -184,7 +184,7 @@ impl<'l> TopicNames<'l> {
 
     pub(crate) fn name(&self, id: Uuid) -> Option<Text<'l>> {
         self.seen.get(&id).copied().or_else(|| {
-            let before = self.before?;
+            let before = self.base_image?;
             match before.records().read(before.topics().by_id(id)?.record())? {
                 MetadataRecord::Topic(topic) => Some(topic.name),
                 _ => None,
@@ -207,9 +207,10 @@ impl<'l> TopicNames<'l> {
     #[deny(clippy::wildcard_enum_match_arm, reason = "every record type must be handled")]
     pub(crate) fn control_subject(&self, record: &ControlRecord<'l>, epoch: Epoch) -> Subject<'l> {
         match record {
-            ControlRecord::LeaderChange(change) => {
-                Subject { owner: Some(change.leader_id.to_string().into()), ..self.subject(Id::EpochLeader(epoch)) }
-            }
+            ControlRecord::LeaderChange(change) => Subject {
+                principal_or_leader: Some(change.leader_id.to_string().into()),
+                ..self.subject(Id::EpochLeader(epoch))
+            },
             ControlRecord::KRaftVersion(_) => self.subject(Id::Feature(KRAFT_VERSION.into())),
             ControlRecord::Voters(_) => Subject { kind: Some(Kind::Voter), ..Subject::default() },
             ControlRecord::SnapshotHeader(_) | ControlRecord::SnapshotFooter(_) => Subject::default(),
@@ -223,7 +224,8 @@ impl<'l> TopicNames<'l> {
     #[deny(clippy::wildcard_enum_match_arm, reason = "every record type must be handled")]
     pub(crate) fn record_subject(&self, record: &MetadataRecord<'l>) -> Subject<'l> {
         use MetadataRecord as R;
-        let with_owner = |id: Id, owner: Text<'l>| Subject { owner: Some(owner.to_str()), ..self.subject(id) };
+        let with_owner =
+            |id: Id, owner: Text<'l>| Subject { principal_or_leader: Some(owner.to_str()), ..self.subject(id) };
         let kind = |kind| Subject { kind: Some(kind), ..Subject::default() };
         match record {
             R::RegisterBroker(r) => self.subject(Id::Broker(r.broker_id)),
@@ -243,12 +245,13 @@ impl<'l> TopicNames<'l> {
                 let resource = Resource { kind: r.resource_type, name: r.resource_name.to_str().into() };
                 self.subject(Id::Config(resource, r.name.to_str().into()))
             }
-            R::ClientQuota(r) => self.subject(Id::Quota(Entity::from_record(r), r.key.to_str().into())),
+            R::ClientQuota(r) => self.subject(Id::Quota(QuotaEntity::from_record(r), r.key.to_str().into())),
             R::UserScramCredential(r) => self.subject(Id::Scram(r.mechanism, r.name.to_str().into())),
             R::RemoveUserScramCredential(r) => self.subject(Id::Scram(r.mechanism, r.name.to_str().into())),
             R::AccessControlEntry(r) => {
                 let (kind, pattern) = (AclResourceType(r.resource_type), AclPatternType(r.pattern_type));
-                let acl_pattern = Some(AclPattern { kind, pattern, name: r.resource_name });
+                let acl_pattern =
+                    Some(AclPattern { resource_type: kind, pattern_type: pattern, name: r.resource_name });
                 Subject { acl_pattern, ..with_owner(Id::Acl(r.id), r.principal) }
             }
             R::RemoveAccessControlEntry(r) => self.subject(Id::Acl(r.id)),

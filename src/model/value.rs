@@ -29,7 +29,7 @@ pub enum Value {
     /// Milliseconds since 1970. Negative means no time.
     Time(Timestamp),
     /// At or before this time, which is that of a snapshot. JSON and CSV have null, so that no script takes it for exact.
-    Before(Timestamp),
+    AtOrBefore(Timestamp),
     /// The id of a topic, an ACL or an incarnation.
     Uuid(Uuid),
     /// A log directory id. Some ids are reserved (`DirectoryId`).
@@ -116,7 +116,7 @@ impl dyn ValueSink + '_ {
 
     pub(crate) fn text_or_secret(&mut self, text: &str, is_secret: bool) {
         if is_secret {
-            self.secret(if secrets::is_mask(text) { secrets::REDACTED } else { text })
+            self.secret(if secrets::is_masked_value(text) { secrets::REDACTED } else { text })
         } else {
             self.text(text)
         }
@@ -149,7 +149,7 @@ impl_write_value! {
     ByteSize => |size, sink| sink.scalar(&Value::Size(size.0));
     f64 => |number, sink| sink.scalar(&Value::Real(number));
     Timestamp => |time, sink| sink.scalar(&Value::Time(time));
-    EventTime => |t, sink| sink.scalar(&if t.is_exact { Value::Time(t.time) } else { Value::Before(t.time) });
+    EventTime => |t, sink| sink.scalar(&if t.is_exact { Value::Time(t.time) } else { Value::AtOrBefore(t.time) });
     Uuid => |id, sink| sink.scalar(&Value::Uuid(id));
     DirectoryId => |id, sink| sink.scalar(&Value::Directory(id.0));
     &str => |text, sink| sink.text(text);
@@ -201,16 +201,16 @@ impl From<Vec<Value>> for Value {
 /// A sink that builds a `Value`.
 #[derive(Debug, Default)]
 struct ValueBuilder {
-    open: Vec<Value>,
-    names: Vec<String>,
+    open_collections: Vec<Value>,
+    pending_names: Vec<String>,
     result: Option<Value>,
 }
 
 impl ValueBuilder {
     fn add(&mut self, value: Value) {
-        match self.open.last_mut() {
+        match self.open_collections.last_mut() {
             Some(Value::List(list)) => list.push(value),
-            Some(Value::Fields(fields)) => fields.add(self.names.pop().unwrap_or_default(), value),
+            Some(Value::Fields(fields)) => fields.add(self.pending_names.pop().unwrap_or_default(), value),
             _ => self.result = Some(value),
         }
     }
@@ -238,19 +238,19 @@ impl ValueSink for ValueBuilder {
     }
 
     fn list(&mut self) {
-        self.open.push(Value::List(Vec::new()));
+        self.open_collections.push(Value::List(Vec::new()));
     }
 
     fn fields(&mut self) {
-        self.open.push(Value::Fields(Fields::default()));
+        self.open_collections.push(Value::Fields(Fields::default()));
     }
 
     fn name(&mut self, name: &str) {
-        self.names.push(name.to_owned());
+        self.pending_names.push(name.to_owned());
     }
 
     fn end(&mut self) {
-        if let Some(collection) = self.open.pop() {
+        if let Some(collection) = self.open_collections.pop() {
             self.add(collection);
         }
     }
@@ -311,7 +311,7 @@ impl PartialEq for Value {
             (Self::Int(a), Self::Int(b)) => a == b,
             (Self::Count(a), Self::Count(b)) | (Self::Size(a), Self::Size(b)) => a == b,
             (Self::Real(a), Self::Real(b)) => a.to_bits() == b.to_bits() || (a.is_nan() && b.is_nan()),
-            (Self::Time(a), Self::Time(b)) | (Self::Before(a), Self::Before(b)) => a == b,
+            (Self::Time(a), Self::Time(b)) | (Self::AtOrBefore(a), Self::AtOrBefore(b)) => a == b,
             (Self::Uuid(a), Self::Uuid(b)) | (Self::Directory(a), Self::Directory(b)) => a == b,
             (Self::Range(a, b), Self::Range(c, d)) => (a, b) == (c, d),
             (Self::Endpoint(a, b, c), Self::Endpoint(d, e, f)) => (a, b, c) == (d, e, f),
@@ -446,7 +446,7 @@ impl Serialize for Value {
             // NaN and infinities have no JSON number; Kafka writes their Java text.
             Self::Real(value) => serializer.collect_str(&JavaDouble(*value)),
             Self::Time(time) if time.0 >= 0 => serializer.collect_str(&Rfc3339(*time)),
-            Self::Null | Self::Time(_) | Self::Before(_) => serializer.serialize_unit(),
+            Self::Null | Self::Time(_) | Self::AtOrBefore(_) => serializer.serialize_unit(),
             Self::Uuid(id) | Self::Directory(id) => id.serialize(serializer),
             Self::Range(min, max) => serializer.collect_map([("min", min), ("max", max)]),
             Self::Endpoint(host, port, protocol) => {

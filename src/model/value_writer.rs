@@ -1,7 +1,7 @@
 //! Single-line formatting of values.
 
 use super::value::{Value, ValueSink, directory_name, version_range};
-use crate::base::text::{Append as _, ByteSize, JavaDouble, Thousands, escape, is_plain};
+use crate::base::text::{Append as _, ByteSize, JavaDouble, Thousands, escape, is_plain_ascii};
 use crate::kafka::{codes, secrets};
 use crate::record::Array;
 
@@ -13,7 +13,7 @@ pub(crate) enum ValueFormat {
     /// In a column of a table: `-`, `12,345`, `1,2`.
     Cell,
     /// Machine-readable: an empty string, `12345`, `1,2`.
-    Plain,
+    MachineReadable,
     /// `null`, `12345`, `[1,2]`: the same as [`Value`] serializes to.
     Json,
 }
@@ -25,33 +25,33 @@ pub(crate) struct ValueWriter<'t> {
     format: ValueFormat,
     reveal: bool,
     /// Whether text is written without escaping.
-    raw: bool,
+    skips_escaping: bool,
     // Bit stacks with one bit per open collection, innermost in the lowest bit. Nesting never reaches 64.
     /// Whether the collection has any elements yet.
-    has_elements: u64,
+    has_elements_bits: u64,
     /// Whether a name was just written.
-    after_name: u64,
+    after_name_bits: u64,
     /// Whether the collection holds named values.
-    is_map: u64,
+    is_map_bits: u64,
 }
 
 impl<'t> ValueWriter<'t> {
     /// Creates a writer that appends to `out`.
     pub(crate) fn new(out: &'t mut String, format: ValueFormat, reveal: bool) -> Self {
-        Self { out, format, reveal, raw: false, has_elements: 0, after_name: 0, is_map: 0 }
+        Self { out, format, reveal, skips_escaping: false, has_elements_bits: 0, after_name_bits: 0, is_map_bits: 0 }
     }
 
     #[inline(always)]
     fn write_separator(&mut self) {
         // No comma between a name and its value.
-        if self.after_name & 1 == 0 && self.has_elements & 1 == 1 {
+        if self.after_name_bits & 1 == 0 && self.has_elements_bits & 1 == 1 {
             self.out.push(',');
             if self.format == ValueFormat::Inline {
                 self.out.push(' ');
             }
         }
-        self.after_name &= !1;
-        self.has_elements |= 1;
+        self.after_name_bits &= !1;
+        self.has_elements_bits |= 1;
     }
 
     fn push_text(&mut self, text: &str) {
@@ -63,7 +63,7 @@ impl<'t> ValueWriter<'t> {
             } else {
                 self.push_json(text);
             }
-        } else if self.raw || is_plain(text) {
+        } else if self.skips_escaping || is_plain_ascii(text) {
             self.out.push_str(text);
         } else {
             self.out.push_str(&escape(text));
@@ -77,9 +77,9 @@ impl<'t> ValueWriter<'t> {
 
     fn open_collection(&mut self, fields: bool) {
         self.write_separator();
-        self.has_elements <<= 1;
-        self.after_name <<= 1;
-        self.is_map = self.is_map << 1 | u64::from(fields);
+        self.has_elements_bits <<= 1;
+        self.after_name_bits <<= 1;
+        self.is_map_bits = self.is_map_bits << 1 | u64::from(fields);
         if self.format == ValueFormat::Json {
             self.out.push(if fields { '{' } else { '[' });
         }
@@ -90,7 +90,7 @@ impl Value {
     /// Formats the value on one line, unescaped and with secrets masked.
     pub fn inline(&self) -> String {
         let mut out = String::new();
-        (&mut ValueWriter { raw: true, ..ValueWriter::new(&mut out, ValueFormat::Inline, false) }
+        (&mut ValueWriter { skips_escaping: true, ..ValueWriter::new(&mut out, ValueFormat::Inline, false) }
             as &mut dyn ValueSink)
             .put(self);
         out
@@ -108,7 +108,7 @@ impl ValueSink for ValueWriter<'_> {
     fn scalar(&mut self, value: &Value) {
         self.write_separator();
         let format = self.format;
-        let is_machine_readable = matches!(format, ValueFormat::Plain | ValueFormat::Json);
+        let is_machine_readable = matches!(format, ValueFormat::MachineReadable | ValueFormat::Json);
         let out = &mut *self.out;
         match value {
             Value::Int(number) => out.number(*number),
@@ -120,8 +120,8 @@ impl ValueSink for ValueWriter<'_> {
                 Some(name) if !is_machine_readable => out.add(name),
                 _ => quoted(format, out, |out| out.id(*id)),
             },
-            Value::Before(time) if time.0 >= 0 && !is_machine_readable => out.add("before ").time(*time),
-            Value::Null | Value::Time(_) | Value::Before(_) => write_null(format, out),
+            Value::AtOrBefore(time) if time.0 >= 0 && !is_machine_readable => out.add("before ").time(*time),
+            Value::Null | Value::Time(_) | Value::AtOrBefore(_) => write_null(format, out),
             _ if format == ValueFormat::Json => {
                 self.push_json(value);
                 &mut *self.out
@@ -154,7 +154,7 @@ impl ValueSink for ValueWriter<'_> {
 
     fn bool(&mut self, flag: bool) {
         self.write_separator();
-        write_bool(flag, matches!(self.format, ValueFormat::Plain | ValueFormat::Json), self.out);
+        write_bool(flag, matches!(self.format, ValueFormat::MachineReadable | ValueFormat::Json), self.out);
     }
 
     fn int(&mut self, number: i64) {
@@ -207,18 +207,18 @@ impl ValueSink for ValueWriter<'_> {
         self.write_separator();
         self.push_text(name);
         self.out.push(if self.format == ValueFormat::Json { ':' } else { ' ' });
-        self.after_name |= 1;
+        self.after_name_bits |= 1;
     }
 
     fn end(&mut self) {
         if self.format == ValueFormat::Json {
-            self.out.push(if self.is_map & 1 == 1 { '}' } else { ']' });
-        } else if self.has_elements & 1 == 0 {
+            self.out.push(if self.is_map_bits & 1 == 1 { '}' } else { ']' });
+        } else if self.has_elements_bits & 1 == 0 {
             write_null(self.format, self.out);
         }
-        self.has_elements >>= 1;
-        self.after_name >>= 1;
-        self.is_map >>= 1;
+        self.has_elements_bits >>= 1;
+        self.after_name_bits >>= 1;
+        self.is_map_bits >>= 1;
     }
 }
 
@@ -247,7 +247,7 @@ fn write_null(format: ValueFormat, out: &mut String) -> &mut String {
     match format {
         ValueFormat::Inline => out.add("none"),
         ValueFormat::Cell => out.add("-"),
-        ValueFormat::Plain => out,
+        ValueFormat::MachineReadable => out,
         ValueFormat::Json => out.add("null"),
     }
 }

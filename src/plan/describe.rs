@@ -3,7 +3,7 @@
 use super::{Action, Condition, FileEdit, Plan, Safety, Step};
 use crate::base::problem::Command;
 use crate::base::text::{Thousands, counted, join_and, shell_quote};
-use crate::diagnosis::name_voters;
+use crate::diagnosis::format_voters;
 use crate::evidence::{Cluster, NodeRef};
 use crate::predict::{Loss, ReplicaFate};
 use std::collections::BTreeSet;
@@ -19,13 +19,13 @@ fn quote_all(paths: &[PathBuf]) -> String {
 }
 
 /// Running nodes by their ids. Unlike in other lists, none is left out.
-fn name_every_node(cluster: &Cluster, nodes: &[NodeRef]) -> String {
+fn format_all_node_ids(cluster: &Cluster, nodes: &[NodeRef]) -> String {
     let ids: Option<Vec<String>> = nodes.iter().map(|&node| Some(cluster.nodes[node].id()?.to_string())).collect();
     match ids.as_deref() {
-        _ if nodes.len() > 1 && nodes.len() == cluster.current_nodes().len() => "all nodes".to_owned(),
+        _ if nodes.len() > 1 && nodes.len() == cluster.startable_nodes().len() => "all nodes".to_owned(),
         Some([id]) => format!("node {id}"),
         Some([first @ .., last]) => format!("nodes {} and {last}", first.join(", ")),
-        _ => cluster.names(nodes),
+        _ => cluster.node_names(nodes),
     }
 }
 
@@ -46,14 +46,14 @@ impl Action {
         match self {
             Self::Stop { nodes } => {
                 let them = if nodes.len() == 1 { "it" } else { "them" };
-                format!("stop {}, and keep {them} from restarting", name_every_node(cluster, nodes))
+                format!("stop {}, and keep {them} from restarting", format_all_node_ids(cluster, nodes))
             }
             Self::Backup { paths } => format!("save a copy of {}", quote_all(paths)),
             Self::Inspect { voters } if voters.is_empty() => {
                 "run `kraftlens audit` on the directories of all controllers together".to_owned()
             }
             Self::Inspect { voters } => {
-                format!("run `kraftlens audit` again, together with the metadata of {}", name_voters(voters))
+                format!("run `kraftlens audit` again, together with the metadata of {}", format_voters(voters))
             }
             Self::InspectBrokers { brokers } => format!(
                 "run `kraftlens audit` again, together with the metadata of {} {}, which may have newer records",
@@ -66,10 +66,10 @@ impl Action {
             Self::UseOriginal { node } => format!(
                 "run `kraftlens audit` again with the original files of {}, or a bundle made with --reveal: the repair \
                  copies its metadata, and this copy is masked",
-                cluster.name(*node)
+                cluster.node_name(*node)
             ),
             Self::Edit { edit, .. } => edit.describe(),
-            Self::Start { nodes } => format!("start {}", name_every_node(cluster, nodes)),
+            Self::Start { nodes } => format!("start {}", format_all_node_ids(cluster, nodes)),
             Self::WaitForLeader { offset, .. } => {
                 format!("wait until there is a leader, and a majority of the voters is past offset {offset}")
             }
@@ -126,8 +126,8 @@ impl Condition {
         match self {
             Self::HasLeader => "once there is a leader".to_owned(),
             Self::LeaderHas { offset } => format!("if a running leader has offset {offset}"),
-            Self::VotersLost { voters } if voters.len() == 1 => format!("if {} is lost", name_voters(voters)),
-            Self::VotersLost { voters } => format!("if {} are lost", name_voters(voters)),
+            Self::VotersLost { voters } if voters.len() == 1 => format!("if {} is lost", format_voters(voters)),
+            Self::VotersLost { voters } => format!("if {} are lost", format_voters(voters)),
             Self::LossAccepted => "if you accept the loss".to_owned(),
         }
     }
@@ -175,14 +175,14 @@ impl Plan {
     /// What matters most, in a sentence. `None` if the steps speak for themselves.
     pub(crate) fn summary(&self, cluster: &Cluster) -> Option<String> {
         if let Some((plan, nodes)) = cluster.partly_applied_plan() {
-            let nodes = name_every_node(cluster, &nodes);
+            let nodes = format_all_node_ids(cluster, &nodes);
             return Some(format!("Do not start any node: recovery plan {plan} is not applied on {nodes} yet."));
         }
         let stopped = self.steps.iter().find_map(|step| match &step.action {
-            Action::Stop { nodes } if nodes.len() > 1 && nodes.len() == cluster.current_nodes().len() => {
+            Action::Stop { nodes } if nodes.len() > 1 && nodes.len() == cluster.startable_nodes().len() => {
                 Some("any node".to_owned())
             }
-            Action::Stop { nodes } => Some(name_every_node(cluster, nodes)),
+            Action::Stop { nodes } => Some(format_all_node_ids(cluster, nodes)),
             _ => None,
         })?;
         Some(match self.safety {

@@ -5,7 +5,7 @@ use super::repair::{fall_back_to_snapshot, repair_node};
 use super::{Action, Condition, FileEdit, Plan, Safety, Simulation, Step};
 use crate::base::ids::{NodeId, Offset};
 use crate::base::problem::{Code, Fix, Severity};
-use crate::base::text::clause;
+use crate::base::text::sentence_to_clause;
 use crate::diagnosis::audit::means_no_leader;
 use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
 use crate::evidence::{Cluster, ForkKind, Node, NodeRef, Voters};
@@ -22,14 +22,14 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
         cluster,
         diagnosis,
         voters: cluster.voters(),
-        current: cluster.current_nodes(),
+        startable: cluster.startable_nodes(),
         simulation: Simulation::new(cluster),
-        handled: Vec::new(),
+        handled_nodes: Vec::new(),
         plan: Plan::default(),
     };
     if cluster.partly_applied_plan().is_some() {
         planner.plan.safety = Safety::DoNotStart;
-        planner.push(Action::Stop { nodes: planner.current.clone() }, None);
+        planner.push(Action::Stop { nodes: planner.startable.clone() }, None);
         return planner.plan;
     }
     let needs_repair = diagnosis.problems().any(|cause| match cause.scope {
@@ -41,7 +41,7 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
         Scope::State => false,
     });
     // Where disks are in the wrong machines, every id that the plan would use is in doubt.
-    if needs_repair && !planner.current.is_empty() && !planner.has_swapped_disks() {
+    if needs_repair && !planner.startable.is_empty() && !planner.has_swapped_disks() {
         planner.plan_repair();
     } else {
         planner.plan_plain_start();
@@ -57,19 +57,19 @@ struct Planner<'a> {
     diagnosis: &'a Diagnosis,
     voters: Voters,
     /// The nodes that a start would run.
-    current: Vec<NodeRef>,
+    startable: Vec<NodeRef>,
     simulation: Simulation,
     /// The nodes whose metadata files the steps take care of.
-    handled: Vec<NodeRef>,
+    handled_nodes: Vec<NodeRef>,
     plan: Plan,
 }
 
 /// How the nodes come up after the edits.
 struct Restart {
     /// The nodes that have to be down before the first edit.
-    stopped: Vec<NodeRef>,
+    to_stop: Vec<NodeRef>,
     /// The voters to start first. Any leader that they elect has all that can be kept.
-    first: Vec<NodeRef>,
+    first_voters: Vec<NodeRef>,
     /// The nodes that drop their log once there is a leader, and fetch it again.
     refetching: Vec<NodeRef>,
 }
@@ -118,8 +118,8 @@ impl Planner<'_> {
         self.push(Action::Inspect { voters: self.cluster.absent_voters() }, None);
     }
 
-    fn current_where(&self, predicate: impl Fn(NodeRef) -> bool) -> Vec<NodeRef> {
-        self.current.iter().copied().filter(|&node| predicate(node)).collect()
+    fn startable_where(&self, predicate: impl Fn(NodeRef) -> bool) -> Vec<NodeRef> {
+        self.startable.iter().copied().filter(|&node| predicate(node)).collect()
     }
 
     fn nodes_with(&self, code: Code) -> Vec<NodeRef> {
@@ -129,18 +129,18 @@ impl Planner<'_> {
 
     /// The current nodes that have a voter's node id, whatever their disk.
     fn controllers(&self) -> Vec<NodeRef> {
-        self.current_where(|node| self.cluster.nodes[node].id().is_some_and(|id| self.voters.ids.contains(&id)))
+        self.startable_where(|node| self.cluster.nodes[node].id().is_some_and(|id| self.voters.ids.contains(&id)))
     }
 
     /// The current nodes, without controllers that were removed from the voters.
-    fn members(&self) -> Vec<NodeRef> {
+    fn active_members(&self) -> Vec<NodeRef> {
         let removed = self.diagnosis.causes.iter().filter(|cause| cause.problem.code == Code::REMOVED_CONTROLLER);
         let removed: Vec<NodeRef> = removed.flat_map(|cause| cause.nodes.iter().copied()).collect();
-        self.current_where(|node| !removed.contains(&node) && !self.cluster.nodes[node].uses_zookeeper())
+        self.startable_where(|node| !removed.contains(&node) && !self.cluster.nodes[node].uses_zookeeper())
     }
 
     fn has_swapped_disks(&self) -> bool {
-        self.current.iter().map(|&node| &self.cluster.nodes[node]).any(|node| {
+        self.startable.iter().map(|&node| &self.cluster.nodes[node]).any(|node| {
             let mut voters = self.voters.directories.iter();
             voters.any(|(id, directory)| node.directory_id() == Some(*directory) && node.id() != Some(*id))
         })
@@ -161,24 +161,27 @@ impl Planner<'_> {
     /// The metadata needs no repair, but a start may still cost partitions.
     fn plan_plain_start(&mut self) {
         let best = self.cluster.best_node();
-        self.plan.loss = self.replica_loss(best.state(), Loss::default());
-        if !self.refuse_if_lossy(best.state()) && self.current.len() > 1 && self.diagnosis.worst_severity().is_none() {
+        self.plan.loss = self.add_replica_loss(best.state(), Loss::default());
+        if !self.forbid_lossy_start(best.state())
+            && self.startable.len() > 1
+            && self.diagnosis.worst_severity().is_none()
+        {
             let is_stopped = matches!(self.diagnosis.situation, Situation::Stopped { .. });
             if is_stopped && self.controllers().len() >= self.voters.majority() {
-                self.push(Action::Start { nodes: self.members() }, None);
+                self.push(Action::Start { nodes: self.active_members() }, None);
             }
         }
     }
 
     fn plan_repair(&mut self) {
-        for node in self.current.clone() {
+        for node in self.startable.clone() {
             self.simulation = repair_node(self.simulation.clone(), node, &self.diagnosis.causes);
         }
         for node in self.nodes_with(Code::TwoMetadataLogs) {
-            self.edit(node, self.drop_log(node));
+            self.simulate_edit(node, self.drop_log_edit(node));
         }
-        for node in self.current.clone() {
-            self.correct_identity(node, false);
+        for node in self.startable.clone() {
+            self.fix_meta_properties(node, false);
         }
         let repaired = self.simulation.cluster();
         let election = Election::new(&repaired);
@@ -190,20 +193,21 @@ impl Planner<'_> {
             self.cluster.forks.iter().any(|fork| matches!(fork.kind, ForkKind::SplitBrain | ForkKind::Reformatted))
                 && self.cluster.damaged_headers.is_empty();
         if self.has_unknown_voters() && (can_others_elect || self.voters.ids.is_empty()) && !has_fork {
-            let is_complete =
-                election.newest_usable().is_some_and(|node| self.record_loss(&election, node).0.is_empty());
+            let is_complete = election
+                .newest_usable_node()
+                .is_some_and(|node| self.predict_metadata_loss(&election, node).0.is_empty());
             if intact.len() < self.voters.majority() || !is_complete {
                 return self.rely_on_absent_voters(&election, &broken);
             }
         }
-        if election.newest_usable().is_none()
-            && let Some(next) = fall_back_to_snapshot(&self.simulation, repaired.best)
+        if election.newest_usable_node().is_none()
+            && let Some(next) = fall_back_to_snapshot(&self.simulation, repaired.best_node_ref)
         {
             self.simulation = next;
         }
         let repaired = self.simulation.cluster();
         let election = Election::new(&repaired);
-        match election.newest_usable() {
+        match election.newest_usable_node() {
             Some(source) => {
                 let mut restart = self.prepare_restart(&election, source, has_fork);
                 self.forget_former_leader(&mut restart);
@@ -213,7 +217,7 @@ impl Planner<'_> {
         }
     }
 
-    fn edit(&mut self, node: NodeRef, edit: FileEdit) {
+    fn simulate_edit(&mut self, node: NodeRef, edit: FileEdit) {
         if let Some(next) = self.simulation.with_edit(node, edit) {
             self.simulation = next;
         }
@@ -221,7 +225,7 @@ impl Planner<'_> {
 
     /// Gives a disk that holds nothing of value the identity that the cluster expects. With `needs_vote`, any disk of a
     /// voter gets that voter's directory id.
-    fn correct_identity(&mut self, index: NodeRef, needs_vote: bool) {
+    fn fix_meta_properties(&mut self, index: NodeRef, needs_vote: bool) {
         let node = self.simulation.node(index);
         let (Some(dir), Some(id), Some(cluster_id)) = (node.log_dirs.first(), node.id(), self.cluster.id()) else {
             return;
@@ -241,12 +245,12 @@ impl Planner<'_> {
         }
         let mut lines = vec!["version=1".to_owned(), format!("cluster.id={cluster_id}"), format!("node.id={id}")];
         lines.extend(directory.map(|directory| format!("directory.id={directory}")));
-        self.edit(index, FileEdit::WriteIdentity { path: dir.path.join("meta.properties"), lines });
+        self.simulate_edit(index, FileEdit::WriteIdentity { path: dir.path.join("meta.properties"), lines });
     }
 
     /// The current nodes that must not start with the log that they have.
     fn broken_nodes(&self, election: &Election<'_>) -> Vec<NodeRef> {
-        let (cluster, source) = (election.cluster, election.newest_usable());
+        let (cluster, source) = (election.cluster, election.newest_usable_node());
         let standalone = self.nodes_with(Code::StandaloneVoter);
         let has_diverged = |node: NodeRef| {
             let side = cluster.history_of(node).nodes[0];
@@ -254,7 +258,7 @@ impl Planner<'_> {
                 cluster.forks.iter().any(|fork| fork.kind == ForkKind::UncommittedTail && fork.nodes[1] == side);
             !cluster.agrees_with_best(node) && !is_tail
         };
-        self.current_where(|node| {
+        self.startable_where(|node| {
             !election.has_usable_log(node)
                 || has_diverged(node)
                 || standalone.contains(&node)
@@ -265,13 +269,13 @@ impl Planner<'_> {
     /// The plan if the voters that are not here can have a leader without the damaged nodes. That they have one is not
     /// enough: it may lack records that only these nodes have.
     fn rely_on_absent_voters(&mut self, election: &Election<'_>, broken: &[NodeRef]) {
-        let affected = self.current_where(|node| {
+        let affected = self.startable_where(|node| {
             let (own, end) = (&self.cluster.nodes[node], election.startups[node].log_end.1);
             let repaired = &election.cluster.nodes[node];
             let is_empty_voter =
                 self.voters.contains(own) && !repaired.has_records() && self.cluster.best_node().has_records();
             let mut loss = Loss::default();
-            loss.add_records(&Cluster::new(vec![Arc::clone(own)]), repaired.state(), end);
+            loss.add_lost_records(&Cluster::new(vec![Arc::clone(own)]), repaired.state(), end);
             let has_lost = repaired.log.find_missing_records().is_some_and(|missing| missing.code == Code::MissingEnd)
                 || !loss.is_empty();
             broken.contains(&node) || is_empty_voter || has_lost || self.loses_quorum_state(node)
@@ -282,7 +286,7 @@ impl Planner<'_> {
         if all.is_empty() {
             return self.plan_plain_start();
         }
-        self.push(Action::Stop { nodes: self.only_current(&all) }, None);
+        self.push(Action::Stop { nodes: self.startable_copies(&all) }, None);
         self.back_up(&all);
         let mut condition = None;
         if !affected.is_empty() {
@@ -293,8 +297,8 @@ impl Planner<'_> {
         }
         self.push_edits(broken, condition.as_ref());
         self.push_refetch(broken, condition.clone());
-        self.push(Action::Start { nodes: self.only_current(&all) }, condition);
-        self.handled = all;
+        self.push(Action::Start { nodes: self.startable_copies(&all) }, condition);
+        self.handled_nodes = all;
     }
 
     /// Whether an edit removes a voter's quorum-state. It could then vote twice in one epoch.
@@ -309,9 +313,9 @@ impl Planner<'_> {
     }
 
     /// The current copies of these nodes.
-    fn only_current(&self, nodes: &[NodeRef]) -> Vec<NodeRef> {
+    fn startable_copies(&self, nodes: &[NodeRef]) -> Vec<NodeRef> {
         let id = |node: NodeRef| self.cluster.nodes[node].id();
-        self.current_where(|node| nodes.iter().any(|&other| id(other) == id(node)))
+        self.startable_where(|node| nodes.iter().any(|&other| id(other) == id(node)))
     }
 
     fn back_up(&mut self, nodes: &[NodeRef]) {
@@ -322,11 +326,11 @@ impl Planner<'_> {
     /// Adds the steps after which these nodes fetch the whole log from the leader.
     fn push_refetch(&mut self, nodes: &[NodeRef], condition: Option<Condition>) {
         for &node in nodes {
-            self.push(Action::Edit { node, edit: self.drop_log(node) }, condition.clone());
+            self.push(Action::Edit { node, edit: self.drop_log_edit(node) }, condition.clone());
         }
     }
 
-    fn drop_log(&self, node: NodeRef) -> FileEdit {
+    fn drop_log_edit(&self, node: NodeRef) -> FileEdit {
         FileEdit::MoveAway { paths: self.cluster.nodes[node].metadata_dir().into_iter().collect() }
     }
 
@@ -361,19 +365,19 @@ impl Planner<'_> {
                     || self.controllers().contains(node) && (must_stop_all || !first.contains(node))
             };
             let stopped: Vec<NodeRef> = self.cluster.node_refs().filter(is_stopped).collect();
-            return Restart { stopped: self.only_current(&stopped), first, refetching };
+            return Restart { to_stop: self.startable_copies(&stopped), first_voters: first, refetching };
         }
         // Checked with Kafka 4.4.0: voters on new disks with a copy of a broker's log elect a leader, and lose nothing.
         let first = self.controllers();
         for &node in &first {
-            self.correct_identity(node, true);
+            self.fix_meta_properties(node, true);
             let dirs = election.cluster.nodes[source].metadata_dir().zip(election.cluster.nodes[node].metadata_dir());
             if let Some((from, to)) = dirs.filter(|_| refetching.contains(&node) || !is_complete(&node)) {
-                self.edit(node, FileEdit::CopyLog { from, to });
+                self.simulate_edit(node, FileEdit::CopyLog { from, to });
             }
         }
         refetching.retain(|node| !first.contains(node));
-        Restart { stopped: self.current.clone(), first, refetching }
+        Restart { to_stop: self.startable.clone(), first_voters: first, refetching }
     }
 
     /// A voter without its quorum-state must not hear from the others that it is their leader.
@@ -381,7 +385,7 @@ impl Planner<'_> {
     fn forget_former_leader(&mut self, restart: &mut Restart) {
         let leader_of =
             |node: NodeRef| Some(self.simulation.node(node).log.side_files().quorum_state.as_ref()?.leader_id);
-        let first = restart.first.iter().copied();
+        let first = restart.first_voters.iter().copied();
         let unaware = first.clone().filter(|&node| leader_of(node).is_none());
         let unaware: Vec<_> = unaware.filter_map(|node| self.cluster.nodes[node].id()).collect();
         let followers: Vec<NodeRef> =
@@ -389,8 +393,8 @@ impl Planner<'_> {
         for node in followers {
             let paths =
                 self.simulation.node(node).metadata_dir().map(|dir| dir.join("quorum-state")).into_iter().collect();
-            self.edit(node, FileEdit::MoveAway { paths });
-            restart.stopped = self.only_current(&[restart.stopped.clone(), self.controllers()].concat());
+            self.simulate_edit(node, FileEdit::MoveAway { paths });
+            restart.to_stop = self.startable_copies(&[restart.to_stop.clone(), self.controllers()].concat());
         }
     }
 
@@ -399,32 +403,34 @@ impl Planner<'_> {
         let edited = self.simulation.cluster();
         let election = Election::new(&edited);
         let mut running = election.voting_nodes();
-        running.retain(|node| restart.first.contains(node) && election.has_usable_log(*node));
+        running.retain(|node| restart.first_voters.contains(node) && election.has_usable_log(*node));
         let leaders = election.possible_leaders(&running);
         // With too few voters here, the others have to join.
-        let leader = leaders.last().copied().or_else(|| election.newest_usable().filter(|_| self.has_unknown_voters()));
+        let leader =
+            leaders.last().copied().or_else(|| election.newest_usable_node().filter(|_| self.has_unknown_voters()));
         let Some(leader) = leader else { return self.plan_without_usable_log(&election) };
         // A leader that lacks nothing that matters stands for the newest log.
-        let source = election.newest_usable().filter(|&source| election.first_missing_offset(leader, source).is_none());
-        let (mut loss, surviving) = self.record_loss(&election, source.unwrap_or(leader));
+        let source =
+            election.newest_usable_node().filter(|&source| election.first_missing_offset(leader, source).is_none());
+        let (mut loss, surviving) = self.predict_metadata_loss(&election, source.unwrap_or(leader));
         let loads_all = |node| election.has_usable_log(node) && self.diagnosis.startups[node].events.is_empty();
         let is_harmless = |cause: &Cause| cause.problem.lost.is_none() && cause.scope != Scope::Quorum;
         if source.is_some() && self.cluster.node_refs().all(loads_all) && self.diagnosis.problems().all(is_harmless) {
             loss = Loss::default();
         }
-        self.plan.loss = self.replica_loss(&surviving, loss);
-        let mut rest = self.members();
-        rest.retain(|node| !restart.first.contains(node));
-        let is_refused = self.refuse_if_lossy(&surviving);
+        self.plan.loss = self.add_replica_loss(&surviving, loss);
+        let mut rest = self.active_members();
+        rest.retain(|node| !restart.first_voters.contains(node));
+        let is_refused = self.forbid_lossy_start(&surviving);
         let has_work = !self.simulation.edits().is_empty()
-            || !restart.stopped.is_empty()
+            || !restart.to_stop.is_empty()
             || self.diagnosis.problems().any(|cause| cause.problem.lost.is_some());
         if !is_refused && !has_work {
             return;
         }
         if !is_refused {
-            self.push(Action::Stop { nodes: restart.stopped.clone() }, None);
-            let stops_all = restart.stopped.len() == self.current.len();
+            self.push(Action::Stop { nodes: restart.to_stop.clone() }, None);
+            let stops_all = restart.to_stop.len() == self.startable.len();
             let saves_all = stops_all || self.diagnosis.has_code(Code::RecordsAtRisk);
             let needs_backup =
                 |node: &NodeRef| saves_all || self.diagnosis.problems().any(|cause| cause.nodes.contains(node));
@@ -449,7 +455,7 @@ impl Planner<'_> {
         let waits = !restart.refetching.is_empty()
             || !rest.is_empty() && copies_log
             || rest.iter().any(|node| self.controllers().contains(node));
-        let first = if waits { restart.first.clone() } else { self.members() };
+        let first = if waits { restart.first_voters.clone() } else { self.active_members() };
         self.push(Action::Start { nodes: first }, condition.clone());
         if waits {
             let offset = election.startups[leader].log_end.1.plus(-1);
@@ -458,58 +464,60 @@ impl Planner<'_> {
             self.push_refetch(&restart.refetching, condition.clone());
             self.push(Action::Start { nodes: rest }, condition);
         }
-        self.handled = self.current.clone();
+        self.handled_nodes = self.startable.clone();
     }
 
     /// The plan if no node has a log to go on from.
     fn plan_without_usable_log(&mut self, election: &Election<'_>) {
-        let best = election.cluster.best;
-        let (loss, surviving) = self.record_loss(election, best);
-        self.plan.loss = self.replica_loss(&surviving, loss);
+        let best = election.cluster.best_node_ref;
+        let (loss, surviving) = self.predict_metadata_loss(election, best);
+        self.plan.loss = self.add_replica_loss(&surviving, loss);
         let is_lost = |node: NodeRef| {
             !election.has_usable_log(node) || self.cluster.nodes[node].log.find_missing_records().is_some()
         };
-        if !self.refuse_if_lossy(&surviving) && self.current.iter().copied().any(is_lost) {
-            self.refuse(self.current.clone(), true);
+        if !self.forbid_lossy_start(&surviving) && self.startable.iter().copied().any(is_lost) {
+            self.plan_do_not_start(self.startable.clone(), true);
         } else if self.plan.safety == Safety::Safe {
             let nodes = self.edited_nodes();
             self.push(Action::Stop { nodes: nodes.clone() }, None);
             self.push_edits(&[], None);
             self.push(Action::Start { nodes: nodes.clone() }, None);
-            self.handled = nodes;
+            self.handled_nodes = nodes;
         }
     }
 
     /// What the metadata loses if `leader` is elected, and the state that it then has.
-    fn record_loss(&self, election: &Election<'_>, leader: NodeRef) -> (Loss, State) {
+    fn predict_metadata_loss(&self, election: &Election<'_>, leader: NodeRef) -> (Loss, State) {
         let (node, startup) = (&election.cluster.nodes[leader], &election.startups[leader]);
         let end = startup.applied_end();
         let as_kafka = (!startup.events.is_empty()).then(|| node.log.reopen_as_kafka().ok()).flatten();
         let read = |log: Log| State::read(Arc::new(log.up_to(Some(end.plus(-1)))));
         let surviving = as_kafka.map_or_else(|| node.state().clone(), read);
         let mut loss = Loss::default();
-        loss.add_records(self.cluster, &surviving, end);
+        loss.add_lost_records(self.cluster, &surviving, end);
         (loss, surviving)
     }
 
-    fn replica_loss(&self, surviving: &State, mut loss: Loss) -> Loss {
+    fn add_replica_loss(&self, surviving: &State, mut loss: Loss) -> Loss {
         let is_suspect = self.diagnosis.causes.iter().any(|cause| cause.scope == Scope::Node) || !loss.is_empty();
         if is_suspect || !self.cluster.forks.is_empty() {
             let is_behind = !loss.is_empty() || self.diagnosis.has_code(Code::MetadataBehindData);
-            loss.add_replicas(self.cluster, surviving, is_behind, &self.emptied_brokers());
+            loss.add_lost_replicas(self.cluster, surviving, is_behind, &self.brokers_missing_data());
         }
         loss
     }
 
     /// Brokers that lack the only complete replica of a partition.
-    fn emptied_brokers(&self) -> Vec<NodeRef> {
+    fn brokers_missing_data(&self) -> Vec<NodeRef> {
         let is_reported =
             |node| self.diagnosis.causes.iter().any(|cause| lacks_replicas(cause) && cause.nodes.contains(&node));
-        self.current_where(|node| is_reported(node) && !self.diagnosis.disks[node].last_copies.is_empty())
+        self.startable_where(|node| {
+            is_reported(node) && !self.diagnosis.disk_reports[node].lost_last_replicas.is_empty()
+        })
     }
 
     /// Turns the plan into "do not start" if its loss is one that nobody asked for.
-    fn refuse_if_lossy(&mut self, surviving: &State) -> bool {
+    fn forbid_lossy_start(&mut self, surviving: &State) -> bool {
         let brokers = self.diagnosis.audited_state.image().cluster().brokers();
         // A broker that was down may have missed the deletion of a topic, in records that are gone by now.
         let was_up =
@@ -517,20 +525,20 @@ impl Planner<'_> {
         let is_certain = !self.has_unknown_voters() || surviving.image().provenance().offset < Offset(0);
         let strays = self.plan.loss.replicas.iter().filter(|replica| replica.fate == ReplicaFate::Strayed);
         let has_strays = is_certain && strays.clone().any(|replica| was_up(replica.node));
-        let emptied = self.emptied_brokers();
+        let emptied = self.brokers_missing_data();
         if !self.plan.loss.offsets.is_empty()
             || self.diagnosis.has_code(Code::MetadataBehindData)
             || has_strays && !self.cluster.best_node().has_records()
         {
-            self.refuse(self.current.clone(), !self.diagnosis.has_code(Code::SplitBrain));
+            self.plan_do_not_start(self.startable.clone(), !self.diagnosis.has_code(Code::SplitBrain));
         } else if has_strays || !emptied.is_empty() {
             let is_strayed = |node| has_strays && strays.clone().any(|replica| replica.node == node);
-            self.refuse(self.current_where(|node| emptied.contains(&node) || is_strayed(node)), false);
+            self.plan_do_not_start(self.startable_where(|node| emptied.contains(&node) || is_strayed(node)), false);
         }
         self.plan.safety == Safety::DoNotStart
     }
 
-    fn refuse(&mut self, nodes: Vec<NodeRef>, needs_copy: bool) {
+    fn plan_do_not_start(&mut self, nodes: Vec<NodeRef>, needs_copy: bool) {
         self.plan.safety = Safety::DoNotStart;
         let has_data = |&node: &NodeRef| self.plan.loss.replicas.iter().any(|replica| replica.node == node);
         let paths = self.cluster.node_refs().flat_map(|index| {
@@ -539,7 +547,7 @@ impl Planner<'_> {
             log_dirs.chain(node.log.dir().filter(|_| !has_data(&index)).map(Into::into))
         });
         let paths = paths.collect();
-        self.handled = nodes.clone();
+        self.handled_nodes = nodes.clone();
         self.push(Action::Stop { nodes }, None);
         self.push(Action::Backup { paths }, None);
         if !self.cluster.absent_voters().is_empty() {
@@ -565,7 +573,7 @@ impl Planner<'_> {
         let missing = self.voters.majority().saturating_sub(self.controllers().len());
         for &voter in absent.iter().take(missing).filter(|_| self.cluster.best_node().has_records()) {
             let directory_id = self.voters.directories.get(&voter).copied();
-            let action = Action::ReplaceVoter { voter, directory_id, source: self.cluster.best };
+            let action = Action::ReplaceVoter { voter, directory_id, source: self.cluster.best_node_ref };
             self.push(action, Condition::VotersLost { voters: absent.clone() });
         }
     }
@@ -579,7 +587,7 @@ impl Planner<'_> {
         let starts = |step: &Step| step.only_if.is_some() || matches!(step.action, Action::Start { .. });
         let mut first_start = self.plan.steps.iter().position(starts).unwrap_or(self.plan.steps.len());
         for (index, cause) in self.diagnosis.causes.iter().enumerate().filter(|(_, cause)| cause.needs_action()) {
-            for fix in self.open_fixes(cause) {
+            for fix in self.remaining_fixes(cause) {
                 let needs_leader = fix.command.as_ref().is_some_and(|command| command.needs_leader);
                 let is_for_later = cause.scope == Scope::State || needs_leader;
                 if self.plan.safety == Safety::DoNotStart && (is_for_later || !fix.starts_brokers.is_empty()) {
@@ -602,7 +610,7 @@ impl Planner<'_> {
         }
     }
 
-    fn open_fixes(&self, cause: &Cause) -> Vec<Fix> {
+    fn remaining_fixes(&self, cause: &Cause) -> Vec<Fix> {
         let edits = || {
             self.plan.steps.iter().filter_map(|step| match &step.action {
                 Action::Edit { node, edit } => Some((node, edit)),
@@ -622,7 +630,7 @@ impl Planner<'_> {
         let is_handled = match cause.scope {
             Scope::Quorum => has_steps,
             Scope::Files => {
-                let is_handled = |node: &NodeRef| self.handled.contains(node) || !self.current.contains(node);
+                let is_handled = |node: &NodeRef| self.handled_nodes.contains(node) || !self.startable.contains(node);
                 has_steps && cause.nodes.iter().all(is_handled) && !code.depends_on_release()
             }
             Scope::Node => edits()
@@ -631,7 +639,7 @@ impl Planner<'_> {
             Scope::State => false,
         };
         match code.help().filter(|_| cause.problem.fixes.is_empty() && !is_handled) {
-            Some(help) => vec![Fix::new(clause(help.advice))],
+            Some(help) => vec![Fix::new(sentence_to_clause(help.advice))],
             None => cause.problem.fixes.clone(),
         }
     }

@@ -37,7 +37,7 @@ fn propose_edit(problem: &Problem, node: &Node) -> Option<FileEdit> {
             || node.log.dir().is_some_and(|dir| path.starts_with(dir))
     };
     let path = problem.location.file.as_deref().filter(|path| is_own(path) && problem.severity > Severity::Info)?;
-    if let Some((from, to)) = problem.rename.clone() {
+    if let Some((from, to)) = problem.suggested_rename.clone() {
         return Some(FileEdit::Rename { from, to });
     }
     if problem.code == Code::WrongOwner {
@@ -50,13 +50,14 @@ fn propose_edit(problem: &Problem, node: &Node) -> Option<FileEdit> {
     let is_dispensable = match FileKind::from_name(&name) {
         _ if !problem.fixes.is_empty() || !node.log.storage().is_file(path) => false,
         Some(FileKind::Segment { .. }) if problem.code != Code::MisnamedFile => {
-            let is_empty = node.log.segments().iter().any(|file| **file.path() == *path && file.batches().is_empty());
+            let is_empty =
+                node.log.segments().iter().any(|file| **file.path() == *path && file.batch_range().is_empty());
             is_empty && matches!(problem.code, Code::OffsetGap | Code::OffsetOverlap)
                 || problem.code == Code::NameMismatch && problem.effect == Some(StartupEffect::Refuses)
         }
         // An older snapshot that is damaged does no harm.
         Some(FileKind::Snapshot { .. }) if problem.code != Code::MisnamedFile => {
-            let is_bad = problem.code.is_damage() || problem.code == Code::SnapshotDiffers;
+            let is_bad = problem.code.is_data_damage() || problem.code == Code::SnapshotDiffers;
             is_bad && problem.severity == Severity::Error && !problem.code.is_undecodable_record()
         }
         _ => matches!(problem.code, Code::BadSideFile | Code::MisnamedFile) || name == "partition.metadata",
@@ -76,7 +77,7 @@ fn loses_nothing(before: &Node, after: &Node) -> bool {
     let is_complete = after.log.find_missing_records().is_none_or(|problem| problem.code == Code::MissingEnd);
     after.contiguous_end() >= before.contiguous_end()
         && !after.defects().counts().any(is_new)
-        && (is_complete || !Startup::predict(after).log_fails())
+        && (is_complete || !Startup::predict(after).is_log_unusable())
 }
 
 /// The last resort for a log on which no node starts: going back to the snapshot before it.
@@ -87,5 +88,5 @@ pub(super) fn fall_back_to_snapshot(simulation: &Simulation, node: NodeRef) -> O
     let paths: Vec<PathBuf> =
         newer.chain(log.segments().iter().map(|file| file.path())).map(|path| path.to_path_buf()).collect();
     let next = simulation.with_edit(node, FileEdit::MoveAway { paths })?;
-    (!Startup::predict(next.node(node)).log_fails()).then_some(next)
+    (!Startup::predict(next.node(node)).is_log_unusable()).then_some(next)
 }

@@ -30,10 +30,10 @@ impl Simulation {
         match &edit {
             FileEdit::MoveAway { paths } => paths.iter().for_each(|path| next.overlay.remove(path)),
             FileEdit::Rename { from, to } => {
-                next.overlay.link(to, files(from)?, from);
+                next.overlay.copy_from(to, files(from)?, from);
                 next.overlay.remove(from);
             }
-            FileEdit::CopyLog { from, to } => next.overlay.link(to, files(from)?, from),
+            FileEdit::CopyLog { from, to } => next.overlay.copy_from(to, files(from)?, from),
             FileEdit::WriteIdentity { path, lines } => next.overlay.write(path, (lines.join("\n") + "\n").into_bytes()),
             // Owners affect only Kafka, not what is read here.
             FileEdit::ChangeOwner { .. } => {}

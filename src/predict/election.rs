@@ -4,7 +4,7 @@
 
 use super::Startup;
 use crate::base::ids::Offset;
-use crate::evidence::{Cluster, NodeRef, Voters, first_difference, state_changes};
+use crate::evidence::{Cluster, NodeRef, Voters, first_difference, state_changing_records};
 use crate::history::activity::Shutdown;
 use crate::image::DecodedRecord;
 use crate::log::{FileKind, LogFile, Record};
@@ -30,25 +30,25 @@ impl<'a> Election<'a> {
 
     /// The nodes here that have a vote, whether or not they can start.
     pub fn voting_nodes(&self) -> Vec<NodeRef> {
-        let mut nodes = self.cluster.current_nodes();
+        let mut nodes = self.cluster.startable_nodes();
         nodes.retain(|&node| self.voters.contains(&self.cluster.nodes[node]));
         nodes
     }
 
     /// Whether a node gets past opening its log, with a state that lacks nothing up to the log's end.
     pub(crate) fn has_usable_log(&self, node: NodeRef) -> bool {
-        !self.startups[node].log_fails() && !self.cluster.damaged_headers.contains_key(&node)
+        !self.startups[node].is_log_unusable() && !self.cluster.damaged_headers.contains_key(&node)
     }
 
     /// The node whose log is the newest after a start, among the usable ones of the history to keep.
-    pub(crate) fn newest_usable(&self) -> Option<NodeRef> {
+    pub(crate) fn newest_usable_node(&self) -> Option<NodeRef> {
         let cluster = self.cluster;
         let is_usable = |&node: &NodeRef| {
             let own = &cluster.nodes[node];
             own.has_records() && own.log.dir().is_some() && cluster.agrees_with_best(node) && self.has_usable_log(node)
         };
         let rank = |&node: &NodeRef| {
-            (self.startups[node].log_end, self.startups[node].events.is_empty(), node == cluster.best)
+            (self.startups[node].log_end, self.startups[node].events.is_empty(), node == cluster.best_node_ref)
         };
         cluster.node_refs().rev().filter(is_usable).max_by_key(rank)
     }
@@ -75,16 +75,19 @@ impl<'a> Election<'a> {
             return None;
         }
         let has_records_from = match log.segments().first().map(LogFile::kind) {
-            Some(FileKind::Segment { base }) => base <= from && log.log_end() >= Some(end),
+            Some(FileKind::Segment { base_offset: base }) => base <= from && log.log_end() >= Some(end),
             _ => false,
         };
         let is_shutdown =
             !self.cluster.is_damaged(node) && Shutdown::detect(log).is_some_and(|stop| stop.start_offset <= from);
         let matters = |record: Record<'_>| {
             !(is_shutdown
-                && DecodedRecord::decode(log, &record).record().is_some_and(|record| Shutdown::explains_record(record)))
+                && DecodedRecord::decode(log, &record)
+                    .record_even_if_trailing()
+                    .is_some_and(|record| Shutdown::explains_record(record)))
         };
-        let lacks_changes = || state_changes(log, from).take_while(|record| record.offset() < end).any(matters);
+        let lacks_changes =
+            || state_changing_records(log, from).take_while(|record| record.offset() < end).any(matters);
         (!own.has_records() || !has_records_from || lacks_changes()).then_some(from)
     }
 

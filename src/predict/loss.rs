@@ -4,7 +4,7 @@ use super::replicas::{DirClass, DirFate, DiskReport};
 use crate::base::ids::Offset;
 use crate::base::problem::{Code, Severity};
 use crate::evidence::log_dirs::{DirSuffix, ReferenceState};
-use crate::evidence::{Cluster, ForkKind, Node, NodeRef, first_difference, state_changes};
+use crate::evidence::{Cluster, ForkKind, Node, NodeRef, first_difference, state_changing_records};
 use crate::image::{DecodedRecord, State};
 use crate::log::Log;
 use crate::model::{Id, TopicNames};
@@ -70,7 +70,7 @@ impl Loss {
 
     /// Compares the metadata of all nodes with `surviving`, the state that the cluster would go on from, which ends before
     /// offset `end`.
-    pub(crate) fn add_records(&mut self, cluster: &Cluster, surviving: &State, end: Offset) {
+    pub(crate) fn add_lost_records(&mut self, cluster: &Cluster, surviving: &State, end: Offset) {
         let mut objects = BTreeSet::new();
         for (index, node) in cluster.nodes.iter().enumerate() {
             let is_dropped = cluster.forks.iter().any(|fork| {
@@ -89,12 +89,12 @@ impl Loss {
             };
             // The offsets in a damaged header mean nothing.
             let own_end = if has_damaged_header { node.contiguous_end() } else { node.log_end().1 };
-            let unread = unread_ranges(node, has_damaged_header).filter(|(_, last)| *last >= from);
+            let unread = unreadable_ranges(node, has_damaged_header).filter(|(_, last)| *last >= from);
             let unread: Vec<_> = unread.map(|(first, last)| (first.max(from), last)).collect();
-            let has_changes = state_changes(&node.log, from).any(|record| record.offset() < own_end);
+            let has_changes = state_changing_records(&node.log, from).any(|record| record.offset() < own_end);
             if from < own_end && (has_changes || !unread.is_empty() || node.snapshot_end() > Some(from)) {
                 self.offsets.push((from, own_end.plus(-1)));
-                self.endangers_new_messages |= gives_out_ids(node, from, surviving);
+                self.endangers_new_messages |= has_allocated_lost_ids(node, from, surviving);
                 objects.extend(lost_objects(node, from, Some(surviving)));
                 let topics = node.state().image().topics().iter();
                 let lost_topics = topics.filter(|topic| {
@@ -121,14 +121,20 @@ impl Loss {
 
     /// Compares the partition directories of the current nodes with `surviving`. `is_behind` says that this metadata is known
     /// to be older than the directories, so that it proves nothing about where replicas belong.
-    pub(crate) fn add_replicas(&mut self, cluster: &Cluster, surviving: &State, is_behind: bool, emptied: &[NodeRef]) {
+    pub(crate) fn add_lost_replicas(
+        &mut self,
+        cluster: &Cluster,
+        surviving: &State,
+        is_behind: bool,
+        emptied: &[NodeRef],
+    ) {
         let (image, deleted) = (surviving.image(), ReferenceState::new(surviving, cluster.log_dirs()).deleted_topics);
         let is_in_kraft =
             |node: &Node| !node.uses_zookeeper() || node.has_kraft_config() && !cluster.best_node().has_records();
-        let nodes = cluster.current_nodes().into_iter().filter(|&node| is_in_kraft(&cluster.nodes[node]));
+        let nodes = cluster.startable_nodes().into_iter().filter(|&node| is_in_kraft(&cluster.nodes[node]));
         let reports: Vec<_> = nodes.map(|node| (node, DiskReport::new(&cluster.nodes[node], Some(image)))).collect();
         let empty_leaders = reports.iter().filter(|(node, _)| emptied.contains(node));
-        let last_copies: BTreeSet<_> = empty_leaders.flat_map(|(_, report)| &report.last_copies).collect();
+        let last_copies: BTreeSet<_> = empty_leaders.flat_map(|(_, report)| &report.lost_last_replicas).collect();
         for &(node, ref report) in &reports {
             for (log_dir, dir, classification) in report.partitions(&cluster.nodes[node].log_dirs) {
                 let (id, partition) = (dir.valid_topic_id(), dir.partition);
@@ -152,23 +158,23 @@ impl Loss {
 
 /// Whether a node has given out producer ids that `surviving` has not, or leader epochs from offset `from` on.
 // Checked with Kafka 4.4.0: after such a loss, 70 of 80 new messages were acknowledged and could not be read.
-fn gives_out_ids(node: &Node, from: Offset, surviving: &State) -> bool {
+fn has_allocated_lost_ids(node: &Node, from: Offset, surviving: &State) -> bool {
     const NO_LEADER_CHANGE: i32 = -2;
-    let next_producer_id = |state: &State| state.image().producer_ids().map(|(next, _)| next);
+    let next_producer_id = |state: &State| state.image().next_producer_id().map(|(next, _)| next);
     next_producer_id(node.state()) > next_producer_id(surviving)
-        || state_changes(&node.log, from).any(|record| {
-            matches!(DecodedRecord::decode(&node.log, &record).record(),
+        || state_changing_records(&node.log, from).any(|record| {
+            matches!(DecodedRecord::decode(&node.log, &record).record_even_if_trailing(),
                 Some(MetadataRecord::PartitionChange(change)) if change.leader.value() != NO_LEADER_CHANGE)
         })
 }
 
 /// The ranges of offsets that a node once had, and that cannot be read there any more.
-fn unread_ranges(node: &Node, has_damaged_header: bool) -> impl Iterator<Item = (Offset, Offset)> {
+fn unreadable_ranges(node: &Node, has_damaged_header: bool) -> impl Iterator<Item = (Offset, Offset)> {
     let is_segment = |file: &std::path::Path| node.log.has_segment(file);
     let defects = node.defects().stored().iter().filter(move |defect| {
         let is_in_log = defect.code == Code::MissingEnd || defect.location.file.as_deref().is_some_and(is_segment);
         let is_apparent = has_damaged_header && defect.code == Code::OffsetGap;
-        defect.severity == Severity::Error && defect.code.is_damage() && is_in_log && !is_apparent
+        defect.severity == Severity::Error && defect.code.is_data_damage() && is_in_log && !is_apparent
     });
     defects.filter_map(|defect| defect.lost.as_ref()?.offsets)
 }
@@ -179,9 +185,11 @@ pub(crate) fn lost_objects(node: &Node, from: Offset, other: Option<&State>) -> 
     let log: &Log = &node.log;
     let names = TopicNames::from_image(node.state().image());
     let mut objects = BTreeSet::new();
-    for record in state_changes(log, from) {
+    for record in state_changing_records(log, from) {
         let decoded = DecodedRecord::decode(log, &record);
-        let Some(subject) = decoded.record().map(|record| names.record_subject(record)) else { continue };
+        let Some(subject) = decoded.record_even_if_trailing().map(|record| names.record_subject(record)) else {
+            continue;
+        };
         let has =
             |state: &State| matches!(subject.id, Some(Id::Topic(id)) if state.image().topics().by_id(id).is_some());
         if has(node.state()) && other.is_some_and(has) {

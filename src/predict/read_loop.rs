@@ -12,7 +12,7 @@ use crate::log::{Batch, Log};
 pub(super) fn find_read_loop(log: &Log) -> Option<StartupEvent> {
     let truncation = log.truncation().and_then(|truncation| truncation.location.file.as_ref());
     let later = log.segments().iter().skip(1);
-    let mut pairs = log.segments().iter().zip(later.filter_map(|file| file.kind().base()));
+    let mut pairs = log.segments().iter().zip(later.filter_map(|file| file.kind().base_offset()));
     pairs.find_map(|(file, next)| {
         if next <= log.apply_from() || truncation.is_some_and(|truncation| file.path() >= truncation) {
             return None;

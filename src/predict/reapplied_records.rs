@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ObjectEffect {
     Creates,
-    Needs,
+    RequiresExisting,
     Removes,
 }
 
@@ -20,12 +20,12 @@ fn object_effect(record: &MetadataRecord<'_>) -> Option<(Id, ObjectEffect)> {
     use MetadataRecord as R;
     Some(match record {
         R::Topic(r) => (Id::Topic(r.topic_id), ObjectEffect::Creates),
-        R::Partition(r) => (Id::Topic(r.topic_id), ObjectEffect::Needs),
-        R::PartitionChange(r) => (Id::Topic(r.topic_id), ObjectEffect::Needs),
+        R::Partition(r) => (Id::Topic(r.topic_id), ObjectEffect::RequiresExisting),
+        R::PartitionChange(r) => (Id::Topic(r.topic_id), ObjectEffect::RequiresExisting),
         R::RemoveTopic(r) => (Id::Topic(r.topic_id), ObjectEffect::Removes),
         R::AccessControlEntry(r) => (Id::Acl(r.id), ObjectEffect::Creates),
         R::RemoveAccessControlEntry(r) => (Id::Acl(r.id), ObjectEffect::Removes),
-        R::BrokerRegistrationChange(r) => (Id::Broker(r.broker_id), ObjectEffect::Needs),
+        R::BrokerRegistrationChange(r) => (Id::Broker(r.broker_id), ObjectEffect::RequiresExisting),
         R::UnregisterBroker(r) => (Id::Broker(r.broker_id), ObjectEffect::Removes),
         // The next id must increase, so repeating the record fails.
         R::ProducerIds(_) => (Id::ProducerIds, ObjectEffect::Creates),
@@ -59,7 +59,7 @@ pub(super) fn find_reapplied_record(log: &Log) -> Option<StartupEvent> {
     let mut existing: BTreeMap<Id, bool> = BTreeMap::new();
     for (_, (key, effect), _) in records() {
         match effect {
-            ObjectEffect::Needs => {
+            ObjectEffect::RequiresExisting => {
                 existing.entry(key).or_insert(true);
             }
             _ => {

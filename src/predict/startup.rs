@@ -52,7 +52,7 @@ impl StartupEvent {
     }
 
     /// Whether the node does not come up, or comes up without a part of its state, because of its metadata directory.
-    fn fails_log(&self) -> bool {
+    fn makes_log_unusable(&self) -> bool {
         use StartupEffect::{DropsLog, StartsEmpty, Truncates};
         let is_identity = self.location.file.as_ref().is_some_and(|file| file.ends_with("meta.properties"));
         !matches!(self.effect, Truncates | DropsLog | StartsEmpty) && !is_identity && !self.code.depends_on_release()
@@ -62,7 +62,7 @@ impl StartupEvent {
 impl Startup {
     /// Predicts the next start of a node from its files.
     pub fn predict(node: &Node) -> Self {
-        let recovery = node.log.recovery().and_then(Result::ok);
+        let recovery = node.log.simulate_recovery().and_then(Result::ok);
         let events = startup_events(&node.log, node.defects(), recovery.as_ref().is_some_and(|log| log.drops_log));
         let (epoch, mut end) = match recovery {
             Some(recovery) if node.log.until().is_none() => (recovery.epoch, recovery.end),
@@ -77,14 +77,15 @@ impl Startup {
     }
 
     /// Whether no release of Kafka comes up on this log with all that is in it.
-    pub(crate) fn log_fails(&self) -> bool {
-        self.events.iter().any(StartupEvent::fails_log)
+    pub(crate) fn is_log_unusable(&self) -> bool {
+        self.events.iter().any(StartupEvent::makes_log_unusable)
     }
 
     /// The offset after the last record that the node gets to apply.
     pub(crate) fn applied_end(&self) -> Offset {
         let is_at_record = |event: &&StartupEvent| {
-            event.fails_log() && matches!(event.effect, StartupEffect::FailsAtRecord | StartupEffect::FailsReading)
+            event.makes_log_unusable()
+                && matches!(event.effect, StartupEffect::FailsAtRecord | StartupEffect::FailsReading)
         };
         let in_log = |event: &&StartupEvent| {
             event.location.file.as_ref().is_some_and(|file| file.extension().is_some_and(|end| end == "log"))
@@ -117,19 +118,19 @@ impl Startup {
     }
 }
 
-/// Returns what Kafka would do with a log that has these defects, in order. `drops_log` is from [`Log::recovery`].
+/// Returns what Kafka would do with a log that has these defects, in order. `drops_log` is from [`Log::simulate_recovery`].
 // Kafka: KafkaRaftLog.createLog and recoverSnapshots, then RecordsSnapshotReader and RecordsIterator.
 fn startup_events(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupEvent> {
     // A single segment cannot predict a start: the earlier files may still be on the node.
     if defects.is_empty() || defects.counts().any(|(code, ..)| code == Code::HistoryMissing) {
         return Vec::new();
     }
-    let refusals = defects.stored().iter().filter(|defect| is_refused(log, defect));
+    let refusals = defects.stored().iter().filter(|defect| prevents_start(log, defect));
     let mut events: Vec<_> =
         refusals.map(|defect| StartupEvent::new(StartupEffect::Refuses, defect, "refuses to start")).collect();
     for effect in [StartupEffect::Hangs, StartupEffect::SwapsSegment] {
         events.extend(defects.stored().iter().filter(|defect| defect.effect == Some(effect)).map(|defect| {
-            let description = defect.kafka.clone().unwrap_or_default();
+            let description = defect.kafka_behavior.clone().unwrap_or_default();
             StartupEvent { lost: defect.lost.clone(), ..StartupEvent::new(effect, defect, description) }
         }));
     }
@@ -156,7 +157,7 @@ fn predict_empty_start(log: &Log, defects: &Defects) -> Option<StartupEvent> {
     let missing = defects.stored().iter().find(|defect| defect.code == Code::MissingEnd)?;
     let description = match log.snapshot() {
         Some(snapshot) => {
-            let end = snapshot.kind().end()?;
+            let end = snapshot.kind().snapshot_end()?;
             format!("silently begins an empty log at offset {end}; what came after the snapshot is lost")
         }
         None => "silently starts an empty cluster".to_owned(),
@@ -167,7 +168,7 @@ fn predict_empty_start(log: &Log, defects: &Defects) -> Option<StartupEvent> {
     })
 }
 
-fn is_refused(log: &Log, defect: &Defect) -> bool {
+fn prevents_start(log: &Log, defect: &Defect) -> bool {
     match defect.code {
         Code::BadSideFile | Code::NoIdentity => true,
         Code::MisnamedFile => defect.severity == Severity::Error,
@@ -238,11 +239,11 @@ fn file_name(location: &Location) -> String {
 
 /// The snapshot that Kafka would load. It chooses by name and does not check for a footer.
 fn latest_snapshot(log: &Log) -> Option<(Epoch, Offset, Arc<Path>)> {
-    let start = log.segments().first().and_then(|file| file.kind().base());
+    let start = log.segments().first().and_then(|file| file.kind().base_offset());
     log.snapshot_paths()
         .cloned()
         .filter_map(|path| match FileKind::from_finished_snapshot_path(&path)? {
-            FileKind::Snapshot { end, epoch } => Some((epoch, end, path)),
+            FileKind::Snapshot { snapshot_end: end, epoch } => Some((epoch, end, path)),
             _ => None,
         })
         // Snapshots that end before the log starts are deleted first.
@@ -277,7 +278,7 @@ fn predict_snapshot_load(log: &Log, path: &Arc<Path>, defects: &Defects) -> Opti
     let event = if part.code == NoFooter && part.location.position == Some(Position(0)) {
         fails(part)
     } else if part.effect == Some(StartupEffect::FailsLoading) {
-        StartupEvent::new(StartupEffect::FailsLoading, part, part.kafka.clone().unwrap_or_default())
+        StartupEvent::new(StartupEffect::FailsLoading, part, part.kafka_behavior.clone().unwrap_or_default())
     } else if part.code == EmptySnapshot {
         loads(format!("silently loads {file} as an empty state"))
     } else {
@@ -354,9 +355,12 @@ fn predict_replay(log: &Log, defects: &Defects, is_dropped: bool) -> Vec<Startup
             format!("stops as a controller at {} unless its release supports it", describe_offset(defect));
         events.push(StartupEvent::new(StartupEffect::FailsAtRecord, defect, description));
     }
-    if let Some(defect) = all().find(|p| p.rest_loads.is_some() && !is_by_release(p) && !is_undecodable(p)) {
-        let rest =
-            if defect.rest_loads == Some(true) { "the rest would load" } else { "the rest does not load either" };
+    if let Some(defect) = all().find(|p| p.loads_without_record.is_some() && !is_by_release(p) && !is_undecodable(p)) {
+        let rest = if defect.loads_without_record == Some(true) {
+            "the rest would load"
+        } else {
+            "the rest does not load either"
+        };
         let description = format!("stops as a controller at {}; {rest}", describe_offset(defect));
         events.push(StartupEvent::new(StartupEffect::FailsAtRecord, defect, description));
     }

@@ -19,7 +19,7 @@ pub struct LabeledSpan<'a> {
     /// The nesting depth: 0 for the frame.
     pub depth: usize,
     /// What the bytes mean.
-    pub meaning: SpanValue<'a>,
+    pub value: SpanValue<'a>,
     /// The field that the bytes belong to, as its struct and index.
     pub field: Option<(Struct<'a>, usize)>,
     /// Whether child labels follow.
@@ -42,16 +42,16 @@ pub enum SpanValue<'a> {
 /// Labels the bytes of a record. `bytes` is the whole record including its length prefix, as counted by
 /// `Record::length`. `control` is set for a control batch. Unreadable bytes get a
 /// label too.
-pub fn label_bytes<'a>(bytes: &'a [u8], control: bool, schemas: &'a Schemas) -> Vec<LabeledSpan<'a>> {
+pub fn label_bytes<'a>(bytes: &'a [u8], is_control: bool, schemas: &'a Schemas) -> Vec<LabeledSpan<'a>> {
     let mut labeler = Labeler { bytes, schemas, labels: Vec::new() };
     let mut cursor = Cursor::new(bytes);
-    let read = labeler.frame(&mut cursor, control);
+    let read = labeler.label_frame(&mut cursor, is_control);
     let reason = match read {
         Ok(()) => "past the end of the frame",
         Err(_) => "the rest of the frame is unreadable",
     };
     let end = labeler.labels.iter().map(|label| label.span.end).max();
-    labeler.leaf("(rest)", end.unwrap_or(0)..bytes.len(), 0, SpanValue::Unreadable(reason));
+    labeler.add_leaf("(rest)", end.unwrap_or(0)..bytes.len(), 0, SpanValue::Unreadable(reason));
     labeler.labels
 }
 
@@ -62,50 +62,58 @@ struct Labeler<'a> {
 }
 
 impl<'a> Labeler<'a> {
-    fn leaf(&mut self, path: &str, span: Range<usize>, depth: usize, meaning: SpanValue<'a>) {
+    fn add_leaf(&mut self, path: &str, span: Range<usize>, depth: usize, meaning: SpanValue<'a>) {
         if span.is_empty() {
             return;
         }
-        self.labels.push(LabeledSpan { path: path.to_owned(), span, depth, meaning, field: None, has_children: false });
+        self.labels.push(LabeledSpan {
+            path: path.to_owned(),
+            span,
+            depth,
+            value: meaning,
+            field: None,
+            has_children: false,
+        });
     }
 
     // Kafka: DefaultRecord.
-    fn frame(&mut self, cursor: &mut Cursor<'a>, control: bool) -> CursorResult<()> {
-        self.number("length", cursor, |cursor| cursor.varint().map(i64::from))?;
-        self.number("attributes", cursor, |cursor| cursor.i8().map(i64::from))?;
-        self.number("timestampDelta", cursor, Cursor::varlong)?;
-        self.number("offsetDelta", cursor, |cursor| cursor.varint().map(i64::from))?;
-        let key_size = self.number("keyLength", cursor, |cursor| cursor.varint().map(i64::from))?;
+    fn label_frame(&mut self, cursor: &mut Cursor<'a>, is_control: bool) -> CursorResult<()> {
+        self.label_number("length", cursor, |cursor| cursor.varint().map(i64::from))?;
+        self.label_number("attributes", cursor, |cursor| cursor.i8().map(i64::from))?;
+        self.label_number("timestampDelta", cursor, Cursor::varlong)?;
+        self.label_number("offsetDelta", cursor, |cursor| cursor.varint().map(i64::from))?;
+        let key_size = self.label_number("keyLength", cursor, |cursor| cursor.varint().map(i64::from))?;
         let key = self.take_block(cursor, key_size)?;
         match self.bytes.get(key.clone()).unwrap_or_default() {
-            [_, _, _, _] if control => {
+            [_, _, _, _] if is_control => {
                 let mut inner = Cursor::at(self.bytes, key.start);
-                self.number("key.version", &mut inner, |cursor| cursor.i16().map(i64::from))?;
-                self.number("key.type", &mut inner, |cursor| cursor.i16().map(i64::from))?;
+                self.label_number("key.version", &mut inner, |cursor| cursor.i16().map(i64::from))?;
+                self.label_number("key.type", &mut inner, |cursor| cursor.i16().map(i64::from))?;
             }
-            _ => self.leaf("key", key.clone(), 0, SpanValue::None),
+            _ => self.add_leaf("key", key.clone(), 0, SpanValue::None),
         }
-        let value_size = self.number("valueLength", cursor, |cursor| cursor.varint().map(i64::from))?;
+        let value_size = self.label_number("valueLength", cursor, |cursor| cursor.varint().map(i64::from))?;
         let value = self.take_block(cursor, value_size)?;
-        if control {
-            self.control(key, value);
+        if is_control {
+            self.label_control_value(key, value);
         } else {
-            self.data(value);
+            self.label_metadata_value(value);
         }
-        let headers = self.number("headerCount", cursor, |cursor| cursor.varint().map(i64::from))?;
+        let headers = self.label_number("headerCount", cursor, |cursor| cursor.varint().map(i64::from))?;
         // The loop is bounded: each header consumes at least two bytes or fails.
         for n in 0..headers {
             for part in ["key", "value"] {
                 let name = format!("headers[{n}].{part}");
-                let size = self.number(&format!("{name}Length"), cursor, |cursor| cursor.varint().map(i64::from))?;
+                let size =
+                    self.label_number(&format!("{name}Length"), cursor, |cursor| cursor.varint().map(i64::from))?;
                 let block = self.take_block(cursor, size)?;
-                self.leaf(&name, block, 0, SpanValue::None);
+                self.add_leaf(&name, block, 0, SpanValue::None);
             }
         }
         Ok(())
     }
 
-    fn number(
+    fn label_number(
         &mut self,
         name: &str,
         cursor: &mut Cursor<'a>,
@@ -113,7 +121,7 @@ impl<'a> Labeler<'a> {
     ) -> CursorResult<i64> {
         let start = cursor.position();
         let number = read(cursor)?;
-        self.leaf(name, start..cursor.position(), 0, SpanValue::Number(number));
+        self.add_leaf(name, start..cursor.position(), 0, SpanValue::Number(number));
         Ok(number)
     }
 
@@ -124,47 +132,47 @@ impl<'a> Labeler<'a> {
         Ok(start..cursor.position())
     }
 
-    fn control(&mut self, key: Range<usize>, range: Range<usize>) {
+    fn label_control_value(&mut self, key: Range<usize>, range: Range<usize>) {
         let (key, value) = (self.bytes.get(key).unwrap_or_default(), self.bytes.get(range.clone()).unwrap_or_default());
         match dynamic::decode_control(self.schemas, key, value) {
             Ok(Some(control)) => {
-                self.body(&control.data, range.start);
-                self.leftover(range.end.saturating_sub(control.leftover.len())..range.end);
+                self.label_body(&control.data, range.start);
+                self.label_leftover(range.end.saturating_sub(control.leftover.len())..range.end);
             }
-            _ => self.leaf("value", range, 0, SpanValue::Unreadable("unknown control record")),
+            _ => self.add_leaf("value", range, 0, SpanValue::Unreadable("unknown control record")),
         }
     }
 
-    fn data(&mut self, range: Range<usize>) {
+    fn label_metadata_value(&mut self, range: Range<usize>) {
         let value = self.bytes.get(range.clone()).unwrap_or_default();
         let Ok(frame) = Frame::parse(value) else {
-            self.leaf("value", range, 0, SpanValue::Unreadable("not a metadata record frame"));
+            self.add_leaf("value", range, 0, SpanValue::Unreadable("not a metadata record frame"));
             return;
         };
         let mut cursor = Cursor::at(self.bytes, range.start);
         for name in ["value.frameVersion", "value.apiKey", "value.version"] {
             // Cannot fail: `Frame::parse` has already read these.
-            let _ = self.number(name, &mut cursor, |cursor| cursor.uvarint().map(i64::from));
+            let _ = self.label_number(name, &mut cursor, |cursor| cursor.uvarint().map(i64::from));
         }
         match dynamic::decode(self.schemas, value) {
             Ok(record) => {
-                self.body(&record.data, range.start);
-                self.leftover(range.end.saturating_sub(record.leftover.len())..range.end);
+                self.label_body(&record.data, range.start);
+                self.label_leftover(range.end.saturating_sub(record.leftover.len())..range.end);
             }
-            Err(super::ParseError::Body(..)) => {
+            Err(super::ParseError::MalformedBody(..)) => {
                 let read = self.add_fields_before_error(value, range.start);
                 let rest = range.start.saturating_add(read.max(frame.body_start))..range.end;
-                self.leaf("data.(rest)", rest, 1, SpanValue::Unreadable("the rest of the record is unreadable"));
+                self.add_leaf("data.(rest)", rest, 1, SpanValue::Unreadable("the rest of the record is unreadable"));
             }
             Err(_) => {
                 let rest = range.start.saturating_add(frame.body_start)..range.end;
-                self.leaf("data", rest, 1, SpanValue::Unreadable("unknown type or version"));
+                self.add_leaf("data", rest, 1, SpanValue::Unreadable("unknown type or version"));
             }
         }
     }
 
-    fn leftover(&mut self, span: Range<usize>) {
-        self.leaf("(leftover)", span, 1, SpanValue::Unreadable("left over after the record"));
+    fn label_leftover(&mut self, span: Range<usize>) {
+        self.add_leaf("(leftover)", span, 1, SpanValue::Unreadable("left over after the record"));
     }
 
     /// Adds the fields decoded before the error. Returns the position in the value where they end.
@@ -178,25 +186,25 @@ impl<'a> Labeler<'a> {
             }
             // The bytes between fields: list counts, struct presence bytes and tags.
             if end > 0 {
-                self.leaf("data.(mark)", shift(end..span.start, start), 1, SpanValue::None);
+                self.add_leaf("data.(mark)", shift(end..span.start, start), 1, SpanValue::None);
             }
             end = span.end;
             let mut name = name.to_owned();
             if let Some(first) = name.get_mut(..1) {
                 first.make_ascii_lowercase();
             }
-            self.leaf(&format!("data.{name}"), shift(span, start), 1, SpanValue::None);
+            self.add_leaf(&format!("data.{name}"), shift(span, start), 1, SpanValue::None);
         }
         end
     }
 
-    fn body(&mut self, data: &Struct<'a>, start: usize) {
-        self.structure("data", data, data.span(), start, 1);
+    fn label_body(&mut self, data: &Struct<'a>, start: usize) {
+        self.label_struct("data", data, data.span(), start, 1);
     }
 
     /// Adds a struct's fields and the bytes between them. All spans are relative to the value, which begins at `start`
     /// in the record.
-    fn structure(&mut self, path: &str, data: &Struct<'a>, span: Range<usize>, start: usize, depth: usize) {
+    fn label_struct(&mut self, path: &str, data: &Struct<'a>, span: Range<usize>, start: usize, depth: usize) {
         let mut parts = Vec::new();
         for view in data.fields() {
             if let (Field::Present(value), Some(range)) = (view.value, view.span) {
@@ -204,7 +212,7 @@ impl<'a> Labeler<'a> {
                 parts.push((range, name, value, Some((*data, view.index))));
             }
         }
-        data.unknown_tags(&mut |tag, range| {
+        data.for_each_unknown_tag(&mut |tag, range| {
             let bytes = Value::Bytes(data.bytes(range.clone()));
             parts.push((range, format!("{path}.(unknown tag {tag})"), bytes, None));
         });
@@ -214,17 +222,17 @@ impl<'a> Labeler<'a> {
         for (part, name, value, field) in parts {
             self.add_gap(path, position..part.start, tags_start, start, depth);
             position = part.end;
-            self.value(name, part, value, field, start, depth);
+            self.label_value(name, part, value, field, start, depth);
         }
         self.add_gap(path, position..span.end, tags_start, start, depth);
     }
 
     fn add_gap(&mut self, path: &str, span: Range<usize>, tags_start: usize, start: usize, depth: usize) {
         let label = if span.start >= tags_start { "(tags)" } else { "(present)" };
-        self.leaf(&format!("{path}.{label}"), shift(span, start), depth, SpanValue::None);
+        self.add_leaf(&format!("{path}.{label}"), shift(span, start), depth, SpanValue::None);
     }
 
-    fn value(
+    fn label_value(
         &mut self,
         path: String,
         span: Range<usize>,
@@ -243,20 +251,20 @@ impl<'a> Labeler<'a> {
                 path: path.clone(),
                 span: shift(span.clone(), start),
                 depth,
-                meaning: SpanValue::Value(value),
+                value: SpanValue::Value(value),
                 field,
                 has_children,
             });
         }
         let depth = depth.saturating_add(1);
         match value {
-            Value::Struct(inner) => self.structure(&path, &inner, span, start, depth),
-            Value::Array(list) if has_children => self.list(&path, &list, span, field, start, depth),
+            Value::Struct(inner) => self.label_struct(&path, &inner, span, start, depth),
+            Value::Array(list) if has_children => self.label_list(&path, &list, span, field, start, depth),
             _ => {}
         }
     }
 
-    fn list(
+    fn label_list(
         &mut self,
         path: &str,
         list: &List<'a>,
@@ -269,12 +277,12 @@ impl<'a> Labeler<'a> {
         for (n, (item, part)) in list.iter().enumerate() {
             if position < part.start {
                 let count = SpanValue::Number(i64::try_from(list.len()).unwrap_or(i64::MAX));
-                self.leaf(&format!("{path}.(count)"), shift(position..part.start, start), depth, count);
+                self.add_leaf(&format!("{path}.(count)"), shift(position..part.start, start), depth, count);
             }
             position = part.end;
-            self.value(format!("{path}[{n}]"), part, item, field, start, depth);
+            self.label_value(format!("{path}[{n}]"), part, item, field, start, depth);
         }
-        self.leaf(&format!("{path}.(rest)"), shift(position..span.end, start), depth, SpanValue::None);
+        self.add_leaf(&format!("{path}.(rest)"), shift(position..span.end, start), depth, SpanValue::None);
     }
 }
 

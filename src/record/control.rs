@@ -131,7 +131,7 @@ fn read_control_body<'a, S: SpanSink>(
     let coordinator_epoch = |cursor: &mut Cursor<'a>| {
         let version = cursor.i16()?;
         if version < 0 {
-            return Err(CursorError { position: 0, kind: CursorErrorKind::Version(version) });
+            return Err(CursorError { position: 0, kind: CursorErrorKind::UnknownVersion(version) });
         }
         cursor.i32()
     };

@@ -63,7 +63,7 @@ pub struct RecordBuilder {
     name: String,
     version: i16,
     fields: Fields,
-    leftover: Vec<u8>,
+    trailing_bytes: Vec<u8>,
 }
 
 /// A metadata or control record with no fields set. A control record's own field `Version` is set to
@@ -73,7 +73,7 @@ pub fn record(name: &str, version: i16) -> RecordBuilder {
     if Schemas::builtin().all_control().iter().any(|r| r.name() == name) {
         fields.put("Version", version.into());
     }
-    RecordBuilder { name: name.to_owned(), version, fields, leftover: Vec::new() }
+    RecordBuilder { name: name.to_owned(), version, fields, trailing_bytes: Vec::new() }
 }
 
 impl RecordBuilder {
@@ -84,14 +84,14 @@ impl RecordBuilder {
     }
 
     /// Adds a tagged field as raw bytes, without checking the schema.
-    pub fn tag(mut self, tag: u32, bytes: impl Into<Vec<u8>>) -> Self {
-        self.fields = self.fields.tag(tag, bytes);
+    pub fn raw_tag(mut self, tag: u32, bytes: impl Into<Vec<u8>>) -> Self {
+        self.fields = self.fields.raw_tag(tag, bytes);
         self
     }
 
     /// Adds bytes after the record.
-    pub fn leftover(mut self, bytes: &[u8]) -> Self {
-        self.leftover.extend_from_slice(bytes);
+    pub fn trailing_bytes(mut self, bytes: &[u8]) -> Self {
+        self.trailing_bytes.extend_from_slice(bytes);
         self
     }
 
@@ -106,7 +106,7 @@ impl RecordBuilder {
             put_frame(&mut out, schema.key, self.version);
         }
         out.extend(encode(schema, self.version, &self.fields)?);
-        out.extend_from_slice(&self.leftover);
+        out.extend_from_slice(&self.trailing_bytes);
         Ok(out)
     }
 
@@ -160,7 +160,7 @@ fn put_struct(out: &mut Vec<u8>, layout: &Struct, version: i16, fields: &Fields,
     if let Some((name, _)) = fields.iter().find(|(name, _)| layout.field(name).is_none()) {
         return Err(error(&format!("{path}.{name}"), EncodeErrorKind::UnknownField));
     }
-    let mut tags = fields.tags.clone();
+    let mut tags = fields.raw_tags.clone();
     for field in &layout.fields {
         let path = format!("{path}.{}", field.name);
         let value = fields.get(&field.name);
@@ -202,7 +202,7 @@ fn default_value(field: &Field) -> OwnedValue {
 
 fn put_field(out: &mut Vec<u8>, field: &Field, version: i16, value: &OwnedValue, path: &str) -> EncodeResult<()> {
     if *value == OwnedValue::Null {
-        if !field.nullable.contains(version) {
+        if !field.nullable_versions.contains(version) {
             return Err(error(path, EncodeErrorKind::Null));
         }
         // A nullable struct is preceded by a presence byte.
@@ -210,7 +210,7 @@ fn put_field(out: &mut Vec<u8>, field: &Field, version: i16, value: &OwnedValue,
         out.push(if is_struct { 0xff } else { 0 });
         return Ok(());
     }
-    if matches!(field.kind, Type::Struct(_)) && field.nullable.contains(version) {
+    if matches!(field.kind, Type::Struct(_)) && field.nullable_versions.contains(version) {
         out.push(1);
     }
     put_value(out, &field.kind, version, value, path)
@@ -326,7 +326,7 @@ mod tests {
 
     #[test]
     fn tags_and_leftovers_can_be_added() {
-        let odd = record("NoOpRecord", 0).tag(3, [7]).tag(1, [8, 9]).leftover(&[0xaa]);
+        let odd = record("NoOpRecord", 0).raw_tag(3, [7]).raw_tag(1, [8, 9]).trailing_bytes(&[0xaa]);
         assert_eq!(odd.to_bytes().unwrap(), [1, 20, 0, 2, 1, 2, 8, 9, 3, 1, 7, 0xaa]);
     }
 

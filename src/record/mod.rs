@@ -61,9 +61,9 @@ pub enum ParseError<'a> {
     // Kafka: reads it by the rules of its highest known version, and only nested structs refuse it.
     UnknownVersion(Frame<'a>),
     /// The body is malformed for its type and version. Positions are relative to the start of the value.
-    Body(Frame<'a>, CursorError),
+    MalformedBody(Frame<'a>, CursorError),
     /// The record was read, and these bytes are left after it. Kafka refuses it.
-    Leftover(Frame<'a>, Box<MetadataRecord<'a>>, &'a [u8]),
+    TrailingBytes(Frame<'a>, Box<MetadataRecord<'a>>, &'a [u8]),
 }
 
 impl<'a> ParseError<'a> {
@@ -114,9 +114,9 @@ fn read_exact_type<'a, R: Wire<'a>>(value: &'a [u8], api_key: i16, highest: i16)
         return None;
     }
     let mut cursor = Cursor::at(value, frame.body_start);
-    let mut spans = UnknownTagCounter { inner: &mut (), unknown: 0 };
+    let mut spans = UnknownTagCounter { inner: &mut (), unknown_count: 0 };
     match R::read(&mut cursor, frame.version, &mut spans) {
-        Ok(record) if spans.unknown == 0 && cursor.remaining() == 0 => Some((frame.version, record)),
+        Ok(record) if spans.unknown_count == 0 && cursor.remaining() == 0 => Some((frame.version, record)),
         _ => None,
     }
 }
@@ -150,15 +150,15 @@ fn read_body<'a, T: Wire<'a>, S: SpanSink>(
     record: impl FnOnce(T) -> MetadataRecord<'a>,
 ) -> Result<ParsedRecord<'a>, ParseError<'a>> {
     let mut cursor = Cursor::at(value, frame.body_start);
-    let mut spans = UnknownTagCounter { inner: spans, unknown: 0 };
+    let mut spans = UnknownTagCounter { inner: spans, unknown_count: 0 };
     let body = match T::read(&mut cursor, frame.version, &mut spans) {
         Ok(body) => body,
-        Err(error) => return Err(ParseError::Body(frame, error)),
+        Err(error) => return Err(ParseError::MalformedBody(frame, error)),
     };
     if cursor.remaining() > 0 {
-        return Err(ParseError::Leftover(frame, Box::new(record(body)), cursor.rest()));
+        return Err(ParseError::TrailingBytes(frame, Box::new(record(body)), cursor.rest()));
     }
-    Ok(ParsedRecord { frame, record: record(body), unknown_tags: spans.unknown })
+    Ok(ParsedRecord { frame, record: record(body), unknown_tags: spans.unknown_count })
 }
 
 #[cfg(test)]
@@ -214,7 +214,7 @@ mod tests {
             assert_eq!(alone(&value), None);
             value.truncate(value.len() - 3);
             value.extend([0, 0]);
-            assert!(matches!(read(&value), Err(ParseError::Leftover(..))));
+            assert!(matches!(read(&value), Err(ParseError::TrailingBytes(..))));
             assert_eq!(alone(&value), None);
         }
         let change = record("PartitionChangeRecord", 0).to_bytes().unwrap();
@@ -256,7 +256,7 @@ mod tests {
 
         // The same body at version 1 holds tags that version 1 does not have.
         value[2] = 1;
-        let Err(ParseError::Body(_, error)) = read(&value) else { panic!("tag 6 came later") };
+        let Err(ParseError::MalformedBody(_, error)) = read(&value) else { panic!("tag 6 came later") };
         assert_eq!(error.kind, CursorErrorKind::TagNotInVersion(6));
         value[2] = 4;
         assert!(matches!(read(&value), Err(ParseError::UnknownVersion(frame)) if frame.version == 4));
@@ -294,7 +294,7 @@ mod tests {
             1, 9, 2, 0xca, 0xfe, // an unknown tag 9 of two bytes
             0xaa, // one byte too many
         ];
-        let Err(ParseError::Leftover(_, record, rest)) = read(&value) else { panic!("a byte is left") };
+        let Err(ParseError::TrailingBytes(_, record, rest)) = read(&value) else { panic!("a byte is left") };
         assert_eq!(rest, [0xaa]);
         let MetadataRecord::UnregisterController(unregister) = *record else { panic!("apiKey 29") };
         assert_eq!(unregister.unknown_tags.iter().collect::<Vec<_>>(), [(9, &[0xca, 0xfe][..])]);
@@ -310,8 +310,8 @@ mod tests {
                 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 2, // topic id
                 1, 1, size, 0, 0, 0, 1, 0, // leader 1 in a wrong size
             ];
-            let Err(ParseError::Body(_, error)) = read(&value) else { panic!("size {size}") };
-            let kind = CursorErrorKind::TagSize { tag: 1, size: size.into(), used };
+            let Err(ParseError::MalformedBody(_, error)) = read(&value) else { panic!("size {size}") };
+            let kind = CursorErrorKind::TagSizeMismatch { tag: 1, size: size.into(), used };
             assert_eq!(error, CursorError { position: 26, kind });
         }
     }

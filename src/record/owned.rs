@@ -34,7 +34,7 @@ pub enum OwnedValue {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Fields {
     pub(super) set: Vec<(String, OwnedValue)>,
-    pub(super) tags: Vec<(u32, Vec<u8>)>,
+    pub(super) raw_tags: Vec<(u32, Vec<u8>)>,
 }
 
 /// Creates an empty set of fields.
@@ -58,8 +58,8 @@ impl Fields {
     }
 
     /// Adds a tagged field as raw bytes, without checking the schema.
-    pub fn tag(mut self, tag: u32, bytes: impl Into<Vec<u8>>) -> Self {
-        self.tags.push((tag, bytes.into()));
+    pub fn raw_tag(mut self, tag: u32, bytes: impl Into<Vec<u8>>) -> Self {
+        self.raw_tags.push((tag, bytes.into()));
         self
     }
 

@@ -52,7 +52,7 @@ pub(crate) fn decode_as_newest<'a>(
 fn matching_fields(target: &schema::Struct, version: i16, source: &Struct<'_>) -> Fields {
     let mut fields = Fields::default();
     for view in source.fields() {
-        let wanted = target.fields_in(version).find(|field| field.name == view.field.name);
+        let wanted = target.fields_in_version(version).find(|field| field.name == view.field.name);
         if let (Some(field), Field::Present(value) | Field::Default(value)) = (wanted, view.value) {
             fields.put(&field.name, to_owned_value(&field.kind, version, value));
         }

@@ -6,19 +6,19 @@ use std::fmt;
 
 /// The tagged fields of a struct that its schema does not know.
 #[derive(Clone, Copy, PartialEq, Eq, Default)]
-pub struct Tags<'a> {
+pub struct UnknownTags<'a> {
     /// The section after its count, known fields included.
     bytes: &'a [u8],
     /// Bit n is set when the schema knows tag n.
-    known: u32,
-    unknown: u32,
+    known_mask: u32,
+    unknown_count: u32,
 }
 
-impl<'a> Tags<'a> {
+impl<'a> UnknownTags<'a> {
     /// Each tag and its bytes, in their order in the record.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (u32, &'a [u8])> + use<'a> {
-        let mut cursor = Cursor::new(if self.unknown == 0 { &[] } else { self.bytes });
-        let known = self.known;
+        let mut cursor = Cursor::new(if self.unknown_count == 0 { &[] } else { self.bytes });
+        let known = self.known_mask;
         std::iter::from_fn(move || {
             let tag = cursor.uvarint().ok()?;
             let size = cursor.uvarint().ok()?;
@@ -28,7 +28,7 @@ impl<'a> Tags<'a> {
     }
 }
 
-impl fmt::Debug for Tags<'_> {
+impl fmt::Debug for UnknownTags<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_map().entries(self.iter()).finish()
     }
@@ -41,10 +41,10 @@ fn is_known(known: u32, tag: u32) -> bool {
 /// Reads the tagged fields at the end of a struct.
 // Kafka: the generated readers accept tags in any order, and the last duplicate wins. We do the same.
 pub(super) struct TagReader {
-    left: u32,
+    remaining_tags: u32,
     start: usize,
-    known: u32,
-    unknown: u32,
+    known_mask: u32,
+    unknown_count: u32,
 }
 
 /// One tagged field, with a cursor limited to its value.
@@ -65,7 +65,7 @@ impl TagReader {
             let kind = CursorErrorKind::UnexpectedEnd { wanted, left: cursor.remaining() as u64 };
             return Err(CursorError { position, kind });
         }
-        Ok(Self { left, start: cursor.position(), known, unknown: 0 })
+        Ok(Self { remaining_tags: left, start: cursor.position(), known_mask: known, unknown_count: 0 })
     }
 
     /// Returns the next known field, reporting unknown ones to `spans`.
@@ -75,16 +75,16 @@ impl TagReader {
         cursor: &mut Cursor<'a>,
         spans: &mut S,
     ) -> CursorResult<Option<Tag<'a>>> {
-        while let Some(left) = self.left.checked_sub(1) {
-            self.left = left;
+        while let Some(left) = self.remaining_tags.checked_sub(1) {
+            self.remaining_tags = left;
             let number = cursor.uvarint()?;
             let size = cursor.uvarint()?;
             let start = cursor.position();
             cursor.take(size as usize)?;
-            if is_known(self.known, number) {
+            if is_known(self.known_mask, number) {
                 return Ok(Some(Tag { number, value: Cursor::at(cursor.bytes_since(0), start) }));
             }
-            self.unknown = self.unknown.saturating_add(1);
+            self.unknown_count = self.unknown_count.saturating_add(1);
             spans.unknown_tag(number, start, cursor.position());
         }
         Ok(None)
@@ -92,7 +92,10 @@ impl TagReader {
 
     /// Reads the section of a struct whose schema defines no tagged fields.
     #[inline(always)]
-    pub(super) fn read_unknown<'a, S: SpanSink>(cursor: &mut Cursor<'a>, spans: &mut S) -> CursorResult<Tags<'a>> {
+    pub(super) fn read_unknown<'a, S: SpanSink>(
+        cursor: &mut Cursor<'a>,
+        spans: &mut S,
+    ) -> CursorResult<UnknownTags<'a>> {
         let mut tags = Self::new(cursor, 0)?;
         while tags.next(cursor, spans)?.is_some() {}
         Ok(tags.finish(cursor))
@@ -100,8 +103,12 @@ impl TagReader {
 
     /// The fields that the schema does not know.
     #[inline(always)]
-    pub(super) fn finish<'a>(self, cursor: &Cursor<'a>) -> Tags<'a> {
-        Tags { bytes: cursor.bytes_since(self.start), known: self.known, unknown: self.unknown }
+    pub(super) fn finish<'a>(self, cursor: &Cursor<'a>) -> UnknownTags<'a> {
+        UnknownTags {
+            bytes: cursor.bytes_since(self.start),
+            known_mask: self.known_mask,
+            unknown_count: self.unknown_count,
+        }
     }
 }
 
@@ -125,13 +132,13 @@ impl<'a> Tag<'a> {
             Err(error) => return Err(error),
         };
         let size = u32::try_from(size).unwrap_or(u32::MAX);
-        Err(CursorError { position, kind: CursorErrorKind::TagSize { tag: self.number, size, used } })
+        Err(CursorError { position, kind: CursorErrorKind::TagSizeMismatch { tag: self.number, size, used } })
     }
 
     /// The error for a known tag that this version does not have.
     // Kafka: the generated readers refuse the record then.
     #[inline]
-    pub(super) fn not_in_version(&self) -> CursorError {
+    pub(super) fn not_in_version_error(&self) -> CursorError {
         self.value.error(CursorErrorKind::TagNotInVersion(self.number))
     }
 }

@@ -35,7 +35,7 @@ impl SpanSink for () {
 /// Counts unknown tagged fields and forwards all events to `inner`.
 pub(super) struct UnknownTagCounter<'s, S> {
     pub(super) inner: &'s mut S,
-    pub(super) unknown: u32,
+    pub(super) unknown_count: u32,
 }
 
 impl<S: SpanSink> SpanSink for UnknownTagCounter<'_, S> {
@@ -53,7 +53,7 @@ impl<S: SpanSink> SpanSink for UnknownTagCounter<'_, S> {
 
     #[inline(always)]
     fn unknown_tag(&mut self, tag: u32, start: usize, end: usize) {
-        self.unknown = self.unknown.saturating_add(1);
+        self.unknown_count = self.unknown_count.saturating_add(1);
         self.inner.unknown_tag(tag, start, end);
     }
 }
@@ -110,7 +110,7 @@ pub(super) fn compact_length(cursor: &mut Cursor<'_>) -> CursorResult<Option<u32
 
 #[inline(always)]
 fn not_null<T>(value: Option<T>, position: usize) -> CursorResult<T> {
-    value.ok_or(CursorError { position, kind: CursorErrorKind::Null })
+    value.ok_or(CursorError { position, kind: CursorErrorKind::UnexpectedNull })
 }
 
 impl<'a> Wire<'a> for Option<&'a [u8]> {
@@ -146,7 +146,7 @@ impl<'a> Text<'a> {
     }
 
     /// Whether the bytes are UTF-8.
-    pub(crate) fn is_valid(self) -> bool {
+    pub(crate) fn is_valid_utf8(self) -> bool {
         std::str::from_utf8(self.0).is_ok()
     }
 
@@ -201,7 +201,7 @@ impl<'a> Wire<'a> for Option<Text<'a>> {
             return Err(CursorError { position, kind: CursorErrorKind::LongString(length) });
         }
         let text = Text(cursor.take(length as usize)?);
-        if S::CHECKS_UTF8 && !text.is_valid() {
+        if S::CHECKS_UTF8 && !text.is_valid_utf8() {
             spans.invalid_utf8(position);
         }
         Ok(Some(text))
@@ -468,6 +468,6 @@ mod tests {
         let fault = <Text<'_>>::read(&mut Cursor::new(&bytes), 0, &mut ()).unwrap_err();
         assert_eq!(fault, CursorError { position: 0, kind: CursorErrorKind::LongString(32768) });
         let null = <Text<'_>>::read(&mut Cursor::new(&[0]), 0, &mut ()).unwrap_err();
-        assert_eq!(null, CursorError { position: 0, kind: CursorErrorKind::Null });
+        assert_eq!(null, CursorError { position: 0, kind: CursorErrorKind::UnexpectedNull });
     }
 }

@@ -251,7 +251,7 @@ impl<'a> NodeRepair<'a> {
     pub fn open(plan: &'a RecoveryPlan, node: i32, dirs: &[PathBuf]) -> Result<Self, Refusal> {
         // Kafka: LogManager.loadLogs skips every directory of the metadata topic, but must be able to parse its name.
         // It knows -stray since 3.7.
-        let suffix = if plan.metadata_version >= levels::CONTROLLERS_REGISTER { "stray" } else { "future" };
+        let suffix = if plan.metadata_version >= levels::CONTROLLER_REGISTRATION { "stray" } else { "future" };
         let id = plan.id();
         let mut open: Vec<_> = plan.disks.iter().enumerate().filter(|(_, disk)| disk.node == node).collect();
         let distinct =

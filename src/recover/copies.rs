@@ -8,7 +8,7 @@ use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::base::problem::{Code, Defect, Severity};
 use crate::diff::{Action, Selection, diff};
 use crate::evidence::{Cluster, Evidence, ForkKind, IncompleteState, LogEnd, Node, first_difference, overlap};
-use crate::image::{Change, Image, Records, State};
+use crate::image::{Change, Image, RecordResolver, State};
 use crate::log::BaseSnapshot;
 use crate::model::{Id, Kind};
 use std::cmp::Reverse;
@@ -75,7 +75,7 @@ fn affects_state(node: &Node, defect: &Defect) -> bool {
             || last.or(defect.location.offset).is_none_or(|offset| offset >= node.log.apply_from()));
     let is_missing = matches!(defect.code, Code::MissingEnd | Code::StateBeforeUnknown | Code::BadArchive);
     let is_serious = defect.severity == Severity::Error || defect.lost.is_some() || defect.code == Code::LeftoverBytes;
-    is_serious && defect.code.is_damage() && (is_in_base || is_replayed || is_missing)
+    is_serious && defect.code.is_data_damage() && (is_in_base || is_replayed || is_missing)
 }
 
 /// The defects that cost a node records, and the records that it has but cannot apply.
@@ -123,13 +123,15 @@ impl<'a> Candidate<'a> {
     fn find_topics(&mut self, dirs: &Dirs<'_>) {
         let image = self.image();
         let unknown = dirs.by_topic.keys().filter(|id| image.topics().by_id(**id).is_none()).count();
-        if let Some(Ok(log)) = (unknown > 0).then(|| self.node.log.reopen(None, BaseSnapshot::History).map(Arc::new)) {
+        if let Some(Ok(log)) =
+            (unknown > 0).then(|| self.node.log.reopen(None, BaseSnapshot::EarliestWithDeleted).map(Arc::new))
+        {
             State::read_with_changes(Arc::clone(&log), &mut |_, change| {
                 if let Change::TopicRemoved { before, configs } = change
                     && dirs.by_topic.contains_key(&before.id())
                     && image.topics().by_id(before.id()).is_none()
                 {
-                    let definition = Definition::new(Records::from_log(&log), before, configs.as_deref());
+                    let definition = Definition::new(RecordResolver::from_log(&log), before, configs.as_deref());
                     self.deleted.insert(before.id(), definition);
                 }
             });

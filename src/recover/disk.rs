@@ -94,7 +94,7 @@ pub(super) fn read_disks(evidence: &Evidence) -> Result<Vec<Disk<'_>>, Refusal> 
                 let message = format!("{}: no meta.properties shows which node this is", dir.path.display());
                 return Err(Reason::Incomplete.refuse(message, "put the node's server.properties beside it"));
             };
-            if dir.omits_messages {
+            if dir.is_copy_without_segments {
                 return Err(unreadable(&dir.path, "this copy lacks the segments of its partitions"));
             }
             disks.push(Disk { node_id, node, dir, summaries: summarize(dir, node.log.options())? });
@@ -114,13 +114,13 @@ fn has_unfinished_repair(dir: &Path, options: &LogOptions) -> bool {
 }
 
 pub(super) fn summarize(dir: &LogDir, options: &LogOptions) -> Result<Vec<PartitionSummary>, Refusal> {
-    if let Err(IdentityError::Unread(reason)) = &dir.identity {
+    if let Err(IdentityError::Unreadable(reason)) = &dir.identity {
         return Err(unreadable(&dir.path.join(META_PROPERTIES), reason));
     }
     let read = |partition: &PartitionDir| {
         let path = dir.path.join(&*partition.name);
         match &partition.topic_id {
-            TopicIdFile::Unread(reason) => Err(unreadable(&path, reason)),
+            TopicIdFile::Unreadable(reason) => Err(unreadable(&path, reason)),
             _ => PartitionSummary::read(&path, options).map_err(|reason| unreadable(&path, reason)),
         }
     };

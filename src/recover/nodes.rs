@@ -9,10 +9,10 @@ use crate::base::bytes::crc32c;
 use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
 use crate::base::text::join_and;
 use crate::evidence::log_dirs::{DirSuffix, registered_dirs};
-use crate::evidence::normalize_id;
+use crate::evidence::normalize_cluster_id;
 use crate::image::Image;
 use crate::kafka::levels;
-use crate::log::{METADATA_DIR, STATIC_VOTERS, ServerProperties};
+use crate::log::{METADATA_DIR, STATIC_VOTERS_KEY, ServerProperties};
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -258,21 +258,21 @@ impl<'a> Nodes<'a> {
             let voters = lists.clone().next().map_or(&logged, |(_, voters)| voters);
             if let Some((file, _)) = lists.find(|(_, own)| own != voters) {
                 let message =
-                    format!("{} has other voters in {STATIC_VOTERS} than the other nodes", file.path.display());
+                    format!("{} has other voters in {STATIC_VOTERS_KEY} than the other nodes", file.path.display());
                 return Err(Reason::Inconsistent.refuse(message, "they would form two quorums: give all the same list"));
             }
             self.controllers.retain(|id| voters.contains(id));
             if self.controllers.len() <= voters.len() / 2 {
                 let message = format!("without {} the static quorum has no majority", join_and(&options.lost));
                 let hint = format!(
-                    "give formatted disks for new voters, or shorten {STATIC_VOTERS} on all nodes and give the files"
+                    "give formatted disks for new voters, or shorten {STATIC_VOTERS_KEY} on all nodes and give the files"
                 );
                 return Err(Reason::WouldNotStart.refuse(message, hint));
             }
             return Ok(());
         }
         if level < DYNAMIC_QUORUM_LEVEL {
-            let message = format!("a quorum without {STATIC_VOTERS} needs metadata.version 3.9 or later");
+            let message = format!("a quorum without {STATIC_VOTERS_KEY} needs metadata.version 3.9 or later");
             return Err(Reason::WouldNotStart.refuse(message, "set the voters in each server.properties"));
         }
         for &id in &self.controllers {
@@ -355,13 +355,14 @@ fn remove_foreign_offsets(disk: &Disk<'_>, plan: &mut DiskPlan) -> Result<(), Re
 
 /// The cluster id of the disks with partitions, or else that of the metadata.
 fn choose_cluster_id(disks: &[Disk<'_>], copies: &Copies<'_>) -> Result<String, Refusal> {
-    let id_of = |disk: &Disk<'_>| normalize_id(disk.dir.properties()?.cluster_id.as_deref()?).map(str::to_owned);
+    let id_of =
+        |disk: &Disk<'_>| normalize_cluster_id(disk.dir.properties()?.cluster_id.as_deref()?).map(str::to_owned);
     let ids: BTreeSet<String> = disks.iter().filter(|disk| !disk.dir.partitions.is_empty()).filter_map(id_of).collect();
     if ids.len() > 1 {
         let message = format!("these disks have partitions of several clusters: {}", ids.iter().join(", "));
         return Err(Reason::Inconsistent.refuse(message, "give the nodes of one cluster"));
     }
-    let logged = || normalize_id(copies.source()?.node.cluster_id()?).map(str::to_owned);
+    let logged = || normalize_cluster_id(copies.source()?.node.cluster_id()?).map(str::to_owned);
     let id = ids.into_iter().next().or_else(logged).or_else(|| disks.iter().find_map(id_of));
     // It is written into a properties file as it is.
     id.filter(|id| id.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\')).ok_or_else(|| {

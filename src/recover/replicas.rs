@@ -164,7 +164,7 @@ impl Placer<'_, '_, '_> {
             return true;
         };
         let recorded = |own: &Replica<'_>| {
-            own.disk.dir.checkpointed.get(&(own.dir.topic().to_owned(), own.dir.partition)).copied()
+            own.disk.dir.checkpointed_offsets.get(&(own.dir.topic().to_owned(), own.dir.partition)).copied()
         };
         let recorded = used.iter().filter(|own| own.dir.suffix.is_none()).filter_map(recorded).max();
         if let Some(end) = recorded.filter(|end| *end > leader.log.end_offset) {

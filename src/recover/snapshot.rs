@@ -46,7 +46,7 @@ pub(super) fn feature_levels(
     let image = copies.image().filter(|image| image.features().metadata_version().is_some() && !is_replaced);
     let (number, others): (i16, BTreeMap<String, i16>) = match (image, &options.release) {
         (Some(image), None) => {
-            let others = image.features().others().map(|(name, level, _)| (name.to_string(), level));
+            let others = image.features().non_metadata_features().map(|(name, level, _)| (name.to_string(), level));
             (image.features().level(METADATA_VERSION), others.collect())
         }
         (None, Some(release)) => {
@@ -68,7 +68,7 @@ pub(super) fn feature_levels(
             );
         }
     };
-    let is_released = number >= levels::MINIMUM_4X && levels::releases().any(|(_, latest)| latest >= number);
+    let is_released = number >= levels::MIN_LEVEL_FOR_4X && levels::releases().any(|(_, latest)| latest >= number);
     let level = levels::level(number)
         .filter(|_| is_released)
         .ok_or_else(|| unsupported(format!("metadata.version {}", LevelText(number))))?;
@@ -76,7 +76,7 @@ pub(super) fn feature_levels(
     {
         return Err(unsupported(format!("the feature {name}")));
     }
-    if copies.image().and_then(Image::migration).is_some_and(|(state, _)| matches!(state, 1 | 2)) {
+    if copies.image().and_then(Image::zk_migration).is_some_and(|(state, _)| matches!(state, 1 | 2)) {
         return Err(unsupported("a migration from ZooKeeper under way".to_owned()));
     }
     if image.is_none() {
@@ -172,7 +172,8 @@ impl Content<'_> {
         let range = |name: &str, min: i16, max: i16| {
             fields().set("Name", name).set("MinSupportedVersion", min).set("MaxSupportedVersion", max)
         };
-        let mut new = record("RegisterBrokerRecord", level.register_broker).set("BrokerId", id).set("Fenced", false);
+        let mut new =
+            record("RegisterBrokerRecord", level.broker_record_version).set("BrokerId", id).set("Fenced", false);
         if level.level >= levels::DIRECTORIES {
             new = new.set("LogDirs", self.nodes.data_dirs(id));
         }
@@ -199,7 +200,7 @@ impl Content<'_> {
     }
 
     fn partition_records(&self, topic: &Definition) -> impl Iterator<Item = RecordBuilder> {
-        let version = self.features.level.partition;
+        let version = self.features.level.partition_record_version;
         topic.partitions.iter().map(move |(number, own)| {
             let new = record("PartitionRecord", version)
                 .set("PartitionId", *number)
@@ -214,7 +215,7 @@ impl Content<'_> {
     }
 
     fn next_producer_id(&self) -> Result<i64, Refusal> {
-        let logged = self.copies.heads.iter().filter_map(|copy| Some(copy.image().producer_ids()?.0));
+        let logged = self.copies.heads.iter().filter_map(|copy| Some(copy.image().next_producer_id()?.0));
         let used = self.nodes.disks.iter().flat_map(|disk| &disk.summaries).filter_map(|log| log.max_producer_id);
         let highest = logged.chain(used).max().unwrap_or(0).max(0);
         highest.checked_add(2 * PRODUCER_ID_MARGIN).map(|next| next - PRODUCER_ID_MARGIN).ok_or_else(|| {
@@ -229,7 +230,7 @@ impl Content<'_> {
     fn unchanged_records(&self, image: &Image, options: &RecoverOptions, notes: &mut Notes) -> Vec<RecordRef> {
         let controllers = image.cluster().controllers().values().filter(|own| !options.lost.contains(&own.id));
         let mut handles: Vec<RecordRef> = controllers.map(|own| own.registration).collect();
-        handles.extend(image.migration().map(|(_, handle)| handle));
+        handles.extend(image.zk_migration().map(|(_, handle)| handle));
         let names: BTreeSet<&str> = self.topics.iter().map(|topic| &*topic.name).collect();
         for (resource, configs) in image.configs().iter() {
             let is_topic = resource.kind == ConfigResourceType::TOPIC.0;

@@ -9,7 +9,7 @@ use super::replicas::{Assignment, Placer};
 use crate::base::ids::{Epoch, Uuid};
 use crate::base::text::{Thousands, counted};
 use crate::evidence::log_dirs::DirSuffix;
-use crate::image::{Image, Records, Resource, Topic};
+use crate::image::{Image, RecordResolver, Resource, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::{Kind, Object, ids};
 use crate::record::MetadataRecord;
@@ -51,7 +51,10 @@ struct Wanted<'a> {
 
 static NO_DIRS: TopicDirs<'static> = BTreeMap::new();
 
-fn read_configs(records: Records<'_>, configs: Option<&BTreeMap<Arc<str>, RecordRef>>) -> BTreeMap<String, String> {
+fn read_configs(
+    records: RecordResolver<'_>,
+    configs: Option<&BTreeMap<Arc<str>, RecordRef>>,
+) -> BTreeMap<String, String> {
     let read = |(key, handle): (&Arc<str>, &RecordRef)| match records.read(*handle)? {
         MetadataRecord::Config(record) => Some((key.to_string(), record.value?.to_str().into_owned())),
         _ => None,
@@ -64,7 +67,11 @@ fn topic_configs<'a>(image: &'a Image, name: &str) -> Option<&'a BTreeMap<Arc<st
 }
 
 impl Definition {
-    pub(super) fn new(records: Records<'_>, topic: &Topic, configs: Option<&BTreeMap<Arc<str>, RecordRef>>) -> Self {
+    pub(super) fn new(
+        records: RecordResolver<'_>,
+        topic: &Topic,
+        configs: Option<&BTreeMap<Arc<str>, RecordRef>>,
+    ) -> Self {
         let partitions = topic.partitions().iter().map(|own| (own.id(), Assignment::new(&records.partition(own))));
         let configs = read_configs(records, configs);
         Self { name: topic.name().to_string(), id: topic.id(), configs, partitions: partitions.collect() }

@@ -10,7 +10,7 @@ pub(crate) mod report;
 mod wrap;
 
 pub(crate) use pages::change::{
-    DELETED_BY_UNKNOWN, action_mark, describe_action, event_summary, event_tone, field_rows,
+    UNKNOWN_DELETER_NOTE, action_mark, describe_action, event_summary, event_tone, field_rows,
 };
 pub use pages::details::details;
 pub(crate) use pages::details::stopped_cluster_note;
@@ -112,7 +112,7 @@ pub struct StyledLine {
 }
 
 /// The columns of the shortest label, and of the longest in a terminal.
-const LABEL_WIDTH: (usize, usize) = (10, 40);
+const LABEL_WIDTH_RANGE: (usize, usize) = (10, 40);
 
 impl Page {
     /// A sentence across the page.
@@ -129,10 +129,10 @@ impl Page {
 
     /// Rows whose texts begin in one column.
     pub fn rows(&mut self, rows: Vec<Row>) {
-        self.indented(2, rows);
+        self.indented_rows(2, rows);
     }
 
-    fn indented(&mut self, indent: usize, rows: Vec<Row>) {
+    fn indented_rows(&mut self, indent: usize, rows: Vec<Row>) {
         if !rows.is_empty() {
             self.blocks.push(Block::Rows(indent, rows));
         }
@@ -208,13 +208,14 @@ fn lay_out_headline(row: &Row, name: &str, width: Option<usize>, lines: &mut Vec
 
 fn lay_out_rows(indent: usize, rows: &[Row], width: Option<usize>, wraps_commands: bool, lines: &mut Vec<StyledLine>) {
     // In a narrow terminal the text needs the room more than the labels do.
-    let max_width = width.map_or(usize::MAX, |width| (width.saturating_mul(2) / 5).clamp(LABEL_WIDTH.0, LABEL_WIDTH.1));
+    let max_width =
+        width.map_or(usize::MAX, |width| (width.saturating_mul(2) / 5).clamp(LABEL_WIDTH_RANGE.0, LABEL_WIDTH_RANGE.1));
     // A pane never cuts a label: a long one gets a line of its own.
     let has_own_line = |row: &Row| wraps_commands && display_width(&escape(&row.label)) > max_width;
     let label =
         |row: &Row| if has_own_line(row) { String::new() } else { elide_middle(&escape(&row.label), max_width) };
     let labels: Vec<String> = rows.iter().map(label).collect();
-    let widest = labels.iter().map(|label| display_width(label)).max().unwrap_or(0).max(LABEL_WIDTH.0);
+    let widest = labels.iter().map(|label| display_width(label)).max().unwrap_or(0).max(LABEL_WIDTH_RANGE.0);
     let taken = widest + indent + 2;
     let room = width.map_or(usize::MAX, |width| width.saturating_sub(taken));
     for (row, label) in rows.iter().zip(labels) {

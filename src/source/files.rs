@@ -25,7 +25,7 @@ pub(crate) enum Files {
 }
 
 /// Where the content of a path is, once overlays are resolved.
-enum Target<'a> {
+enum ResolvedPath<'a> {
     Disk(Cow<'a, Path>),
     Member(&'a Archive, Cow<'a, Path>),
     Memory(&'a [u8]),
@@ -65,17 +65,17 @@ impl Files {
     }
 
     /// Returns a lease on the archive's shared decompression budget or, on disk, on a new budget of `own_budget` bytes.
-    pub(crate) fn lease(&self, own_budget: u64) -> BudgetLease {
+    pub(crate) fn lease_budget(&self, own_budget: u64) -> BudgetLease {
         BudgetLease::new(
             self.archive().map_or_else(|| MemoryBudget::new(own_budget), |archive| archive.budget().clone()),
         )
     }
 
-    fn resolve<'a>(&'a self, path: impl Into<Cow<'a, Path>>) -> Target<'a> {
+    fn resolve<'a>(&'a self, path: impl Into<Cow<'a, Path>>) -> ResolvedPath<'a> {
         let path = path.into();
         match self {
-            Self::Disk => Target::Disk(path),
-            Self::Archive(archive) => Target::Member(archive, path),
+            Self::Disk => ResolvedPath::Disk(path),
+            Self::Archive(archive) => ResolvedPath::Member(archive, path),
             Self::Overlay(base, overlay) => overlay.resolve(base, path),
         }
     }
@@ -94,10 +94,10 @@ impl Files {
     /// Loads a file into `source`, mapping a large one if `mmap` is set. Damage to an archive member is a defect.
     pub(crate) fn open(&self, source: &Source, path: &Path, mmap: bool, defects: &mut Defects) -> Result<BufferId> {
         let content = match self.resolve(path) {
-            Target::Disk(path) => read_or_map(&path, mmap).map(|bytes| (bytes, None)),
-            Target::Member(archive, path) => archive.bytes(&path, None),
-            Target::Memory(content) => Ok((Bytes::Owned(content.into()), None)),
-            Target::Missing => Err(io::ErrorKind::NotFound.into()),
+            ResolvedPath::Disk(path) => read_or_map(&path, mmap).map(|bytes| (bytes, None)),
+            ResolvedPath::Member(archive, path) => archive.bytes(&path, None),
+            ResolvedPath::Memory(content) => Ok((Bytes::Owned(content.into()), None)),
+            ResolvedPath::Missing => Err(io::ErrorKind::NotFound.into()),
         };
         let (bytes, damage) = content.map_err(|error| Error::io(error, path))?;
         if let Some(damage) = damage {
@@ -111,45 +111,47 @@ impl Files {
     pub(crate) fn head(&self, path: &Path, limit: u64) -> io::Result<(Vec<u8>, u64)> {
         let prefix = |bytes: &[u8]| bytes[..limit.min(bytes.len() as u64) as usize].to_vec();
         match self.resolve(path) {
-            Target::Disk(path) => read_range(&path, |_| 0, limit),
-            Target::Member(archive, path) => {
+            ResolvedPath::Disk(path) => read_range(&path, |_| 0, limit),
+            ResolvedPath::Member(archive, path) => {
                 Ok((prefix(&archive.bytes(&path, Some(limit))?.0), archive.size(&path).unwrap_or(0)))
             }
-            Target::Memory(content) => Ok((prefix(content), content.len() as u64)),
-            Target::Missing => Err(io::ErrorKind::NotFound.into()),
+            ResolvedPath::Memory(content) => Ok((prefix(content), content.len() as u64)),
+            ResolvedPath::Missing => Err(io::ErrorKind::NotFound.into()),
         }
     }
 
     /// Returns at most `limit` bytes from the end of a regular file.
     pub(crate) fn tail(&self, path: &Path, limit: usize) -> io::Result<Vec<u8>> {
         match self.resolve(path) {
-            Target::Disk(path) => Ok(read_range(&path, |size| size.saturating_sub(limit as u64), limit as u64)?.0),
-            Target::Member(archive, path) => archive.tail(&path, limit),
-            Target::Memory(content) => Ok(content[content.len().saturating_sub(limit)..].to_vec()),
-            Target::Missing => Err(io::ErrorKind::NotFound.into()),
+            ResolvedPath::Disk(path) => {
+                Ok(read_range(&path, |size| size.saturating_sub(limit as u64), limit as u64)?.0)
+            }
+            ResolvedPath::Member(archive, path) => archive.tail(&path, limit),
+            ResolvedPath::Memory(content) => Ok(content[content.len().saturating_sub(limit)..].to_vec()),
+            ResolvedPath::Missing => Err(io::ErrorKind::NotFound.into()),
         }
     }
 
     /// Opens a regular file for reads at any position, without loading or mapping it.
     pub(crate) fn reader(&self, path: &Path) -> io::Result<FileReader> {
         Ok(match self.resolve(path) {
-            Target::Disk(path) => FileReader::open(&path)?,
-            Target::Member(archive, path) => FileReader::Memory(archive.bytes(&path, None)?.0),
-            Target::Memory(content) => FileReader::Memory(Bytes::Owned(content.into())),
-            Target::Missing => return Err(io::ErrorKind::NotFound.into()),
+            ResolvedPath::Disk(path) => FileReader::open(&path)?,
+            ResolvedPath::Member(archive, path) => FileReader::Memory(archive.bytes(&path, None)?.0),
+            ResolvedPath::Memory(content) => FileReader::Memory(Bytes::Owned(content.into())),
+            ResolvedPath::Missing => return Err(io::ErrorKind::NotFound.into()),
         })
     }
 
     /// What is at a path, following links, and its size in bytes. `None` if nothing is.
     fn stat(&self, path: &Path) -> Option<(EntryKind, u64)> {
         match self.resolve(path) {
-            Target::Disk(path) => path.metadata().ok().map(|m| (EntryKind::new(m.file_type()), m.len())),
-            Target::Member(archive, path) => match archive.size(&path) {
+            ResolvedPath::Disk(path) => path.metadata().ok().map(|m| (EntryKind::new(m.file_type()), m.len())),
+            ResolvedPath::Member(archive, path) => match archive.size(&path) {
                 Some(size) => Some((EntryKind::File, size)),
                 None => archive.is_dir(&path).then_some((EntryKind::Dir, 0)),
             },
-            Target::Memory(content) => Some((EntryKind::File, content.len() as u64)),
-            Target::Missing => None,
+            ResolvedPath::Memory(content) => Some((EntryKind::File, content.len() as u64)),
+            ResolvedPath::Missing => None,
         }
     }
 
@@ -169,13 +171,13 @@ impl Files {
     }
 
     /// Whether the path is something other than a regular file, such as a directory or a pipe.
-    pub(crate) fn is_irregular(&self, path: &Path) -> bool {
+    pub(crate) fn is_non_regular(&self, path: &Path) -> bool {
         self.stat(path).is_some_and(|(kind, _)| kind != EntryKind::File)
     }
 
     /// Whether the path is a symlink on disk. Those in an archive are resolved when it is opened.
     pub(crate) fn is_link(&self, path: &Path) -> bool {
-        matches!(self.resolve(path), Target::Disk(path) if path.is_symlink())
+        matches!(self.resolve(path), ResolvedPath::Disk(path) if path.is_symlink())
     }
 
     /// Whether the path no longer exists, even as a dangling symlink.
@@ -192,11 +194,11 @@ impl Files {
     pub(crate) fn permissions(&self, path: &Path) -> Option<FilePermissions> {
         match self.resolve(path) {
             #[cfg(unix)]
-            Target::Disk(path) => {
+            ResolvedPath::Disk(path) => {
                 use std::os::unix::fs::MetadataExt as _;
                 path.metadata().ok().map(|m| FilePermissions { uid: m.uid(), gid: m.gid(), mode: m.mode() & 0o7777 })
             }
-            Target::Member(archive, path) => archive.permissions(&path),
+            ResolvedPath::Member(archive, path) => archive.permissions(&path),
             _ => None,
         }
     }
@@ -219,7 +221,7 @@ impl Files {
             Self::Overlay(base, overlay) => {
                 let mut entries = match overlay.find(dir) {
                     None => base.entries(dir)?,
-                    Some((Change::Link(files, original), rest)) => {
+                    Some((OverlayEntry::CopyOf(files, original), rest)) => {
                         files.entries(&original.iter().chain(rest).collect::<PathBuf>())?
                     }
                     Some(_) => return Err(io::ErrorKind::NotFound.into()),
@@ -329,47 +331,47 @@ impl FileReader {
 /// Changes that exist only in memory, so that a plan can be tried without touching a disk. A change to a directory
 /// covers everything in it.
 #[derive(Clone, Debug, Default)]
-pub struct Overlay(BTreeMap<PathBuf, Change>);
+pub struct Overlay(BTreeMap<PathBuf, OverlayEntry>);
 
 #[derive(Clone, Debug)]
-enum Change {
+enum OverlayEntry {
     Removed,
-    Link(Files, PathBuf),
+    CopyOf(Files, PathBuf),
     Content(Arc<[u8]>),
 }
 
 impl Overlay {
     pub(crate) fn remove(&mut self, path: &Path) {
-        self.set(path, Change::Removed);
+        self.set(path, OverlayEntry::Removed);
     }
 
     /// Makes `path` a copy of the file or directory `original` in `files`.
-    pub(crate) fn link(&mut self, path: &Path, files: Files, original: &Path) {
-        self.set(path, Change::Link(files, original.into()));
+    pub(crate) fn copy_from(&mut self, path: &Path, files: Files, original: &Path) {
+        self.set(path, OverlayEntry::CopyOf(files, original.into()));
     }
 
     pub(crate) fn write(&mut self, path: &Path, content: Vec<u8>) {
-        self.set(path, Change::Content(content.into()));
+        self.set(path, OverlayEntry::Content(content.into()));
     }
 
-    fn set(&mut self, path: &Path, change: Change) {
+    fn set(&mut self, path: &Path, change: OverlayEntry) {
         self.0.retain(|other, _| !other.starts_with(path));
         self.0.insert(path.into(), change);
     }
 
     /// The change that covers a path, and the rest of the path below it.
-    fn find<'p>(&self, path: &'p Path) -> Option<(&Change, &'p Path)> {
+    fn find<'p>(&self, path: &'p Path) -> Option<(&OverlayEntry, &'p Path)> {
         path.ancestors().find_map(|ancestor| Some((self.0.get(ancestor)?, path.strip_prefix(ancestor).ok()?)))
     }
 
-    fn resolve<'a>(&'a self, base: &'a Files, path: Cow<'a, Path>) -> Target<'a> {
+    fn resolve<'a>(&'a self, base: &'a Files, path: Cow<'a, Path>) -> ResolvedPath<'a> {
         match self.find(&path) {
             None => base.resolve(path),
-            Some((Change::Link(files, original), rest)) => {
+            Some((OverlayEntry::CopyOf(files, original), rest)) => {
                 files.resolve(original.iter().chain(rest).collect::<PathBuf>())
             }
-            Some((Change::Content(content), rest)) if rest == Path::new("") => Target::Memory(content),
-            Some(_) => Target::Missing,
+            Some((OverlayEntry::Content(content), rest)) if rest == Path::new("") => ResolvedPath::Memory(content),
+            Some(_) => ResolvedPath::Missing,
         }
     }
 }
@@ -378,10 +380,10 @@ impl Overlay {
 #[derive(Clone, Debug, Default)]
 pub struct ArchiveCache(Arc<Mutex<CachedArchives>>);
 
-type CachedArchives = BTreeMap<PathBuf, (Version, Arc<Archive>)>;
+type CachedArchives = BTreeMap<PathBuf, (ArchiveFingerprint, Arc<Archive>)>;
 
 /// What makes a cached archive stale: its size and modification time, and the mapping and budget it was read with.
-type Version = (u64, Option<SystemTime>, bool, u64);
+type ArchiveFingerprint = (u64, Option<SystemTime>, bool, u64);
 
 /// Piped input can be read only once, so it is cached for the whole process.
 static PIPE_CACHE: Mutex<Vec<Arc<Archive>>> = Mutex::new(Vec::new());
@@ -398,7 +400,7 @@ impl ArchiveCache {
             return Ok(archive);
         }
         let metadata = path.metadata()?;
-        let version = (metadata.len(), metadata.modified().ok(), options.mmap, options.budget);
+        let version = (metadata.len(), metadata.modified().ok(), options.mmap, options.decompression_budget);
         let mut cached = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         // A stale version is dropped before the new one is read.
         let archive = match cached.remove(path).filter(|(cached, _)| *cached == version) {

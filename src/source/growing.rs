@@ -11,13 +11,13 @@ use std::sync::{Mutex, PoisonError};
 pub(crate) struct GrowingFile {
     file: File,
     /// Its size when it was opened.
-    pub(crate) size: u64,
+    pub(crate) size_at_open: u64,
 }
 
 impl GrowingFile {
     pub(crate) fn open(path: &Path) -> io::Result<Self> {
         let file = File::open(path)?;
-        Ok(Self { size: file.metadata()?.len(), file })
+        Ok(Self { size_at_open: file.metadata()?.len(), file })
     }
 
     /// Whether the file still has these bytes at `position`.
@@ -30,7 +30,7 @@ impl GrowingFile {
 
     /// Creates an empty buffer for [`Self::append_to`].
     pub(crate) fn new_buffer(&self, source: &Source) -> io::Result<BufferId> {
-        let size = usize::try_from(self.size).unwrap_or(usize::MAX);
+        let size = usize::try_from(self.size_at_open).unwrap_or(usize::MAX);
         Ok(source.push(Bytes::Growing(GrowingBuffer::new(MAX_SEGMENT_SIZE, size)?)))
     }
 
@@ -43,7 +43,7 @@ impl GrowingFile {
         ready: impl FnOnce(&[u8]) -> usize,
     ) -> io::Result<usize> {
         let from = source.bytes(buffer).len() as u64;
-        let missing = usize::try_from(self.size.saturating_sub(from)).unwrap_or(usize::MAX);
+        let missing = usize::try_from(self.size_at_open.saturating_sub(from)).unwrap_or(usize::MAX);
         self.file.seek(SeekFrom::Start(from))?;
         match source.buffers.get(buffer.0 as usize) {
             Some(Bytes::Growing(growing)) if growing.remaining() >= missing => growing.append(missing, |spare| {

@@ -43,7 +43,7 @@ const PROMPT_LINES: [&str; 16] = [
 ];
 
 pub(super) fn settings(executor: Executor) -> Settings {
-    Settings { secrets: Secrets::Masked, may_reveal: true, executor, flags: Vec::new(), now: None }
+    Settings { secrets: Secrets::Masked, may_reveal_secrets: true, executor, cli_args: Vec::new(), now: None }
 }
 
 /// Reads a path as the browser does.
@@ -118,7 +118,7 @@ impl HeadlessApp {
     ///
     /// # Panics
     /// When a background task does.
-    pub fn finish(&mut self) -> String {
+    pub fn wait_for_screen(&mut self) -> String {
         while self.model.is_busy() {
             assert!(matches!(self.events.recv(), Ok(Event::TaskDone)), "a background task failed");
             self.model.update(Action::TaskDone);
@@ -132,7 +132,7 @@ impl HeadlessApp {
 pub struct ScriptRunner {
     logs: Vec<LoadedState>,
     /// The keys that are not printable ASCII.
-    keys: Vec<Key>,
+    special_keys: Vec<Key>,
 }
 
 impl ScriptRunner {
@@ -152,7 +152,7 @@ impl ScriptRunner {
             logs.push(loaded);
         }
         let named = BINDINGS.iter().flat_map(|b| b.keys).copied().filter(|key| !matches!(key, Key::Char(_)));
-        Ok(Self { logs, keys: named.chain(UNUSUAL_CHARS.map(Key::Char)).collect() })
+        Ok(Self { logs, special_keys: named.chain(UNUSUAL_CHARS.map(Key::Char)).collect() })
     }
 
     /// Plays bytes as events: printable ASCII and `\n` are those keys, the rest are other keys, the mouse and sizes of
@@ -160,7 +160,7 @@ impl ScriptRunner {
     ///
     /// # Panics
     /// When the browser does, draws outside its screen, or has its cursor where nobody sees it.
-    pub fn play(&self, script: &[u8], every: usize) -> String {
+    pub fn play(&self, script: &[u8], draw_interval: usize) -> String {
         let mut model = Model::new(LoadingState::default(), settings(Executor::Inline), (0, 0));
         self.load(0).map(|action| model.update(action));
         // Most scripts leave the overview at once, so it is not laid out before the first event.
@@ -175,7 +175,7 @@ impl ScriptRunner {
                 4..10 => {
                     Some(Action::Wheel { column: next(200), row: next(40), by: isize::from(byte).saturating_sub(7) })
                 }
-                10..16 => model.action(Key::Enter),
+                10..16 => model.action_for_key(Key::Enter),
                 16..24 => Some(Action::Click { column: next(200), row: next(40), double: byte < 20 }),
                 24..32 => {
                     if let (Mode::Panes, Some(line)) =
@@ -183,23 +183,23 @@ impl ScriptRunner {
                     {
                         model.mode = Mode::Prompt { line: Input::from(*line), hint: None, history_index: 0 };
                     }
-                    model.action(Key::Enter)
+                    model.action_for_key(Key::Enter)
                 }
-                b' '..=b'~' => model.action(Key::Char(byte.into())),
-                _ => self.keys.iter().cycle().nth(byte.into()).and_then(|key| model.action(*key)),
+                b' '..=b'~' => model.action_for_key(Key::Char(byte.into())),
+                _ => self.special_keys.iter().cycle().nth(byte.into()).and_then(|key| model.action_for_key(*key)),
             };
             if let Content::Ready(browser) = &mut model.content {
-                browser.keeps_diagnosis = true;
+                browser.reuses_diagnosis = true;
             }
             // The search for a healthy state is many audits, and then a move like any other.
             let action = action.filter(|action| !matches!(action, Action::Command(Command::LastHealthy)));
             model.update(action.unwrap_or(Action::TaskDone));
             assert!(is_cursor_visible(&model), "the cursor is outside at step {step}");
-            if step.is_multiple_of(every) {
+            if step.is_multiple_of(draw_interval) {
                 screen(&model);
             }
         }
-        let messages = model.message.iter().chain(&model.copied).map(String::as_str);
+        let messages = model.message.iter().chain(&model.copied_texts).map(String::as_str);
         screen(&model).content.iter().map(Cell::symbol).chain(messages).collect()
     }
 
@@ -221,7 +221,7 @@ fn is_cursor_visible(model: &Model) -> bool {
     let (Content::Ready(browser), Some(layout)) = (&model.content, model.layout()) else {
         return true;
     };
-    let list = browser.view().list();
-    let page = list.page(content_area(layout.panels[browser.screen().active]).height.into());
+    let list = browser.active_view().list();
+    let page = list.page_height(content_area(layout.panels[browser.screen().active_panel]).height.into());
     page == 0 || (list.top()..list.top() + page).contains(&list.cursor())
 }

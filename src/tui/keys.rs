@@ -59,8 +59,8 @@ impl fmt::Display for Key {
 pub(crate) enum Command {
     Up,
     Down,
-    HalfUp,
-    HalfDown,
+    HalfPageUp,
+    HalfPageDown,
     PageUp,
     PageDown,
     First,
@@ -70,7 +70,7 @@ pub(crate) enum Command {
     Open,
     Details,
     History,
-    Record,
+    GoToRecord,
     Bytes,
     Configs,
     ShowInTree,
@@ -80,9 +80,9 @@ pub(crate) enum Command {
     NextMatch,
     PreviousMatch,
     Sort,
-    ToggleAll,
+    ToggleShowAll,
     /// To another moment of the log, forward or back.
-    Step(Stride, bool),
+    StepInTime(Stride, bool),
     /// To the last moment at which nothing was wrong.
     LastHealthy,
     /// To the end of the log.
@@ -90,21 +90,21 @@ pub(crate) enum Command {
     /// Zooms the timeline in or out.
     Zoom(bool),
     /// Unfolds or folds an event.
-    Unfold,
+    ToggleFold,
     /// Lists a directory of the tree. It has no key: `cd` and `ls` send it.
-    Expand,
+    ExpandDirectory,
     /// Opens the next node's copy of the metadata.
-    NextCopy,
+    NextNodeCopy,
     /// Sets the mark that other moments are compared with.
     Mark,
     Diff,
     /// Follows the log as it grows.
     Follow,
     /// Shows a tab, by its index.
-    Tab(usize),
+    SelectTab(usize),
     GoTo,
     /// To the next or previous panel.
-    Focus(bool),
+    CycleFocus(bool),
     Back,
     /// Closes what is on top, the browser last.
     Close,
@@ -141,7 +141,7 @@ pub(super) struct Binding {
     pub(super) keys: &'static [Key],
     pub(super) command: Command,
     /// What the footer calls it.
-    pub(super) label: &'static str,
+    pub(super) footer_label: &'static str,
     pub(super) help: &'static str,
 }
 
@@ -152,7 +152,7 @@ const fn bind(
     label: &'static str,
     help: &'static str,
 ) -> Binding {
-    Binding { group, keys, command, label, help }
+    Binding { group, keys, command, footer_label: label, help }
 }
 
 /// The keymap.
@@ -163,12 +163,12 @@ pub(super) const BINDINGS: &[Binding] = {
     use Key as K;
     &[
         bind(Go, &[K::Char(':')], C::GoTo, "go to", "go to a topic, a view or a time; cd, ls, cat, find"),
-        bind(Go, &[K::Tab], C::Focus(true), "next panel", "the next panel, or the details"),
-        bind(Go, &[K::BackTab], C::Focus(false), "previous panel", "the previous panel"),
+        bind(Go, &[K::Tab], C::CycleFocus(true), "next panel", "the next panel, or the details"),
+        bind(Go, &[K::BackTab], C::CycleFocus(false), "previous panel", "the previous panel"),
         bind(Go, &[K::Esc], C::Back, "back", "clear the filter, close the details, or go back"),
         bind(Go, &[K::Char('q')], C::Close, "quit", "close what is on top; in a main view: quit"),
         bind(Go, &[K::Char('?')], C::Help, "help", "the keys that work here; again: all keys"),
-        bind(Go, &[K::Char('C')], C::NextCopy, "next copy", "switch to the next node's copy of the metadata"),
+        bind(Go, &[K::Char('C')], C::NextNodeCopy, "next copy", "switch to the next node's copy of the metadata"),
         bind(Go, &[K::Char('R')], C::Reload, "reload", "reload the files"),
         bind(Go, &[K::Char('$')], C::ShowCommandLine, "command line", "show the equivalent command line"),
         bind(Go, &[K::Char('S')], C::ToggleSecrets, "secrets", "show or mask secrets, if started with --reveal"),
@@ -177,7 +177,7 @@ pub(super) const BINDINGS: &[Binding] = {
         bind(Selection, &[K::Enter], C::Open, "open", "open it; on an event: go to that moment"),
         bind(Selection, &[K::Char('d')], C::Details, "details", "its details; lines with › can be opened"),
         bind(Selection, &[K::Char('H')], C::History, "history", "its history, newest first"),
-        bind(Selection, &[K::Char('r')], C::Record, "record", "go to the record that last changed it"),
+        bind(Selection, &[K::Char('r')], C::GoToRecord, "record", "go to the record that last changed it"),
         bind(Selection, &[K::Char('b')], C::Bytes, "bytes", "the bytes of that record, field by field"),
         bind(Selection, &[K::Char('c')], C::Configs, "configs", "the configs in force, and where they are set"),
         bind(Selection, &[K::Char('t')], C::ShowInTree, "tree", "show it in the tree of kafka-metadata-shell"),
@@ -187,12 +187,24 @@ pub(super) const BINDINGS: &[Binding] = {
         bind(List, &[K::Char('n')], C::NextMatch, "next", "next match"),
         bind(List, &[K::Char('N')], C::PreviousMatch, "previous", "previous match"),
         bind(List, &[K::Char('s')], C::Sort, "sort", "sort by a column; again: reverse"),
-        bind(List, &[K::Char('a')], C::ToggleAll, "all", "show or hide the remaining rows, columns or fields"),
-        bind(List, &[K::Char(' ')], C::Unfold, "unfold", "unfold or fold an event or a directory"),
+        bind(List, &[K::Char('a')], C::ToggleShowAll, "all", "show or hide the remaining rows, columns or fields"),
+        bind(List, &[K::Char(' ')], C::ToggleFold, "unfold", "unfold or fold an event or a directory"),
         bind(Time, &[K::Char('D')], C::Diff, "what changed", "changes since the mark, or those of this event"),
         bind(Time, &[K::Char('m')], C::Mark, "mark", "mark this moment, to compare with D"),
-        bind(Time, &[K::Char('K'), K::ShiftLeft], C::Step(Stride::Batch, false), "earlier", "one change back in time"),
-        bind(Time, &[K::Char('J'), K::ShiftRight], C::Step(Stride::Batch, true), "later", "one change forward in time"),
+        bind(
+            Time,
+            &[K::Char('K'), K::ShiftLeft],
+            C::StepInTime(Stride::Batch, false),
+            "earlier",
+            "one change back in time",
+        ),
+        bind(
+            Time,
+            &[K::Char('J'), K::ShiftRight],
+            C::StepInTime(Stride::Batch, true),
+            "later",
+            "one change forward in time",
+        ),
         bind(Time, &[K::Char('L')], C::LastHealthy, "last healthy", "go to the last healthy state"),
         bind(Time, &[K::Char('E')], C::EndOfLog, "end of log", "back to the end of the log"),
         bind(Time, &[K::Char('+'), K::Char('=')], C::Zoom(true), "zoom in", "zoom into the timeline"),
@@ -202,8 +214,8 @@ pub(super) const BINDINGS: &[Binding] = {
         bind(Move, &[K::Up, K::Char('k')], C::Up, "up", "one line up"),
         bind(Move, &[K::PageDown, K::Ctrl('f')], C::PageDown, "page down", "a page down"),
         bind(Move, &[K::PageUp, K::Ctrl('b')], C::PageUp, "page up", "a page up"),
-        bind(Move, &[K::Ctrl('d')], C::HalfDown, "half down", "half a page down"),
-        bind(Move, &[K::Ctrl('u')], C::HalfUp, "half up", "half a page up"),
+        bind(Move, &[K::Ctrl('d')], C::HalfPageDown, "half down", "half a page down"),
+        bind(Move, &[K::Ctrl('u')], C::HalfPageUp, "half up", "half a page up"),
         bind(Move, &[K::Home, K::Char('g')], C::First, "first", "to the first line"),
         bind(Move, &[K::End, K::Char('G')], C::Last, "last", "to the last line"),
         bind(Move, &[K::Right, K::Char('l')], C::Right, "right", "scroll right; timeline: later; tree: expand"),
@@ -232,7 +244,7 @@ pub(super) fn command(is_typing: bool, key: Key) -> Option<Command> {
     }
     match key {
         Key::Char(c) if is_typing => Some(Command::Edit(InputRequest::InsertChar(c))),
-        Key::Char(digit @ '1'..='9') => Some(Command::Tab(digit as usize - '1' as usize)),
+        Key::Char(digit @ '1'..='9') => Some(Command::SelectTab(digit as usize - '1' as usize)),
         _ => None,
     }
 }
@@ -248,8 +260,8 @@ pub(super) fn line_delta(command: Command, page: usize) -> Option<isize> {
     Some(match command {
         Command::Up => -1,
         Command::Down => 1,
-        Command::HalfUp => -(page / 2).max(1),
-        Command::HalfDown => (page / 2).max(1),
+        Command::HalfPageUp => -(page / 2).max(1),
+        Command::HalfPageDown => (page / 2).max(1),
         Command::PageUp => -(page - 1).max(1),
         Command::PageDown => (page - 1).max(1),
         Command::First => isize::MIN,

@@ -26,7 +26,7 @@ const SHORT_PANEL_HEIGHT: u16 = 14;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Placement {
     /// Beside the view from this width on, taking this percentage. On a narrower screen below, if there is room.
-    Beside { from: u16, percent: u16 },
+    Beside { min_width: u16, width_percent: u16 },
     /// Always below: the rows are wide, and the details explain them.
     Below,
     /// Below, but only on a tall screen.
@@ -37,19 +37,19 @@ pub(super) enum Placement {
 #[derive(Debug)]
 pub(super) struct LayoutRequest {
     /// The lines of content in each panel.
-    pub(super) lines: Vec<usize>,
+    pub(super) panel_lines: Vec<usize>,
     /// The same for the panels that fill spare room.
     pub(super) filler_lines: Vec<usize>,
     /// The same for the details; 0 if there are none.
     pub(super) detail_lines: usize,
-    pub(super) active: usize,
+    pub(super) active_panel: usize,
     /// Whether the panels are those of the overview.
     pub(super) is_dashboard: bool,
-    pub(super) banner: usize,
-    pub(super) placement: Placement,
+    pub(super) banner_lines: usize,
+    pub(super) detail_placement: Placement,
     /// Whether the user opened the details.
     pub(super) details_open: bool,
-    pub(super) with_time: bool,
+    pub(super) has_time_bar: bool,
 }
 
 /// The areas, borders included. A panel of one line shows only its title, and an empty one is hidden.
@@ -63,8 +63,8 @@ pub(super) struct Layout {
     pub(super) panels: Vec<Rect>,
     pub(super) detail: Rect,
     pub(super) fillers: Vec<Rect>,
-    pub(super) time: Rect,
-    pub(super) keys: Rect,
+    pub(super) time_bar: Rect,
+    pub(super) footer: Rect,
 }
 
 /// The content area of a panel.
@@ -84,50 +84,50 @@ impl Layout {
             return None;
         }
         let tabs = u16::from(height >= COMPACT_HEIGHT);
-        let time = if request.with_time { 1 + tabs } else { 0 };
-        let banner = if request.details_open { 0 } else { request.banner.min(usize::from(height / 5)) as u16 };
+        let time = if request.has_time_bar { 1 + tabs } else { 0 };
+        let banner = if request.details_open { 0 } else { request.banner_lines.min(usize::from(height / 5)) as u16 };
         let body = height - 2 - tabs - time - banner;
         let [header, tabs, banner, body, time, keys] =
             Split::vertical([1, tabs, banner, body, time, 1].map(Constraint::Length))
                 .areas(Rect::new(0, 0, width, height));
-        let wanted = request.lines.iter().enumerate().map(|(index, lines)| match lines {
-            0 if index == request.active => boxed(1),
+        let wanted = request.panel_lines.iter().enumerate().map(|(index, lines)| match lines {
+            0 if index == request.active_panel => bordered_height(1),
             0 if !request.is_dashboard => 1,
-            _ => boxed(*lines),
+            _ => bordered_height(*lines),
         });
         let wanted: Vec<u16> = wanted.collect();
-        let filler_heights: Vec<u16> = request.filler_lines.iter().copied().map(boxed).collect();
+        let filler_heights: Vec<u16> = request.filler_lines.iter().copied().map(bordered_height).collect();
         let (area, detail, spare) = split_body(body, wanted.iter().sum(), filler_heights.iter().sum(), request);
         let panels = if request.is_dashboard {
-            dashboard(area, &wanted, request.active)
+            dashboard(area, &wanted, request.active_panel)
         } else {
-            stack(area, &wanted, request.active)
+            stack(area, &wanted, request.active_panel)
         };
         let fillers = split_rows(
             spare,
             distribute(&filler_heights, 0, (0..filler_heights.len()).collect(), 0, spare.height),
             &filler_heights,
         );
-        Some(Self { header, tabs, banner, body, panels, detail, fillers, time, keys })
+        Some(Self { header, tabs, banner, body, panels, detail, fillers, time_bar: time, footer: keys })
     }
 }
 
 /// The height of a panel with its borders; 0 without content.
-fn boxed(lines: usize) -> u16 {
+fn bordered_height(lines: usize) -> u16 {
     if lines == 0 { 0 } else { lines.min(1000) as u16 + 2 }
 }
 
 /// Divides the body into the areas of the panels, the details and the fillers, given the heights that they want.
 fn split_body(body: Rect, wanted: u16, fillers: u16, request: &LayoutRequest) -> (Rect, Rect, Rect) {
-    let details = boxed(request.detail_lines);
-    let is_beside = matches!(request.placement, Placement::Beside { from, .. } if body.width >= from);
+    let details = bordered_height(request.detail_lines);
+    let is_beside = matches!(request.detail_placement, Placement::Beside { min_width: from, .. } if body.width >= from);
     let spare = body.height.saturating_sub(if is_beside { wanted.max(details) } else { wanted + details });
     let spare = if spare < MIN_PANEL_HEIGHT || request.details_open { 0 } else { spare.min(fillers) };
     let height = body.height - spare;
     let [body, spare] = Split::vertical([height, spare].map(Constraint::Length)).areas(body);
-    let panels = match request.placement {
+    let panels = match request.detail_placement {
         _ if request.is_dashboard => height * u16::from(!request.details_open),
-        Placement::Beside { percent, .. } if is_beside => {
+        Placement::Beside { width_percent: percent, .. } if is_beside => {
             let [panels, detail] =
                 Split::horizontal([Constraint::Fill(1), Constraint::Percentage(percent)]).areas(body);
             return (panels, detail, spare);

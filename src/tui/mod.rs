@@ -44,9 +44,9 @@ pub(crate) struct Options {
     /// Whether secrets may be shown: they are masked at first, and a key shows them.
     pub secrets: Secrets,
     pub theme: Theme,
-    pub reading: ReadOptions,
+    pub read_options: ReadOptions,
     /// The same as command-line options, without `--at` and `--reveal`. The key `$` prints them.
-    pub flags: Vec<String>,
+    pub cli_args: Vec<String>,
 }
 
 /// How the browser was left.
@@ -55,7 +55,7 @@ pub(crate) struct Exit {
     /// by it.
     pub signal: Option<i32>,
     /// What was copied, safe for a terminal: not every terminal puts it on the clipboard.
-    pub copied: Vec<String>,
+    pub copied_texts: Vec<String>,
 }
 
 /// Why the browser ended other than by being left.
@@ -108,13 +108,13 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<Exit, BrowseE
     terminal::install_panic_hook();
     let (sender, events) = channel();
     let progress = TaskProgress::default();
-    spawn_load(paths.clone(), None, options.reading.clone(), progress.clone(), sender.clone());
+    spawn_load(paths.clone(), None, options.read_options.clone(), progress.clone(), sender.clone());
     #[cfg(unix)]
     terminal::signals::spawn_listener(sender.clone())?;
     let mut next = match events.recv_timeout(FIRST_FRAME_DELAY) {
         // Report an unreadable path before taking over the screen.
         Ok(Event::Loaded(Err(error))) => return Err(BrowseError::Load(error)),
-        Ok(Event::Terminate(signal)) => return Ok(Exit { signal, copied: Vec::new() }),
+        Ok(Event::Terminate(signal)) => return Ok(Exit { signal, copied_texts: Vec::new() }),
         first => first.ok(),
     };
     let now = SystemTime::now().duration_since(UNIX_EPOCH).ok().and_then(|now| now.as_millis().try_into().ok());
@@ -122,9 +122,9 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<Exit, BrowseE
     terminal::spawn_input_reader(sender.clone());
     let settings = Settings {
         secrets: Secrets::Masked,
-        may_reveal: options.secrets == Secrets::Revealed,
+        may_reveal_secrets: options.secrets == Secrets::Revealed,
         executor: Executor::Background(sender.clone()),
-        flags: options.flags,
+        cli_args: options.cli_args,
         now: now.map(Timestamp),
     };
     let mut model = Model::new(LoadingState { paths: paths.clone(), progress }, settings, screen.size()?);
@@ -151,13 +151,13 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<Exit, BrowseE
                 None => {}
                 Some(Effect::Quit) => break 'browse None,
                 Some(Effect::Load(other_paths, copy)) => {
-                    let mut reading = options.reading.clone();
+                    let mut reading = options.read_options.clone();
                     // They belong to the cluster that was given with them.
                     reading.server_properties.retain(|_| other_paths == paths);
                     spawn_load(other_paths, copy, reading, TaskProgress::default(), sender.clone());
                 }
                 Some(Effect::Suspend) => drop(model.update(screen.suspend()?)),
-                Some(Effect::Copy) => screen.copy(model.copied.last().map_or("", String::as_str))?,
+                Some(Effect::CopyToClipboard) => screen.copy(model.copied_texts.last().map_or("", String::as_str))?,
             }
             // Handle queued events before drawing the next frame.
             next = match MAX_FRAME_DELAY.checked_sub(started.elapsed()) {
@@ -169,10 +169,10 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<Exit, BrowseE
         screen.draw(|frame| frame::draw(&model, options.theme, frame))?;
         next = if model.is_busy() { events.recv_timeout(PROGRESS_INTERVAL).ok() } else { events.recv().ok() };
     };
-    let copied = std::mem::take(&mut model.copied);
+    let copied = std::mem::take(&mut model.copied_texts);
     // The process ends: millions of partitions need not be freed one by one.
     std::mem::forget(model);
-    Ok(Exit { signal, copied })
+    Ok(Exit { signal, copied_texts: copied })
 }
 
 /// Why something could not be read, in one line.
@@ -186,7 +186,7 @@ fn describe_error(error: Error) -> String {
 /// Pastes into the open prompt. Without one the text is dropped, because it would trigger key bindings.
 fn paste(model: &mut Model, text: &str) -> Option<Effect> {
     for c in text.chars().filter(|c| !c.is_control()) {
-        if let Some(action @ Action::Command(Command::Edit(_))) = model.action(Key::Char(c)) {
+        if let Some(action @ Action::Command(Command::Edit(_))) = model.action_for_key(Key::Char(c)) {
             model.update(action);
         }
     }

@@ -82,7 +82,7 @@ impl Progress for TaskProgress {
 
 impl TaskProgress {
     /// None if the task was canceled.
-    pub(super) fn check(&self) -> Option<()> {
+    pub(super) fn check_canceled(&self) -> Option<()> {
         self.advance(0).then_some(())
     }
 

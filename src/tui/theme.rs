@@ -12,13 +12,13 @@ pub(crate) enum Theme {
     #[default]
     Color,
     /// Bold, dim and reversed text only.
-    Plain,
+    Monochrome,
 }
 
 impl Theme {
     /// Adapts a finished frame.
     pub(super) fn apply(self, buffer: &mut Buffer) {
-        if self == Self::Plain {
+        if self == Self::Monochrome {
             buffer.set_style(buffer.area, Style::new().fg(Color::Reset));
         }
     }
@@ -34,7 +34,7 @@ pub(super) const GOOD: Style = Style::new().fg(Color::Green);
 pub(super) const WARNING: Style = Style::new().fg(Color::Yellow);
 pub(super) const ERROR: Style = Style::new().fg(Color::Red);
 /// A replica on a broker that is down.
-pub(super) const DOWN: Style = ERROR.add_modifier(Modifier::CROSSED_OUT);
+pub(super) const BROKER_DOWN: Style = ERROR.add_modifier(Modifier::CROSSED_OUT);
 /// What a filter matched.
 pub(super) const MATCH: Style = ACCENT.add_modifier(Modifier::UNDERLINED);
 /// What the last step in time changed.
@@ -43,18 +43,18 @@ pub(super) const CHANGED: Style = TITLE.add_modifier(Modifier::UNDERLINED);
 /// How much of the focus a pane has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum PaneFocus {
-    None,
+    Unfocused,
     /// The details of its selection have the focus.
-    Details,
-    Own,
+    OnDetails,
+    Focused,
 }
 
 /// The selected row, which keeps the color of its state.
 pub(super) fn selection(status: Status, focus: PaneFocus) -> Style {
     match focus {
-        PaneFocus::None => return TEXT,
-        PaneFocus::Details => return TITLE,
-        PaneFocus::Own => {}
+        PaneFocus::Unfocused => return TEXT,
+        PaneFocus::OnDetails => return TITLE,
+        PaneFocus::Focused => {}
     }
     let color = status.row_style().fg.unwrap_or(Color::Cyan);
     Style::new().fg(color).remove_modifier(Modifier::DIM).add_modifier(Modifier::REVERSED)

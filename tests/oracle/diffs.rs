@@ -238,7 +238,9 @@ fn dropped(moments: &[(PathBuf, i64)]) -> BTreeMap<&'static str, usize> {
     for ((path, end), (state, snapshot)) in moments.iter().zip(kafka_snapshots(moments)) {
         let features = state.image().features();
         let level = features.metadata_version().unwrap().0;
-        let elr = features.others().any(|(name, level, _)| &**name == "eligible.leader.replicas.version" && level > 0);
+        let elr = features
+            .non_metadata_features()
+            .any(|(name, level, _)| &**name == "eligible.leader.replicas.version" && level > 0);
         // Also what the tree does not show of the ten parts.
         let selectors = ["image", "quotas", "scram"];
         for difference in differences(&state, &snapshot, &only(&selectors)) {

@@ -33,9 +33,9 @@ fn live_node_is_followed() {
     let (mut steps, mut snapshots_taken) = (0, 0);
     loop {
         let over = node.is_finished();
-        match followed.advance().unwrap() {
+        match followed.poll_and_apply().unwrap() {
             Some(LiveUpdate::Appended { snapshots, .. }) => snapshots_taken += snapshots.len(),
-            Some(LiveUpdate::Diverged(parted)) => assert!(!parted.is_loss(), "{parted:?}"),
+            Some(LiveUpdate::Diverged(parted)) => assert!(!parted.has_lost_records(), "{parted:?}"),
             None if over => break,
             None => {
                 std::thread::sleep(Duration::from_millis(5));

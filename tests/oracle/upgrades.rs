@@ -177,7 +177,7 @@ fn cluster(random: &mut Random, shapes: &mut BTreeMap<Shape, u32>) -> RandomClus
         if random.percent(10) {
             configured.push(5000);
         }
-        overrides.voters = Some((configured.clone(), VoterSource::Named));
+        overrides.voters = Some((configured.clone(), VoterSource::CommandLine));
     }
     records.push(change);
     if software == Release::new(4, 4) && random.percent(50) {

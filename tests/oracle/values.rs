@@ -92,17 +92,17 @@ fn value(random: &mut Random) -> Vec<u8> {
 fn fields(random: &mut Random, layout: &Struct, version: i16) -> Fields {
     let mut fields = Fields::default();
     for field in &layout.fields {
-        let tagged = field.tagged.contains(version);
+        let tagged = field.tagged_versions.contains(version);
         if !field.versions.contains(version) || tagged && random.percent(40) {
             continue;
         }
-        let null = field.nullable.contains(version) && random.percent(25);
+        let null = field.nullable_versions.contains(version) && random.percent(25);
         let value = if null { OwnedValue::Null } else { owned(random, &field.kind, version) };
         fields = fields.set(&field.name, value);
     }
     if random.percent(10) {
         let count = random.below(5);
-        fields = fields.tag(100, random.bytes(count));
+        fields = fields.raw_tag(100, random.bytes(count));
     }
     fields
 }

@@ -120,7 +120,7 @@ impl Scenario {
         if fault == Fault::TruncatedSnapshot {
             let name = snapshot_name(Offset(records.len().try_into().unwrap()), Epoch(1));
             let snapshot = snapshot(Epoch(1), Timestamp(TIME), Timestamp(TIME), &records[1..late]);
-            fs::write(dir.join(name), snapshot.unfinished()).unwrap();
+            fs::write(dir.join(name), snapshot.finish_without_footer()).unwrap();
         }
     }
 

@@ -12,9 +12,9 @@ use std::{fmt, io};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PermissionDenied {
     /// The ancestor directory that blocks access; `None` if the path itself does.
-    ancestor: Option<PathBuf>,
+    blocking_ancestor: Option<PathBuf>,
     /// Owner and mode.
-    owner: Option<(Owner, u32)>,
+    owner_and_mode: Option<(Owner, u32)>,
 }
 
 /// The user that a file belongs to.
@@ -46,9 +46,9 @@ impl PermissionDenied {
             .find_map(|part| Some((part, owner(&part.metadata().ok()?))))
             .filter(|(part, _)| !part.as_os_str().is_empty());
         let Some((part, owner)) = found else {
-            return Self { ancestor: None, owner: None };
+            return Self { blocking_ancestor: None, owner_and_mode: None };
         };
-        Self { ancestor: (part != path).then(|| part.to_owned()), owner }
+        Self { blocking_ancestor: (part != path).then(|| part.to_owned()), owner_and_mode: owner }
     }
 
     /// What to do about it.
@@ -58,11 +58,11 @@ impl PermissionDenied {
 
 impl fmt::Display for PermissionDenied {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.ancestor {
+        match &self.blocking_ancestor {
             Some(ancestor) => write!(f, "permission denied at {}", ancestor.display())?,
             None => f.write_str("permission denied")?,
         }
-        match &self.owner {
+        match &self.owner_and_mode {
             Some((owner, mode)) => write!(f, " (owner {owner}, mode {mode:04o})"),
             None => Ok(()),
         }

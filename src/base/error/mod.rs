@@ -97,7 +97,7 @@ pub enum ErrorKind {
     NoMetadata,
     /// Several metadata directories are available and the command takes one.
     #[error("found {} metadata directories; choose one", .dirs.len())]
-    SeveralMetadata {
+    MultipleMetadataDirs {
         /// The candidates.
         dirs: Vec<PathBuf>,
         /// Directories that the current user cannot list, which may contain more.
@@ -116,7 +116,7 @@ pub enum ErrorKind {
     Schema(String),
     /// A path does not exist in the tree.
     #[error("no such entry: {0}")]
-    NoSuchNode(String),
+    NoSuchTreeNode(String),
     /// Invalid or conflicting command-line arguments.
     #[error("{0}")]
     Usage(String),
@@ -146,7 +146,7 @@ impl Error {
     }
 
     /// Returns the details if this is a permission error.
-    pub(crate) fn denied(&self) -> Option<&PermissionDenied> {
+    pub(crate) fn as_permission_denied(&self) -> Option<&PermissionDenied> {
         match &self.kind {
             ErrorKind::Denied(denied) => Some(denied),
             _ => None,

@@ -406,7 +406,7 @@ impl Code {
 
     /// Whether the code means that bytes or records are damaged, lost or not understood, as opposed to a problem in a
     /// readable state, in the log directories or between nodes. `--strict` depends on this.
-    pub(crate) fn is_damage(self) -> bool {
+    pub(crate) fn is_data_damage(self) -> bool {
         let is_harmless = matches!(
             self,
             Self::HistoryMissing

@@ -40,8 +40,8 @@ impl Problem {
     }
 
     /// Sets what Kafka does.
-    pub(crate) fn kafka(self, behavior: impl Into<String>) -> Self {
-        Self { defect: self.defect.kafka(behavior), ..self }
+    pub(crate) fn kafka_behavior(self, behavior: impl Into<String>) -> Self {
+        Self { defect: self.defect.kafka_behavior(behavior), ..self }
     }
 
     /// Sets what Kafka does at a start, as a value and as a phrase that completes "Kafka ...".
@@ -50,8 +50,8 @@ impl Problem {
     }
 
     /// Sets the expected and the actual value.
-    pub(crate) fn values(self, expected: impl ToString, found: impl ToString) -> Self {
-        Self { defect: self.defect.values(expected, found), ..self }
+    pub(crate) fn expected_found(self, expected: impl ToString, found: impl ToString) -> Self {
+        Self { defect: self.defect.expected_found(expected, found), ..self }
     }
 
     /// Sets the data that is lost.
@@ -114,9 +114,9 @@ pub struct Consequence {
     /// What happens to them.
     pub kind: ConsequenceKind,
     /// How many they are.
-    pub partitions: u64,
+    pub partition_count: u64,
     /// The first affected partition, if known.
-    pub first: Option<String>,
+    pub first_partition: Option<String>,
 }
 
 /// What a problem does to partitions.
@@ -125,9 +125,9 @@ pub enum ConsequenceKind {
     /// They have no leader.
     Offline,
     /// They are below min.insync.replicas, and refuse writes with acks=all.
-    TooFewInSync,
+    UnderMinIsr,
     /// They have replicas that are out of sync.
-    OutOfSync,
+    UnderReplicated,
     /// Their leader is fenced or not registered.
     LeaderDown,
     /// They have fewer replicas than min.insync.replicas.
@@ -137,7 +137,7 @@ pub enum ConsequenceKind {
     /// Their directories would be renamed to `-stray`.
     MarkedStray,
     /// Some of a rule's partitions, counted under a label that only people read.
-    Group(&'static str),
+    Custom(&'static str),
 }
 
 impl ConsequenceKind {
@@ -145,13 +145,13 @@ impl ConsequenceKind {
     pub fn label(self) -> &'static str {
         match self {
             Self::Offline => "offline",
-            Self::TooFewInSync => "too few in sync",
-            Self::OutOfSync => "out of sync",
+            Self::UnderMinIsr => "too few in sync",
+            Self::UnderReplicated => "out of sync",
             Self::LeaderDown => "led by it",
             Self::TooFewReplicas => "too few replicas",
             Self::ReplicaDown => "a replica is down",
             Self::MarkedStray => "may become strays",
-            Self::Group(label) => label,
+            Self::Custom(label) => label,
         }
     }
 }
@@ -215,7 +215,7 @@ impl Fix {
     }
 
     /// Sets the brokers that it starts.
-    pub(crate) fn starting(self, brokers: impl IntoIterator<Item = NodeId>) -> Self {
+    pub(crate) fn starting_brokers(self, brokers: impl IntoIterator<Item = NodeId>) -> Self {
         Self { starts_brokers: brokers.into_iter().collect(), ..self }
     }
 

@@ -6,14 +6,14 @@ use super::Code;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Help {
     pub meaning: &'static str,
-    pub kafka: &'static str,
+    pub kafka_behavior: &'static str,
     pub advice: &'static str,
     /// Additional advice for when there are other controllers. May be empty.
     pub quorum_advice: &'static str,
 }
 
 const fn help(meaning: &'static str, kafka: &'static str, advice: &'static str) -> Help {
-    Help { meaning, kafka, advice, quorum_advice: "" }
+    Help { meaning, kafka_behavior: kafka, advice, quorum_advice: "" }
 }
 
 impl Help {
@@ -27,39 +27,42 @@ impl Help {
     }
 }
 
-const DAMAGED: &str = "The bytes changed after they were written: a bad disk, a bad copy, or an edited file.";
+const BYTES_CHANGED: &str = "The bytes changed after they were written: a bad disk, a bad copy, or an edited file.";
 const KAFKA_TRUNCATES: &str =
     "At start Kafka truncates the segment there and deletes all later ones. A damaged snapshot stops the node.";
 const KAFKA_STOPS: &str = "Kafka stops reading at this batch: no node starts on this log.";
 const SAVE_COPY: &str = "Save a copy of the metadata directory before the node starts.";
 const FETCH_FROM_LEADER: &str = "If the other controllers have a leader, move the metadata directory away and start the node: it copies the \
                     log. If they have none, start the other voters first, and never a voter with an empty directory.";
-const NOT_DECODED: &str = "No node starts with this record in its log, and a running node stops when it fetches it.";
-const SAME_RELEASE: &str = "Start the release that wrote the record.";
-const ALL_HAVE_IT: &str = "All controllers have the record in their logs, so it does not help to format one of them.";
-const NO_TARGET: &str =
+const NO_NODE_STARTS: &str = "No node starts with this record in its log, and a running node stops when it fetches it.";
+const START_SAME_RELEASE: &str = "Start the release that wrote the record.";
+const FORMATTING_WONT_HELP: &str =
+    "All controllers have the record in their logs, so it does not help to format one of them.";
+const EARLIER_RECORD_MISSING: &str =
     "An earlier record is missing or damaged, or a controller wrote one that it should not have written.";
 const STOPS_CONTROLLERS: &str =
     "A controller stops at this record each time that it reads it. Brokers skip it and continue.";
-const KEEP_ONE: &str = "Compare the copies of all controllers with `kraftlens compare`, and keep one that lacks the record. If \
+const KEEP_CLEAN_COPY: &str = "Compare the copies of all controllers with `kraftlens compare`, and keep one that lacks the record. If \
                         all have it, do not format a controller, because that does not help.";
-const MIXED: &str = "Check whether files from two copies were mixed.";
-const COMPARE: &str = "Compare the copies of all controllers with `kraftlens compare` before any of them starts.";
-const ALL_NODES: &str =
+const CHECK_MIXED_COPIES: &str = "Check whether files from two copies were mixed.";
+const COMPARE_COPIES: &str =
+    "Compare the copies of all controllers with `kraftlens compare` before any of them starts.";
+const AUDIT_ALL_NODES: &str =
     "Start no node yet. Run `kraftlens audit` on the directories of all nodes together, and follow its plan.";
-const ODD: &str = "It is readable, but Kafka does not write it this way. Another program created or edited the file.";
-const READS: &str = "Kafka reads it like any other.";
-const NOTHING: &str = "Nothing needs to be done.";
-const STRAY: &str =
+const NOT_WRITTEN_BY_KAFKA: &str =
+    "It is readable, but Kafka does not write it this way. Another program created or edited the file.";
+const KAFKA_READS_NORMALLY: &str = "Kafka reads it like any other.";
+const NO_ACTION_NEEDED: &str = "Nothing needs to be done.";
+const RENAMES_TO_STRAY: &str =
     "A broker renames the directory to -stray at start and does not serve it. Releases before 3.7 may delete it.";
 const SAVE_FIRST: &str = "Copy the directory before the broker starts, if its data matters.";
-const REFUSES: &str = "Kafka refuses to start.";
+const REFUSES_TO_START: &str = "Kafka refuses to start.";
 
 impl Code {
     /// The detailed explanation; `None` for audit rules, which provide their own.
     pub(crate) fn help(self) -> Option<Help> {
         Some(match self {
-            Self::CrcMismatch => help(DAMAGED, KAFKA_TRUNCATES, SAVE_COPY).quorum_advice(FETCH_FROM_LEADER),
+            Self::CrcMismatch => help(BYTES_CHANGED, KAFKA_TRUNCATES, SAVE_COPY).quorum_advice(FETCH_FROM_LEADER),
             Self::TruncatedBatch => help(
                 "The process or the machine stopped during a write, or the copy was taken from a running node.",
                 "Kafka truncates the partial batch at startup.",
@@ -68,7 +71,7 @@ impl Code {
             Self::ZeroTail => help(
                 "The file system had reserved the space, and the data was not written before a crash or a power cut.",
                 "Kafka truncates the zero bytes at startup.",
-                NOTHING,
+                NO_ACTION_NEEDED,
             )
             .quorum_advice("The node fetches the missing records from the leader."),
             Self::NotABatch => {
@@ -78,14 +81,16 @@ impl Code {
             Self::UnsupportedMagic => help("The file is damaged, or it is not a metadata log.", KAFKA_STOPS, SAVE_COPY)
                 .quorum_advice(FETCH_FROM_LEADER),
             Self::BadCompression | Self::BadRecordFrame | Self::RecordCountMismatch => {
-                help(DAMAGED, KAFKA_STOPS, SAVE_COPY).quorum_advice(FETCH_FROM_LEADER)
+                help(BYTES_CHANGED, KAFKA_STOPS, SAVE_COPY).quorum_advice(FETCH_FROM_LEADER)
             }
             Self::BatchTooLarge => help(
                 "kraftlens limits decompression, because a small file could fill the memory.",
                 "Kafka has no such limit.",
                 "Give a higher --max-batch if you trust the file.",
             ),
-            Self::UnexpectedRecordForm => help(ODD, KAFKA_STOPS, SAVE_COPY).quorum_advice(FETCH_FROM_LEADER),
+            Self::UnexpectedRecordForm => {
+                help(NOT_WRITTEN_BY_KAFKA, KAFKA_STOPS, SAVE_COPY).quorum_advice(FETCH_FROM_LEADER)
+            }
             Self::OffsetGap => help(
                 "A segment was deleted, truncated, or left out of the copy.",
                 "Kafka opens the log and skips the missing records. If no record follows them, the node hangs.",
@@ -98,15 +103,15 @@ impl Code {
                 "Move away what belongs to another copy before the node starts.",
             ),
             Self::MisnumberedBatch => {
-                help(DAMAGED, "Kafka refuses to start, or reads the records at the wrong offsets.", SAVE_COPY)
+                help(BYTES_CHANGED, "Kafka refuses to start, or reads the records at the wrong offsets.", SAVE_COPY)
                     .quorum_advice(FETCH_FROM_LEADER)
             }
             Self::EpochDecreases => help(
                 "Epochs only increase, so two different logs were spliced together.",
                 "Kafka opens the log without an error.",
-                MIXED,
+                CHECK_MIXED_COPIES,
             )
-            .quorum_advice(COMPARE),
+            .quorum_advice(COMPARE_COPIES),
             Self::NameMismatch => help(
                 "The file was renamed, or copied under the name of another one.",
                 "Kafka uses the name. It refuses to start when the offsets are too far from it.",
@@ -118,9 +123,8 @@ impl Code {
                 "Do not delete older snapshots: one of them may hold more.",
             )
             .quorum_advice(FETCH_FROM_LEADER),
-            Self::NoHeader => {
-                help(DAMAGED, "The node stops while it loads the snapshot.", SAVE_COPY).quorum_advice(FETCH_FROM_LEADER)
-            }
+            Self::NoHeader => help(BYTES_CHANGED, "The node stops while it loads the snapshot.", SAVE_COPY)
+                .quorum_advice(FETCH_FROM_LEADER),
             Self::HistoryMissing => help(
                 "The segment was opened by itself, and what was before it is in other files.",
                 "Kafka never reads one segment alone.",
@@ -129,7 +133,7 @@ impl Code {
             Self::StateBeforeUnknown => help(
                 "The log begins later than the newest snapshot ends, or the snapshots were left out of the copy: only \
                  Kafka's own user may read them.",
-                REFUSES,
+                REFUSES_TO_START,
                 "Look for the snapshots in the original directory.",
             )
             .quorum_advice(FETCH_FROM_LEADER),
@@ -176,25 +180,25 @@ impl Code {
             ),
             Self::UnreadableFile => help(
                 "The disk has an error, or the file has the wrong owner or permissions.",
-                REFUSES,
+                REFUSES_TO_START,
                 "Check the system log for disk errors, and check the file's owner and permissions.",
             ),
             Self::NotPermitted => help(
                 "You do not have permission to read the file. Kafka runs as another user and may be unaffected.",
-                READS,
+                KAFKA_READS_NORMALLY,
                 "Run kraftlens as the user that Kafka runs as, or with sudo.",
             ),
             Self::LeaderChangeMismatch => help(
                 "An epoch has one leader, and begins with its record. Parts of two logs were put together, or a node \
                  led that was not elected.",
                 "Kafka does not check it at start.",
-                MIXED,
+                CHECK_MIXED_COPIES,
             )
-            .quorum_advice(COMPARE),
+            .quorum_advice(COMPARE_COPIES),
             Self::SideFileMismatch => help(
                 "The file is older than the log, or from another copy.",
                 "Kafka usually keeps the file and trusts it.",
-                MIXED,
+                CHECK_MIXED_COPIES,
             )
             .quorum_advice("If they have a leader, the node can fetch everything from it."),
             Self::BadArchive => help(
@@ -209,14 +213,16 @@ impl Code {
             ),
             Self::BadSideFile => help(
                 "The disk was full, or the machine lost power while the file was written.",
-                REFUSES,
+                REFUSES_TO_START,
                 "Recreate meta.properties from the node's other log directories. Remove quorum-state only while the \
                  other voters have a leader: without it the node may vote twice.",
             ),
-            Self::BadFrame | Self::BadRecord | Self::LeftoverBytes => {
-                help("The record is damaged, or a release wrote it in a nonstandard format.", NOT_DECODED, SAME_RELEASE)
-                    .quorum_advice(ALL_HAVE_IT)
-            }
+            Self::BadFrame | Self::BadRecord | Self::LeftoverBytes => help(
+                "The record is damaged, or a release wrote it in a nonstandard format.",
+                NO_NODE_STARTS,
+                START_SAME_RELEASE,
+            )
+            .quorum_advice(FORMATTING_WONT_HELP),
             Self::PreviewFrame => help(
                 "Kafka 2.8 wrote this log, when KRaft was a preview.",
                 "No later release reads it.",
@@ -224,56 +230,58 @@ impl Code {
             ),
             Self::UnknownRecordType | Self::UnknownRecordVersion => help(
                 "A newer or patched Kafka wrote the record.",
-                NOT_DECODED,
+                NO_NODE_STARTS,
                 "Start the release that wrote the record. To read it here, give its kafka-metadata jar with --schema.",
             ),
             Self::UnknownTag => help(
                 "A newer or patched Kafka wrote the field.",
                 "Kafka ignores the field, and leaves it out of the next snapshot.",
-                NOTHING,
+                NO_ACTION_NEEDED,
             ),
             Self::BadUtf8 => help(
-                DAMAGED,
+                BYTES_CHANGED,
                 "Kafka reads the text with replacement characters.",
                 "Find out who gave the object this name, and give it another one.",
             ),
             Self::MisplacedRecord => help(
                 "Another program wrote the file, or parts of two files were put together.",
                 "Kafka applies the record like any other.",
-                MIXED,
+                CHECK_MIXED_COPIES,
             )
-            .quorum_advice(COMPARE),
-            Self::BadControlRecord => help(DAMAGED, KAFKA_STOPS, SAVE_COPY).quorum_advice(FETCH_FROM_LEADER),
+            .quorum_advice(COMPARE_COPIES),
+            Self::BadControlRecord => help(BYTES_CHANGED, KAFKA_STOPS, SAVE_COPY).quorum_advice(FETCH_FROM_LEADER),
             Self::UnknownTopic
             | Self::UnknownPartition
             | Self::UnknownBroker
             | Self::UnknownController
             | Self::UnknownAcl
-            | Self::RemovesNothing => help(NO_TARGET, STOPS_CONTROLLERS, SAVE_COPY).quorum_advice(KEEP_ONE),
+            | Self::RemovesNothing => {
+                help(EARLIER_RECORD_MISSING, STOPS_CONTROLLERS, SAVE_COPY).quorum_advice(KEEP_CLEAN_COPY)
+            }
             Self::BrokerEpochMismatch => help(
                 "The record was meant for an earlier or later registration of the broker.",
                 STOPS_CONTROLLERS,
                 SAVE_COPY,
             )
-            .quorum_advice(KEEP_ONE),
+            .quorum_advice(KEEP_CLEAN_COPY),
             Self::DuplicateTopicName | Self::DuplicateTopicId => help(
                 "Two controllers led at once, or parts of two logs were put together.",
                 "A controller stops at the second record. Brokers keep both topics, but find only one by name.",
                 SAVE_COPY,
             )
-            .quorum_advice(KEEP_ONE),
+            .quorum_advice(KEEP_CLEAN_COPY),
             Self::InvalidValue | Self::DirectoryCountMismatch => help(
                 "The record is damaged, or a controller wrote what it should not have written.",
                 STOPS_CONTROLLERS,
                 SAVE_COPY,
             )
-            .quorum_advice(KEEP_ONE),
+            .quorum_advice(KEEP_CLEAN_COPY),
             Self::BadTransaction => help(
                 "A transaction began inside another one, or ended without a beginning.",
                 STOPS_CONTROLLERS,
                 SAVE_COPY,
             )
-            .quorum_advice(KEEP_ONE),
+            .quorum_advice(KEEP_CLEAN_COPY),
             Self::AbortedTransactionReturns => help(
                 "Records follow the end of an aborted transaction in one batch.",
                 "Controllers drop the aborted records. Brokers apply them, so the two disagree.",
@@ -282,7 +290,7 @@ impl Code {
             Self::OpenTransaction => help(
                 "The controller stopped in the middle, or the copy was taken from a running node.",
                 "The next active controller aborts the transaction.",
-                NOTHING,
+                NO_ACTION_NEEDED,
             ),
             Self::DecommissionedVoter => help(
                 "The controller was decommissioned but still votes.",
@@ -322,19 +330,19 @@ impl Code {
             ),
             Self::IdentityMismatch => help(
                 "A disk of another node or another cluster is mounted here, or meta.properties was copied.",
-                REFUSES,
+                REFUSES_TO_START,
                 "Mount the right disk. Do not change the cluster.id of a disk whose data you need.",
             ),
             Self::NoIdentity => help(
                 "The file meta.properties was deleted, or left out of the copy.",
-                REFUSES,
+                REFUSES_TO_START,
                 "Write it again with version=1 and the node.id, cluster.id and directory.id of the registration. Do not \
                  format the directory.",
             ),
             Self::NoDirectoryId => help(
                 "A release before 3.7 formatted the directory.",
                 "A newer broker adds a directory.id at start.",
-                NOTHING,
+                NO_ACTION_NEEDED,
             ),
             Self::UnregisteredNode => help(
                 "The node is new, was unregistered, or belongs to another cluster.",
@@ -368,19 +376,19 @@ impl Code {
             ),
             Self::RecreatedTopic => help(
                 "The topic was deleted while the broker was down, and another one has its name now.",
-                STRAY,
+                RENAMES_TO_STRAY,
                 SAVE_FIRST,
             ),
             Self::OrphanDirectory => help(
                 "The topic was deleted while the broker was down, or the disk is from another cluster.",
-                STRAY,
+                RENAMES_TO_STRAY,
                 SAVE_FIRST,
             ),
             Self::NotAReplica => {
-                help("The replica was moved to another broker while this one was down.", STRAY, SAVE_FIRST)
+                help("The replica was moved to another broker while this one was down.", RENAMES_TO_STRAY, SAVE_FIRST)
             }
             Self::NoTopicId => {
-                help("The file partition.metadata was deleted, or left out of the copy.", STRAY, SAVE_FIRST)
+                help("The file partition.metadata was deleted, or left out of the copy.", RENAMES_TO_STRAY, SAVE_FIRST)
             }
             Self::MisnamedDirectory => help(
                 "Somebody renamed the directory, or copied partition.metadata from another one.",
@@ -390,7 +398,7 @@ impl Code {
             Self::WrongDirectory => help(
                 "The replica was moved from disk to disk by hand.",
                 "The broker opens it here, and reports the directory to the controllers.",
-                NOTHING,
+                NO_ACTION_NEEDED,
             ),
             Self::StrayDirectory => help(
                 "The broker found a directory that the metadata did not have, and renamed it.",
@@ -405,7 +413,7 @@ impl Code {
             ),
             Self::UnreadableDirectory => help(
                 "You do not have permission to read the directory, or it is a broken link.",
-                READS,
+                KAFKA_READS_NORMALLY,
                 "Run kraftlens as the user that Kafka runs as, or with sudo.",
             ),
             Self::MetadataBehindData => help(
@@ -431,7 +439,7 @@ impl Code {
             Self::SplitBrain => help(
                 "Two groups of nodes each had a leader, usually after controller.quorum.voters was changed on some of them.",
                 "The side that loses the next election loses its topics: brokers rename their partitions to -stray.",
-                ALL_NODES,
+                AUDIT_ALL_NODES,
             ),
             Self::ReformattedVoter => help(
                 "A controller lost its disk, often one on temporary storage, and was formatted again.",
@@ -446,27 +454,27 @@ impl Code {
             Self::UncommittedTail => help(
                 "A leader wrote records that no majority fetched before another one was elected.",
                 "The node truncates them when it follows the new leader.",
-                NOTHING,
+                NO_ACTION_NEEDED,
             ),
             Self::HarmlessFork => help(
                 "The first voter ran alone, and the others then elected a leader for the same epoch.",
                 "Kafka does not notice, and all nodes have the same state.",
-                NOTHING,
+                NO_ACTION_NEEDED,
             ),
             Self::UnconnectedLogs => help(
                 "One copy ends before the other begins, so nothing proves that they have the same history.",
                 "The node that is behind fetches a snapshot from the leader.",
-                NOTHING,
+                NO_ACTION_NEEDED,
             ),
             Self::DamagedHeader => help(
-                DAMAGED,
+                BYTES_CHANGED,
                 "The CRC covers neither the offset nor the epoch, so the node can win an election and truncate the intact logs.",
-                ALL_NODES,
+                AUDIT_ALL_NODES,
             ),
             Self::RecordsAtRisk => help(
                 "Most voters are behind, or have new disks, or were restored from a backup.",
                 "If they elect a leader among themselves, the other nodes truncate their logs to match it.",
-                ALL_NODES,
+                AUDIT_ALL_NODES,
             ),
             Self::TooFewVoters => help(
                 "A leader needs the votes of a majority. In a dynamic quorum only the disk that a voter registered has its vote.",
@@ -481,7 +489,7 @@ impl Code {
             Self::StandaloneVoter => help(
                 "The node was formatted with --standalone, which is only for the first voter of a new cluster.",
                 "It elects itself with an empty log, and a healthy voter that follows it truncates its own.",
-                ALL_NODES,
+                AUDIT_ALL_NODES,
             ),
             Self::NeverElected => help(
                 "The controllers cannot reach or authenticate each other.",
@@ -500,7 +508,7 @@ impl Code {
             ),
             Self::TwoMetadataLogs => help(
                 "metadata.log.dir was changed, and the old metadata directory stayed.",
-                REFUSES,
+                REFUSES_TO_START,
                 "Keep the newer one in metadata.log.dir. Move the other __cluster_metadata-0 away, and nothing else.",
             ),
             Self::VoterListsDiffer => help(

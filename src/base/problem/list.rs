@@ -6,7 +6,7 @@ use std::collections::HashMap;
 use std::path::Path;
 
 /// Defects grouped by file. Those without a file are under `None`.
-pub(crate) type ByFile<'a> = HashMap<Option<&'a Path>, Vec<&'a Defect>>;
+pub(crate) type DefectsByFile<'a> = HashMap<Option<&'a Path>, Vec<&'a Defect>>;
 
 /// What the readers found.
 pub type Defects = BoundedList<Defect>;
@@ -21,19 +21,23 @@ pub struct BoundedList<T> {
     stored: Vec<T>,
     counts: std::collections::BTreeMap<(Code, Severity), u64>,
     /// The size of the stored problems.
-    bytes: usize,
+    stored_bytes: usize,
 }
 
 impl<T> Default for BoundedList<T> {
     fn default() -> Self {
-        Self { stored: Vec::new(), counts: Default::default(), bytes: 0 }
+        Self { stored: Vec::new(), counts: Default::default(), stored_bytes: 0 }
     }
 }
 
 impl Defects {
     /// The same list as problems.
     pub(crate) fn convert<T: From<Defect>>(self) -> BoundedList<T> {
-        BoundedList { stored: self.stored.into_iter().map(T::from).collect(), counts: self.counts, bytes: self.bytes }
+        BoundedList {
+            stored: self.stored.into_iter().map(T::from).collect(),
+            counts: self.counts,
+            stored_bytes: self.stored_bytes,
+        }
     }
 }
 
@@ -48,13 +52,13 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
     const MAX_OVER_BUDGET_SIZE: usize = 2 << 10;
 
     pub(crate) fn push(&mut self, problem: T) {
-        let count = self.counts.entry(problem.borrow().kind()).or_default();
+        let count = self.counts.entry(problem.borrow().code_and_severity()).or_default();
         *count += 1;
         let bytes = problem.borrow().memory_size();
-        let fits = self.bytes + bytes <= Self::MAX_STORED_BYTES;
+        let fits = self.stored_bytes + bytes <= Self::MAX_STORED_BYTES;
         let is_guaranteed = *count <= Self::MIN_STORED && bytes <= Self::MAX_OVER_BUDGET_SIZE;
         if *count <= Self::MAX_STORED && (fits || is_guaranteed) {
-            self.bytes += bytes;
+            self.stored_bytes += bytes;
             self.stored.push(problem);
         }
     }
@@ -63,7 +67,7 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
     pub fn extend(&mut self, other: Self) {
         let mut uncounted = other.counts;
         for problem in other.stored {
-            if let Some(count) = uncounted.get_mut(&problem.borrow().kind()) {
+            if let Some(count) = uncounted.get_mut(&problem.borrow().code_and_severity()) {
                 *count = count.saturating_sub(1);
             }
             self.push(problem);
@@ -85,7 +89,7 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
 
     /// How many problems of a code and severity were counted but not stored.
     pub(crate) fn unstored_count(&self, key: (Code, Severity)) -> u64 {
-        let stored = self.stored.iter().filter(|f| (*f).borrow().kind() == key);
+        let stored = self.stored.iter().filter(|f| (*f).borrow().code_and_severity() == key);
         let count = self.counts.get(&key).copied().unwrap_or_default();
         count.saturating_sub(stored.count() as u64)
     }
@@ -96,8 +100,8 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
     }
 
     /// Groups the stored problems by file, so that per-file reports need not scan the whole list each time.
-    pub(crate) fn by_file(&self) -> ByFile<'_> {
-        let mut by_file = ByFile::new();
+    pub(crate) fn by_file(&self) -> DefectsByFile<'_> {
+        let mut by_file = DefectsByFile::new();
         for found in self.stored.iter().map(T::borrow) {
             let file = found.location.file.as_deref();
             by_file.entry(file).or_default().push(found);
@@ -106,11 +110,11 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
     }
 
     /// Edits each stored problem, and updates the counts if its code or severity changes.
-    pub(crate) fn edit(&mut self, mut change: impl FnMut(&mut T)) {
+    pub(crate) fn update_each(&mut self, mut change: impl FnMut(&mut T)) {
         for problem in &mut self.stored {
-            let before = (*problem).borrow().kind();
+            let before = (*problem).borrow().code_and_severity();
             change(problem);
-            let after = (*problem).borrow().kind();
+            let after = (*problem).borrow().code_and_severity();
             if before != after {
                 if let Some(count) = self.counts.get_mut(&before) {
                     *count = count.saturating_sub(1);
@@ -136,7 +140,7 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
     pub(crate) fn retain(&mut self, mut predicate: impl FnMut(&T) -> bool) {
         self.stored.retain(|problem| {
             let keep = predicate(problem);
-            if !keep && let Some(count) = self.counts.get_mut(&problem.borrow().kind()) {
+            if !keep && let Some(count) = self.counts.get_mut(&problem.borrow().code_and_severity()) {
                 *count = count.saturating_sub(1);
             }
             keep
@@ -161,8 +165,8 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
     }
 
     /// Whether there is an error about damaged or lost data, as opposed to a readable state that breaks a rule.
-    pub fn is_damaged(&self) -> bool {
-        self.counts.keys().any(|(code, severity)| *severity == Severity::Error && code.is_damage())
+    pub fn has_damage_errors(&self) -> bool {
+        self.counts.keys().any(|(code, severity)| *severity == Severity::Error && code.is_data_damage())
     }
 
     /// Whether nothing was found.

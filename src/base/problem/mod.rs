@@ -86,17 +86,17 @@ pub struct Defect {
     /// Batches at or after this location that are readable but not applied.
     pub salvageable: Vec<SalvageableBatch>,
     /// A description of what Kafka does about it at startup.
-    pub kafka: Option<String>,
+    pub kafka_behavior: Option<String>,
     /// What it does to the start of a node. Readers set it where they know; a diagnosis completes it.
     pub effect: Option<StartupEffect>,
     /// A file or directory that has the wrong name, and the path at which Kafka expects it.
-    pub rename: Option<(PathBuf, PathBuf)>,
+    pub suggested_rename: Option<(PathBuf, PathBuf)>,
     /// The location and description of the other side of a conflict.
     pub conflict: Option<(Location, String)>,
     /// For a record at which a controller stops: whether the rest would load without it.
-    pub rest_loads: Option<bool>,
+    pub loads_without_record: Option<bool>,
     /// The location of the damage that caused this defect, and an explanation.
-    pub because: Option<(Location, String)>,
+    pub caused_by: Option<(Location, String)>,
     /// What sets it apart from other defects of its code.
     pub circumstance: Option<Circumstance>,
 }
@@ -109,7 +109,7 @@ pub enum Circumstance {
     /// The snapshot's contents are older than its name claims.
     RenamedSnapshot,
     /// The defect only affects the earlier state that was asked for.
-    EarlierState,
+    HistoricalStateOnly,
     /// The missing state may be in this `*.deleted` snapshot.
     DeletedSnapshot(String),
     /// The defect is in a snapshot that Kafka does not load.
@@ -117,7 +117,7 @@ pub enum Circumstance {
     /// `quorum-state` lists other voters than the log.
     VotersDiffer,
     /// The snapshot lacks a controller's registration that the log has.
-    ControllerDropped,
+    LacksControllerRecord,
 }
 
 /// The data lost to a defect.
@@ -167,7 +167,7 @@ impl Defect {
     pub(crate) const MAX_SALVAGEABLE: usize = 100;
 
     /// Creates the defect for a file that the current user may not read. Kafka itself may be unaffected.
-    pub(crate) fn denied(path: &Path, denied: &PermissionDenied) -> Self {
+    pub(crate) fn permission_denied(path: &Path, denied: &PermissionDenied) -> Self {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let message = format!("{name} is not read: {denied}");
         Self::new(Code::NotPermitted, Location::file(path), message)
@@ -184,12 +184,12 @@ impl Defect {
             found: None,
             lost: None,
             salvageable: Vec::new(),
-            kafka: None,
+            kafka_behavior: None,
             effect: None,
-            rename: None,
+            suggested_rename: None,
             conflict: None,
-            rest_loads: None,
-            because: None,
+            loads_without_record: None,
+            caused_by: None,
             circumstance: None,
         }
     }
@@ -201,7 +201,7 @@ impl Defect {
     }
 
     /// Sets the expected and the actual value.
-    pub(crate) fn values(mut self, expected: impl ToString, found: impl ToString) -> Self {
+    pub(crate) fn expected_found(mut self, expected: impl ToString, found: impl ToString) -> Self {
         self.expected = Some(expected.to_string());
         self.found = Some(found.to_string());
         self
@@ -219,19 +219,19 @@ impl Defect {
     }
 
     /// Sets what Kafka does.
-    pub(crate) fn kafka(mut self, behavior: impl Into<String>) -> Self {
-        self.kafka = Some(behavior.into());
+    pub(crate) fn kafka_behavior(mut self, behavior: impl Into<String>) -> Self {
+        self.kafka_behavior = Some(behavior.into());
         self
     }
 
     /// Sets what Kafka does at a start, as a value and as a phrase that completes "Kafka ...".
     pub(crate) fn startup_effect(self, effect: StartupEffect, behavior: impl Into<String>) -> Self {
-        Self { effect: Some(effect), ..self.kafka(behavior) }
+        Self { effect: Some(effect), ..self.kafka_behavior(behavior) }
     }
 
     /// Sets the name that a file or directory should have.
-    pub(crate) fn misnamed(self, path: &Path, correct_name: &str) -> Self {
-        Self { rename: Some((path.into(), path.with_file_name(correct_name))), ..self }
+    pub(crate) fn suggest_rename(self, path: &Path, correct_name: &str) -> Self {
+        Self { suggested_rename: Some((path.into(), path.with_file_name(correct_name))), ..self }
     }
 
     /// Sets what distinguishes it from other defects of its code.
@@ -239,14 +239,14 @@ impl Defect {
         Self { circumstance: Some(circumstance), ..self }
     }
 
-    fn kind(&self) -> (Code, Severity) {
+    fn code_and_severity(&self) -> (Code, Severity) {
         (self.code, self.severity)
     }
 
     /// The approximate memory use in bytes.
     fn memory_size(&self) -> usize {
-        let texts = [&self.expected, &self.found, &self.kafka];
-        let others = [&self.conflict, &self.because];
+        let texts = [&self.expected, &self.found, &self.kafka_behavior];
+        let others = [&self.conflict, &self.caused_by];
         let lengths = texts
             .into_iter()
             .flatten()

@@ -99,7 +99,7 @@ impl fmt::Display for HumanDuration {
 
 /// Formats a config value in the unit that its name implies: `7 days` for retention.ms, `1.0 GiB` for segment.bytes.
 /// Returns `None` if that adds no information.
-pub(crate) fn format_config_unit(key: &str, number: &str) -> Option<String> {
+pub(crate) fn humanize_config_value(key: &str, number: &str) -> Option<String> {
     const UNITS: [(i64, &str, &str); 4] = [
         (86_400_000, "day", "days"),
         (3_600_000, "hour", "hours"),
@@ -169,7 +169,7 @@ mod tests {
             ("min.insync.replicas", "2000", None),
             ("cleanup.policy", "compact", None),
         ] {
-            assert_eq!(format_config_unit(key, number).as_deref(), text, "{key}={number}");
+            assert_eq!(humanize_config_value(key, number).as_deref(), text, "{key}={number}");
         }
     }
 

@@ -14,7 +14,7 @@ pub(crate) trait Append {
 
 /// Looks up a number from 0 to 2047 (most ids and epochs). Returns it padded to four characters, with its digit count.
 #[inline(always)]
-pub(crate) fn small_number(number: impl TryInto<usize>) -> Option<(&'static str, usize)> {
+pub(crate) fn lookup_small_number(number: impl TryInto<usize>) -> Option<(&'static str, usize)> {
     const COUNT: usize = 2048;
     const fn digits(n: usize) -> usize {
         1 + (n >= 10) as usize + (n >= 100) as usize + (n >= 1000) as usize
@@ -43,8 +43,8 @@ impl Append for String {
 
     #[inline(always)]
     fn number(&mut self, number: impl itoa::Integer + TryInto<usize> + Copy) -> &mut Self {
-        let Some((padded, digits)) = small_number(number) else {
-            return add_large(self, number);
+        let Some((padded, digits)) = lookup_small_number(number) else {
+            return append_large_number(self, number);
         };
         let end = self.len() + digits;
         self.add(padded).truncate(end);
@@ -55,7 +55,7 @@ impl Append for String {
         // UTF-8 is checked much faster in whole words.
         let (mut padded, end) = ([0; 32], self.len() + 22);
         let [text @ .., _, _, _, _, _, _, _, _, _, _] = &mut padded;
-        id.write(text);
+        id.write_base64(text);
         self.add(str::from_utf8(&padded).unwrap_or_default()).truncate(end);
         self
     }
@@ -69,7 +69,7 @@ impl Append for String {
 }
 
 #[inline(never)]
-fn add_large(out: &mut String, number: impl itoa::Integer) -> &mut String {
+fn append_large_number(out: &mut String, number: impl itoa::Integer) -> &mut String {
     out.add(itoa::Buffer::new().format(number))
 }
 

@@ -11,7 +11,7 @@ pub(crate) struct Escaped<'a>(pub &'a str);
 
 impl fmt::Display for Escaped<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if is_plain(self.0) {
+        if is_plain_ascii(self.0) {
             return f.write_str(self.0);
         }
         let mut rest = self.0;
@@ -42,7 +42,7 @@ impl fmt::Display for Escaped<'_> {
 
 /// [`Escaped`] text; borrowed when there is nothing to escape.
 pub(crate) fn escape(text: &str) -> Cow<'_, str> {
-    if !is_plain(text) && text.contains(needs_escape) {
+    if !is_plain_ascii(text) && text.contains(needs_escape) {
         let mut out = String::with_capacity(text.len());
         // Writing into a String cannot fail.
         let _ = write!(out, "{}", Escaped(text));
@@ -54,7 +54,7 @@ pub(crate) fn escape(text: &str) -> Cow<'_, str> {
 
 /// Fast check for printable ASCII without a backslash, which covers nearly all names.
 #[inline]
-pub(crate) fn is_plain(text: &str) -> bool {
+pub(crate) fn is_plain_ascii(text: &str) -> bool {
     // No early exit, so that the loop vectorizes.
     text.bytes().fold(true, |plain, byte| plain & matches!(byte, b' '..=b'~') & (byte != b'\\'))
 }

@@ -18,23 +18,23 @@ mod similarity;
 mod time;
 mod width;
 
-pub(crate) use amount::{ByteSize, HumanDuration, Thousands, counted, format_config_unit, join_and};
-pub(crate) use append::{Append, small_number};
+pub(crate) use amount::{ByteSize, HumanDuration, Thousands, counted, humanize_config_value, join_and};
+pub(crate) use append::{Append, lookup_small_number};
 pub(crate) use encoded::{Base64, Hex};
-pub(crate) use escape::{Escaped, escape, is_plain};
+pub(crate) use escape::{Escaped, escape, is_plain_ascii};
 pub use glob::Pattern;
 pub(crate) use java::double::JavaDouble;
 pub(crate) use java::order::{decimal_sort_key, java_cmp};
 pub use java::properties::parse_properties;
 pub(crate) use named::named;
 pub(crate) use quoted::Quoted;
-pub(crate) use sentence::{capitalize, clause, sentence};
+pub(crate) use sentence::{capitalize, sentence, sentence_to_clause};
 pub use shell::shell_quote;
 pub(crate) use shell::{escape_sentence, shell_comment};
 pub(crate) use similarity::edit_distance;
 pub use time::Rfc3339;
 pub(crate) use time::spec::{TimeSpec, resolve_time};
-pub(crate) use time::{Clock, JavaTime, Utc, parse_time};
+pub(crate) use time::{JavaTime, ShortUtc, Utc, parse_time};
 pub(crate) use width::{PadLeft, PadRight, display_width};
 
 /// Writes a path as a string, also if it is not UTF-8: for `#[serde(serialize_with)]`.

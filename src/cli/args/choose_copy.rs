@@ -14,7 +14,7 @@ impl GlobalArgs {
     /// Reads the state, and queues a warning if it is incomplete.
     pub(crate) fn read(&self, path: &Path) -> Result<State> {
         let state = State::read(self.open(path)?);
-        self.warnings.add(&state);
+        self.warnings.warn_if_incomplete(&state);
         Ok(state)
     }
 
@@ -26,7 +26,7 @@ impl GlobalArgs {
     /// Opens a log. If the path has several copies that agree, opens the newest intact one.
     pub(crate) fn open_from(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
         match self.open_single(path, base) {
-            Err(error) if matches!(error.kind(), ErrorKind::SeveralMetadata { .. } | ErrorKind::NoMetadata) => {
+            Err(error) if matches!(error.kind(), ErrorKind::MultipleMetadataDirs { .. } | ErrorKind::NoMetadata) => {
                 self.open_single(&self.choose_copy(path)?, base)
             }
             result => result,
@@ -35,11 +35,12 @@ impl GlobalArgs {
 
     /// Resolves a path with several copies to the chosen one.
     pub(crate) fn resolve_copy(&self, path: &Path) -> Result<PathBuf> {
-        let found = self.options().storage(path).and_then(|files| crate::log::discover(&files, path));
+        let found = self.log_options().storage(path).and_then(|files| crate::log::discover(&files, path));
         match found {
             Ok(found)
                 if found.metadata_dirs.len() > 1
-                    || found.metadata_dirs.is_empty() && !(found.files.is_empty() && found.archives.is_empty()) =>
+                    || found.metadata_dirs.is_empty()
+                        && !(found.standalone_snapshots.is_empty() && found.archives.is_empty()) =>
             {
                 self.choose_copy(path)
             }
@@ -50,7 +51,7 @@ impl GlobalArgs {
 
     /// Chooses a copy once.
     fn choose_copy(&self, path: &Path) -> Result<PathBuf> {
-        let mut chosen = self.chosen.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut chosen = self.chosen_copies.lock().unwrap_or_else(PoisonError::into_inner);
         if !chosen.contains_key(path) {
             chosen.insert(path.to_owned(), choose_copy(&[path.to_owned()], self)?);
         }
@@ -59,7 +60,7 @@ impl GlobalArgs {
 
     /// Opens a log; fails if the path has several.
     fn open_single(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
-        let options = LogOptions { base, ..self.options() };
+        let options = LogOptions { base, ..self.log_options() };
         let log = Log::open(path, &options)?;
         self.check_at_in_range(&log)?;
         log.trust_note().into_iter().chain(log.deleted_files_note()).for_each(|note| self.note(note));
@@ -99,7 +100,7 @@ impl GlobalArgs {
 
 /// Picks the newest intact copy, provided that all belong to one cluster and have not diverged.
 pub(crate) fn choose_copy(paths: &[PathBuf], common: &GlobalArgs) -> Result<PathBuf> {
-    let Evidence { mut clusters, mut unreadable, .. } = collect(paths, &[], &common.with_moment(None).options());
+    let Evidence { mut clusters, mut unreadable, .. } = collect(paths, &[], &common.with_moment(None).log_options());
     if clusters.iter().any(|cluster| cluster.best_node().has_records()) {
         clusters.retain(|cluster| cluster.best_node().has_records());
     }
@@ -114,7 +115,7 @@ pub(crate) fn choose_copy(paths: &[PathBuf], common: &GlobalArgs) -> Result<Path
             if count > 1 {
                 common.note(format!(
                     "reading {}, the newest intact of {count} copies: {}",
-                    cluster.name(cluster.best),
+                    cluster.node_name(cluster.best_node_ref),
                     path.display()
                 ));
             }

@@ -4,7 +4,7 @@ use crate::base::error::Result;
 use crate::base::text::{Escaped, Rfc3339, join_and, shell_quote};
 use crate::cli::output::console::ColorWhen;
 use crate::cli::output::messages::MessageQueue;
-use crate::log::{LogOptions, Moment, Trust};
+use crate::log::{LogOptions, Moment, TrustMode};
 use crate::query::tree::Secrets;
 use crate::record::schema::{Schemas, SkippedFile, SuppliedSchemas};
 use crate::source::ArchiveCache;
@@ -79,7 +79,7 @@ pub(crate) struct GlobalArgs {
 
     /// Set by Ctrl-C while a command runs at the prompt.
     #[arg(skip)]
-    pub(crate) stop: Arc<AtomicBool>,
+    pub(crate) interrupted: Arc<AtomicBool>,
 
     /// Set when results are being discarded: with --quiet, or after the reader closed the pipe.
     #[arg(skip)]
@@ -99,7 +99,7 @@ pub(crate) struct GlobalArgs {
 
     /// The copy chosen for each path that has several.
     #[arg(skip)]
-    pub(super) chosen: Arc<Mutex<BTreeMap<PathBuf, PathBuf>>>,
+    pub(super) chosen_copies: Arc<Mutex<BTreeMap<PathBuf, PathBuf>>>,
 
     /// Notes for stderr.
     #[arg(skip)]
@@ -107,16 +107,16 @@ pub(crate) struct GlobalArgs {
 }
 
 impl GlobalArgs {
-    pub(crate) fn options(&self) -> LogOptions {
+    pub(crate) fn log_options(&self) -> LogOptions {
         let defaults = LogOptions::default();
         LogOptions {
             mmap: !self.no_mmap,
             archives: self.archives.clone(),
-            max_batch: self.max_batch,
-            max_expanded: if self.max_batch > defaults.max_batch {
+            max_batch_bytes: self.max_batch,
+            decompression_budget: if self.max_batch > defaults.max_batch_bytes {
                 self.max_batch.saturating_mul(8)
             } else {
-                defaults.max_expanded
+                defaults.decompression_budget
             },
             at: self.at,
             trust: self.trust(),
@@ -126,11 +126,11 @@ impl GlobalArgs {
         }
     }
 
-    fn trust(&self) -> Trust {
+    fn trust(&self) -> TrustMode {
         match (self.untrusted, self.as_kafka) {
-            (true, _) => Trust::Untrusted,
-            (false, true) => Trust::AsKafka,
-            (false, false) => Trust::Checked,
+            (true, _) => TrustMode::AllReadable,
+            (false, true) => TrustMode::AsKafka,
+            (false, false) => TrustMode::VerifiedOnly,
         }
     }
 
@@ -235,7 +235,7 @@ impl GlobalArgs {
         if self.assume_compatible {
             add("--assume-compatible", None);
         }
-        if self.max_batch != LogOptions::default().max_batch {
+        if self.max_batch != LogOptions::default().max_batch_bytes {
             add("--max-batch", Some(self.max_batch.to_string()));
         }
         if self.reveal {

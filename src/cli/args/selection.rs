@@ -36,7 +36,7 @@ impl SelectionArgs {
     /// Fails if a comparison with `selection`, which was parsed from these arguments, cannot find what `--only` names.
     pub(crate) fn check_comparable(&self, selection: &Selection, images: [&Image; 2]) -> Result<(), Failure> {
         let mut terms = terms(&self.only).zip(&selection.only);
-        match terms.find_map(|(text, term)| Some((text, selection.blind_spot(term, images)?))) {
+        match terms.find_map(|(text, term)| Some((text, selection.unmatchable_reason(term, images)?))) {
             Some((text, reason)) => Err(usage(format!("--only: {text} would never differ: {reason}"))),
             None => self.check_names(&images),
         }
@@ -46,7 +46,7 @@ impl SelectionArgs {
     pub(crate) fn check_names_or(&self, images: &[&Image], existed: impl Fn(&Selector) -> bool) -> Result<(), Failure> {
         for text in terms(&self.only) {
             let Ok(SelectionTerm::Objects(selector)) = text.parse() else { continue };
-            if !selector.is_exact()
+            if !selector.names_exact_objects()
                 || images.iter().any(|image| selector.find(image).next().is_some())
                 || existed(&selector)
             {

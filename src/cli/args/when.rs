@@ -77,15 +77,16 @@ impl When {
                 Ok(Moment::Offset(log.end().map_or(Offset(-1), |end| end.plus(-1))))
             }
             Self::LastHealthy => {
-                let log = common.with_moment(None).open_from(path, BaseSnapshot::History)?;
-                let progress = ReplayProgress::new("looking for last-healthy", &common.stop);
+                let log = common.with_moment(None).open_from(path, BaseSnapshot::EarliestWithDeleted)?;
+                let progress = ReplayProgress::new("looking for last-healthy", &common.interrupted);
                 // The prompt treats this error like output that Ctrl-C cut short.
                 let history = ClusterHistory::replay(&log, &HistoryOptions::default(), &progress)
                     .ok_or_else(|| Failure::Write(std::io::Error::other("stopped")))?;
                 let reason = match history.problem_onset() {
                     ProblemOnset::NoProblem => "the end of the log, where all brokers are up and in sync".to_owned(),
                     ProblemOnset::StartedWith(first) => {
-                        let cause = history.cause(first).map_or_else(|| first.title(), ClusterEvent::headline);
+                        let cause =
+                            history.cause(first).map_or_else(|| first.title(), ClusterEvent::title_without_duration);
                         format!("just before {}: {cause}", Utc(first.start.time))
                     }
                     ProblemOnset::BeforeLog(first) => format!("this was so from the start: {}", first.title()),
@@ -106,7 +107,7 @@ fn canceled_search_fails() {
     let path = Path::new("tests/cases/brokers/cluster-stopped/one-broker-down");
     let common = <crate::cli::Cli as clap::Parser>::parse_from(["kraftlens", "info"]).common;
     assert!(When::LastHealthy.resolve(path, &common).is_ok());
-    common.stop.store(true, std::sync::atomic::Ordering::Relaxed);
-    assert!(!ReplayProgress::new("", &common.stop).advance(0));
+    common.interrupted.store(true, std::sync::atomic::Ordering::Relaxed);
+    assert!(!ReplayProgress::new("", &common.interrupted).advance(0));
     assert!(matches!(When::LastHealthy.resolve(path, &common), Err(Failure::Write(_))));
 }

@@ -37,14 +37,14 @@ pub(crate) fn run(args: BrowseArgs, common: &GlobalArgs, console: &mut Console<'
     let server_properties = read_all_server_properties(&args.server_properties)?;
     let options = tui::Options {
         secrets: common.secrets(),
-        theme: if console.paint.is_on() { tui::Theme::Color } else { tui::Theme::Plain },
-        reading: tui::ReadOptions { log: common.options(), server_properties },
-        flags: common.reading_flags(),
+        theme: if console.paint.is_on() { tui::Theme::Color } else { tui::Theme::Monochrome },
+        read_options: tui::ReadOptions { log: common.log_options(), server_properties },
+        cli_args: common.reading_flags(),
     };
     match tui::run(args.path, options) {
         // The browser has already shown the problems.
         Ok(exit) => {
-            for text in exit.copied {
+            for text in exit.copied_texts {
                 writeln!(console.out, "{text}")?;
             }
             let Some(signal) = exit.signal else {

@@ -108,7 +108,7 @@ pub(crate) fn run(args: &GrowthArgs, common: &GlobalArgs, console: &mut Console<
     let mut rows =
         RowWriter::begin(args.format, (&summary, "rows"), &["from", "type", "records", "bytes"], console.out)?;
     for bucket in &activity.buckets {
-        for (r#type, _, TypeTally { records, bytes }) in largest_first(&log, &bucket.types) {
+        for (r#type, _, TypeTally { records, bytes }) in largest_first(&log, &bucket.tallies_by_type) {
             rows.write(&PeriodRow { from: bucket.start, r#type, records, bytes }, console.out)?;
         }
     }
@@ -210,15 +210,15 @@ fn flapping_rows(node: &FlappingNode<'_>) -> Vec<Row> {
 }
 
 /// Eighths of a column, from none to all.
-const LEVELS: [char; 9] = [' ', '▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
+const SPARKLINE_CHARS: [char; 9] = [' ', '▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
 
 /// Scales `bytes` out of `max` to a level up to `levels`; only zero gets level 0.
-fn level(bytes: u64, max: u64, levels: usize) -> usize {
+fn scale_to_level(bytes: u64, max: u64, levels: usize) -> usize {
     (u128::from(bytes) * levels as u128).div_ceil(max.max(1).into()) as usize
 }
 
 fn bytes_in(bucket: &TimeBucket, record_type: RecordType) -> u64 {
-    bucket.types.get(&record_type).map_or(0, |tally| tally.bytes)
+    bucket.tallies_by_type.get(&record_type).map_or(0, |tally| tally.bytes)
 }
 
 fn periods_table(activity: &LogActivity) -> Vec<Vec<String>> {
@@ -228,8 +228,9 @@ fn periods_table(activity: &LogActivity) -> Vec<Vec<String>> {
     let max = activity.buckets.iter().map(TimeBucket::bytes).max().unwrap_or(0);
     let rows = activity.buckets.iter().map(|bucket| {
         let bytes = bucket.bytes();
-        let changes = level(bytes - bytes_in(bucket, RecordType::Metadata(NoOpRecord::API_KEY)), max, BAR_WIDTH);
-        let bar = "█".repeat(changes) + &"░".repeat(level(bytes, max, BAR_WIDTH) - changes);
+        let changes =
+            scale_to_level(bytes - bytes_in(bucket, RecordType::Metadata(NoOpRecord::API_KEY)), max, BAR_WIDTH);
+        let bar = "█".repeat(changes) + &"░".repeat(scale_to_level(bytes, max, BAR_WIDTH) - changes);
         let size = format!("{:#}", ByteSize(bytes));
         vec![Utc(bucket.start).to_string(), Thousands(bucket.record_count()).to_string(), size, bar]
     });
@@ -239,10 +240,10 @@ fn periods_table(activity: &LogActivity) -> Vec<Vec<String>> {
 fn types_table(log: &Log, activity: &LogActivity) -> Vec<Vec<String>> {
     let head = ["type", "records", "size", "share", "size over time"].map(str::to_owned);
     let total = activity.bytes().max(1) as f64;
-    let rows = largest_first(log, &activity.types).into_iter().map(|(name, record_type, tally)| {
+    let rows = largest_first(log, &activity.tallies_by_type).into_iter().map(|(name, record_type, tally)| {
         let sizes = activity.buckets.iter().map(|bucket| bytes_in(bucket, record_type));
         let max = sizes.clone().max().unwrap_or(0);
-        let chart = sizes.map(|bytes| LEVELS[level(bytes, max, LEVELS.len() - 1)]).collect();
+        let chart = sizes.map(|bytes| SPARKLINE_CHARS[scale_to_level(bytes, max, SPARKLINE_CHARS.len() - 1)]).collect();
         let share = format!("{:.1}%", 100.0 * tally.bytes as f64 / total);
         vec![name, Thousands(tally.records).to_string(), format!("{:#}", ByteSize(tally.bytes)), share, chart]
     });

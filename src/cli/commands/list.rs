@@ -101,8 +101,10 @@ impl TypedValueParser for KindParser {
         // Elsewhere a bare word is a topic name; here it is a mistyped kind.
         let text = value.to_str().filter(|text| text.contains(':') || Kind::from_name(text).is_some());
         let selector = text.and_then(|text| text.parse::<Selector>().ok());
-        let kind =
-            Kind::ALL.iter().copied().find(|kind| selector.as_ref().is_some_and(|selector| selector.targets(*kind)));
+        let kind = Kind::ALL
+            .iter()
+            .copied()
+            .find(|kind| selector.as_ref().is_some_and(|selector| selector.targets_directly(*kind)));
         kind.zip(selector).ok_or_else(|| {
             let known = PossibleValuesParser::new(Kind::ALL.iter().map(|kind| kind.plural()));
             let error = known.parse_ref(command, arg, value).err();
@@ -133,7 +135,7 @@ pub(crate) fn run(args: &ListArgs, common: &GlobalArgs, console: &mut Console<'_
         _ => (common.read(&args.path)?, 0),
     };
     let state = common.leak_on_exit(state);
-    let derived = DerivedState::with_files(&state, &files).with_history();
+    let derived = DerivedState::with_files(&state, &files).with_full_replay();
     let table = Table::from_derived(derived, *kind, common.reveal);
     let rows = print(&table, selector, &request, args, console)?;
     if let (Selector::Acls(resource, name), RowFormat::Text) = (selector, args.format) {
@@ -169,7 +171,7 @@ fn describe_refused_configs(state: &State, files: &[ServerProperties]) -> Option
     let mut keys = state.image().configs().iter().flat_map(|(_, configs)| configs.iter()).map(|(key, _)| key);
     keys.find(|key| key.contains("threads") || key.ends_with("fetchers"))?;
     let mut options = AuditOptions::default();
-    options.use_config(files.first().cloned());
+    options.set_server_properties(files.first().cloned());
     let problems = audit(&Arc::new(Log::clone(state.image().log())), &options).rule_problems;
     let refused = problems.into_iter().find(|problem| problem.code == Code::REFUSED_THREAD_COUNT)?;
     Some(format!("{}, and drops the dynamic configs beside it", refused.summary))
@@ -296,7 +298,7 @@ fn print(
     }
     let writer = |list, columns| TableWriter {
         format: args.format,
-        document: [table.kind().plural(), list],
+        json_kind_and_key: [table.kind().plural(), list],
         columns,
         reveal: table.reveals_secrets(),
     };
@@ -323,7 +325,7 @@ fn print(
     let shared = |field: &Field| (field.same_per_topic, field.same_per_snapshot);
     let runs: Vec<_> = request.columns.chunk_by(|one, next| shared(one) == shared(next)).collect();
     let has_snapshot_fields =
-        !table.derived().has_history() && request.columns.iter().any(|field| field.same_per_snapshot);
+        !table.derived().has_full_replay() && request.columns.iter().any(|field| field.same_per_snapshot);
     let write = |buffer: &mut RowBuffer<'_>| {
         let mut cursor = table.cursor();
         let (mut topic, mut origin) = (None, None);
@@ -370,7 +372,7 @@ fn help(args: &ListArgs, console: &mut Console<'_>) -> CommandResult {
     writeln!(console.out, "{}: {}\n", kind.plural(), kind.description())?;
     let fields: Vec<&Field> = kind.fields().collect();
     let columns = ["column", "type", "unit", "meaning"].map(|name| Column(name, FieldType::Text));
-    let writer = TableWriter { format: RowFormat::Text, document: ["", ""], columns: &columns, reveal: false };
+    let writer = TableWriter { format: RowFormat::Text, json_kind_and_key: ["", ""], columns: &columns, reveal: false };
     let write = |buffer: &mut RowBuffer<'_>| {
         while let Some(field) = buffer.next_row(&fields) {
             let star = if field.is_default_column { "*" } else { "" };

@@ -10,7 +10,7 @@ use crate::evidence::Subject;
 use crate::image::Image;
 use crate::kafka::levels;
 use crate::kafka::releases::Release;
-use crate::log::{STATIC_VOTERS, ServerProperties};
+use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use crate::plan::upgrade::{Preflight, preflight};
 use crate::predict::upgrade::{KafkaVariant, Overrides, Request, RetireKind, UpgradeType, VoterSource};
 use crate::render;
@@ -105,7 +105,7 @@ const CSV_COLUMNS: &[&str] = &["variant", "role", "id", "cause", "feature", "ran
 pub(crate) fn parse_release(text: &str) -> std::result::Result<Release, String> {
     let release: Release = text.parse().map_err(|e| format!("{e}"))?;
     let newest = levels::NEXT_RELEASE.0;
-    levels::latest_production(release).map(|_| release).ok_or(format!("expected a release from 3.0 to {newest}"))
+    levels::latest_production_level(release).map(|_| release).ok_or(format!("expected a release from 3.0 to {newest}"))
 }
 
 pub(crate) fn run(args: &PreflightArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
@@ -115,8 +115,8 @@ pub(crate) fn run(args: &PreflightArgs, common: &GlobalArgs, console: &mut Conso
         (true, true) => UpgradeType::UnsafeDowngrade,
     };
     let mut request = Request::parse(&args.wanted, kind).map_err(|e| usage(e.to_string()))?;
-    request.retire.extend(args.decommission.iter().map(|id| (RetireKind::Decommission, *id)));
-    request.retire.extend(args.unregister.iter().map(|id| (RetireKind::Unregister, *id)));
+    request.retirements.extend(args.decommission.iter().map(|id| (RetireKind::Decommission, *id)));
+    request.retirements.extend(args.unregister.iter().map(|id| (RetireKind::Unregister, *id)));
     let variants: &[KafkaVariant] = match args.kafka {
         Some(VariantArg::Stock) => &[KafkaVariant::Stock],
         None if args.decommission.is_empty() => &[KafkaVariant::Stock, KafkaVariant::Patched],
@@ -125,7 +125,7 @@ pub(crate) fn run(args: &PreflightArgs, common: &GlobalArgs, console: &mut Conso
     let files = read_all_server_properties(&args.server_properties)?;
     let state = common.read(&args.path)?;
     let voters = match &args.voters {
-        Some(Voters(ids)) => Some((ids.clone(), VoterSource::Named)),
+        Some(Voters(ids)) => Some((ids.clone(), VoterSource::CommandLine)),
         None => static_voters(state.image(), &files)?,
     };
     let overrides = Overrides { release: args.release, voters, is_past_state: common.at.is_some() };
@@ -150,7 +150,7 @@ pub(crate) fn run(args: &PreflightArgs, common: &GlobalArgs, console: &mut Conso
 fn static_voters(image: &Image, files: &[ServerProperties]) -> Result<Option<(Vec<i32>, VoterSource)>> {
     let leader = image.quorum().leaders().last().map(|leader| leader.leader.0);
     let file = files.iter().find(|file| leader.is_some() && file.node_id() == leader);
-    let file = file.or_else(|| files.iter().find(|file| file.get(STATIC_VOTERS).is_some()));
+    let file = file.or_else(|| files.iter().find(|file| file.get(STATIC_VOTERS_KEY).is_some()));
     file.map(|file| Ok((file.static_voters()?, VoterSource::Config(file.path.clone())))).transpose()
 }
 

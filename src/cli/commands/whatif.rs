@@ -132,9 +132,9 @@ fn rows<'a>(outage: &'a Outage<'a>) -> impl Iterator<Item = PartitionRow<'a>> {
             isr: election.isr,
             min_isr: affected.min_isr.0,
             min_isr_from: affected.min_isr.1,
-            may_lead: election.candidates.ready,
+            may_lead: election.candidates.electable,
             with_loss: election.candidates.unclean,
-            complete: election.candidates.inactive,
+            complete: election.candidates.inactive_complete,
         }
     })
 }
@@ -145,8 +145,8 @@ fn serialize_rows<S: Serializer>(outage: &&Outage<'_>, serializer: S) -> Result<
 
 pub(crate) fn run(args: &WhatifArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let properties = args.server_properties.as_deref().map(read_server_properties).transpose()?;
-    let audit = audit::read(&common.open(&args.path)?);
-    common.warnings.add(&audit.state);
+    let audit = audit::read_without_rules(&common.open(&args.path)?);
+    common.warnings.warn_if_incomplete(&audit.state);
     let state = audit.effective_state();
     let configs = EffectiveConfigs::new(state.image(), properties.as_ref());
     let (outages, mut page, is_harmful) = if let Some(Components(parts)) = &args.parts {
@@ -167,7 +167,10 @@ pub(crate) fn run(args: &WhatifArgs, common: &GlobalArgs, console: &mut Console<
             console.show(&page)?;
         }
         RowFormat::Json => {
-            let shutdown = audit.shutdown.as_ref().map(|(end, _)| PointInTime { offset: end.offset, time: end.time });
+            let shutdown = audit
+                .shutdown
+                .as_ref()
+                .map(|(end, _)| PointInTime { offset: end.last_event_offset, time: end.last_event_time });
             let answers = outages.iter().map(|outage| Answer { outage, partitions: outage }).collect();
             json::print(&Document { copy: Subject::new(state, &args.path), shutdown, answers }, console.out)?;
         }

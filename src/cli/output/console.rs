@@ -24,12 +24,12 @@ pub(crate) struct Console<'a> {
     pub(crate) is_terminal: bool,
     pub(crate) paint: Paint,
     /// Width for multi-column listings; None for one name per line.
-    pub(crate) columns: Option<usize>,
+    pub(crate) listing_width: Option<usize>,
 }
 
 impl<'a> Console<'a> {
     pub(crate) fn new(out: &'a mut dyn Write, err: &'a mut dyn Write, is_terminal: bool) -> Self {
-        Self { out, err, is_terminal, paint: Paint::new(false), columns: None }
+        Self { out, err, is_terminal, paint: Paint::new(false), listing_width: None }
     }
 
     /// Prints a page at the width of the terminal; for a pipe nothing is wrapped.

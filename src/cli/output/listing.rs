@@ -40,7 +40,7 @@ fn write_block(entries: &[Entry], format: NameFormat, console: &mut Console<'_>)
     /// Columns are of no use to names of this length, and all of them at once may not fit in memory.
     const MAX_COLUMN_NAME_LEN: usize = 4096;
     let is_plain = |entry: &Entry| entry.note.is_none() && entry.name.len() < MAX_COLUMN_NAME_LEN;
-    if let Some(width) = console.columns.filter(|_| entries.iter().all(is_plain)) {
+    if let Some(width) = console.listing_width.filter(|_| entries.iter().all(is_plain)) {
         let names: Vec<_> = entries.iter().map(|entry| format(&entry.name)).collect();
         return write_columns(&names, width, console.out);
     }

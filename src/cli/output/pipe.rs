@@ -3,7 +3,7 @@
 use std::io::{self, ErrorKind, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-pub(crate) fn ignore_closed(result: io::Result<()>) -> io::Result<()> {
+pub(crate) fn ignore_broken_pipe(result: io::Result<()>) -> io::Result<()> {
     result.or_else(|error| if error.kind() == ErrorKind::BrokenPipe { Ok(()) } else { Err(error) })
 }
 
@@ -12,16 +12,16 @@ pub(crate) struct DiscardingWriter<'a> {
     pub(crate) out: &'a mut dyn Write,
     pub(crate) is_discarded: &'a AtomicBool,
     /// Whether a closed pipe sets `is_discarded`. Otherwise it is an error, which stops the command.
-    pub(crate) outlives_reader: bool,
+    pub(crate) ignores_broken_pipe: bool,
 }
 
 impl DiscardingWriter<'_> {
-    fn attempt(&mut self, write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<()> {
+    fn write_or_discard(&mut self, write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<()> {
         if self.is_discarded.load(Ordering::Relaxed) {
             return Ok(());
         }
         match write(self.out) {
-            Err(error) if error.kind() == ErrorKind::BrokenPipe && self.outlives_reader => {
+            Err(error) if error.kind() == ErrorKind::BrokenPipe && self.ignores_broken_pipe => {
                 self.is_discarded.store(true, Ordering::Relaxed);
                 Ok(())
             }
@@ -32,10 +32,10 @@ impl DiscardingWriter<'_> {
 
 impl Write for DiscardingWriter<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.attempt(|out| out.write_all(bytes)).map(|()| bytes.len())
+        self.write_or_discard(|out| out.write_all(bytes)).map(|()| bytes.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        self.attempt(|out| out.flush())
+        self.write_or_discard(|out| out.flush())
     }
 }

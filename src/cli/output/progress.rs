@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 /// How long a terminal waits before the bar shows.
-const DELAY: Duration = Duration::from_millis(500);
+const SHOW_BAR_AFTER: Duration = Duration::from_millis(500);
 
 /// Shows the bytes of each pass over a log, if stderr is a terminal. It ends the pass once `stop` is set.
 pub(crate) struct ReplayProgress<'a> {
@@ -16,17 +16,17 @@ pub(crate) struct ReplayProgress<'a> {
     started: Instant,
     bar: OnceCell<ProgressBar>,
     /// Bytes done, and all bytes.
-    bytes: Cell<(usize, usize)>,
+    done_and_total: Cell<(usize, usize)>,
 }
 
 impl<'a> ReplayProgress<'a> {
     pub(crate) fn new(message: &'static str, stop: &'a AtomicBool) -> Self {
         let template = "{msg} {wide_bar} {bytes} of {total_bytes}, {eta} left";
-        Self { message, template, stop, started: Instant::now(), bar: OnceCell::new(), bytes: Cell::default() }
+        Self { message, template, stop, started: Instant::now(), bar: OnceCell::new(), done_and_total: Cell::default() }
     }
 
     /// Counts the rows of a table in place of bytes.
-    pub(crate) fn rows(table: &'static str, stop: &'a AtomicBool) -> Self {
+    pub(crate) fn for_table_rows(table: &'static str, stop: &'a AtomicBool) -> Self {
         Self {
             template: "writing {msg} {wide_bar} {human_pos} of {human_len} rows, {eta} left",
             ..Self::new(table, stop)
@@ -36,13 +36,13 @@ impl<'a> ReplayProgress<'a> {
 
 impl crate::image::Progress for ReplayProgress<'_> {
     fn set_total(&self, total: usize) {
-        self.bytes.set((0, total));
+        self.done_and_total.set((0, total));
     }
 
     fn advance(&self, more: usize) -> bool {
-        self.bytes.update(|(done, total)| (done + more, total));
-        if self.started.elapsed() >= DELAY {
-            let (done, total) = self.bytes.get();
+        self.done_and_total.update(|(done, total)| (done + more, total));
+        if self.started.elapsed() >= SHOW_BAR_AFTER {
+            let (done, total) = self.done_and_total.get();
             let bar = self.bar.get_or_init(|| {
                 let style = ProgressStyle::with_template(self.template);
                 let bar = ProgressBar::with_draw_target(Some(total as u64), ProgressDrawTarget::stderr_with_hz(10));
@@ -61,7 +61,7 @@ pub(crate) struct Spinner(ProgressBar);
 pub(crate) fn spinner(message: &'static str) -> Spinner {
     let bar = ProgressBar::new_spinner().with_message(message);
     if !bar.is_hidden() {
-        bar.enable_steady_tick(DELAY / 4);
+        bar.enable_steady_tick(SHOW_BAR_AFTER / 4);
     }
     Spinner(bar)
 }

@@ -23,7 +23,7 @@ const GAP: usize = 2;
 pub(crate) struct TableWriter<'s> {
     pub(crate) format: RowFormat,
     /// For a JSON document, the value of `kind` and the key of the row array.
-    pub(crate) document: [&'static str; 2],
+    pub(crate) json_kind_and_key: [&'static str; 2],
     pub(crate) columns: &'s [Column],
     pub(crate) reveal: bool,
 }
@@ -33,17 +33,17 @@ pub(crate) struct RowBuffer<'s> {
     table: &'s TableWriter<'s>,
     text: String,
     /// For a text table, the end position of each cell in `text`.
-    ends: Vec<usize>,
+    cell_ends: Vec<usize>,
     column: usize,
     /// The rows that are not written yet.
-    rows: Range<usize>,
+    remaining_rows: Range<usize>,
 }
 
 /// A position between two cells of a buffer.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct CellPosition {
-    text: usize,
-    ends: usize,
+    text_len: usize,
+    cell_count: usize,
     column: usize,
 }
 
@@ -63,7 +63,7 @@ impl RowBuffer<'_> {
         let (is_first, is_last) = (self.column == 0, self.column + 1 == columns.len());
         let from = self.text.len();
         if format == RowFormat::Csv {
-            write(&mut ValueWriter::new(&mut self.text, ValueFormat::Plain, reveal));
+            write(&mut ValueWriter::new(&mut self.text, ValueFormat::MachineReadable, reveal));
             if from == self.text.len() {
                 // An empty line would not be read as a row.
                 if is_first && is_last {
@@ -78,7 +78,7 @@ impl RowBuffer<'_> {
             self.text.push(if is_last { '\n' } else { ',' });
         } else if format == RowFormat::Text {
             write(&mut ValueWriter::new(&mut self.text, ValueFormat::Cell, reveal));
-            self.ends.push(self.text.len());
+            self.cell_ends.push(self.text.len());
         } else {
             self.text.add(if is_first { "{\"" } else { ",\"" }).add(name).add("\":");
             write(&mut ValueWriter::new(&mut self.text, ValueFormat::Json, reveal));
@@ -91,29 +91,29 @@ impl RowBuffer<'_> {
 
     /// Where the next cell will begin.
     pub(crate) fn position(&self) -> CellPosition {
-        CellPosition { text: self.text.len(), ends: self.ends.len(), column: self.column }
+        CellPosition { text_len: self.text.len(), cell_count: self.cell_ends.len(), column: self.column }
     }
 
     /// Repeats cells of an earlier row, which must begin at the current column.
     #[inline]
     pub(crate) fn repeat_cells(&mut self, Range { start, end }: &Range<CellPosition>) {
-        for cell in start.ends..end.ends {
-            self.ends.push(self.ends[cell] - start.text + self.text.len());
+        for cell in start.cell_count..end.cell_count {
+            self.cell_ends.push(self.cell_ends[cell] - start.text_len + self.text.len());
         }
-        self.text.extend_from_within(start.text..end.text);
+        self.text.extend_from_within(start.text_len..end.text_len);
         self.column = end.column;
     }
 
     fn cells(&self) -> Vec<&str> {
-        let from = [0].into_iter().chain(self.ends.iter().copied());
-        from.zip(&self.ends).map(|(from, &end)| &self.text[from..end]).collect()
+        let from = [0].into_iter().chain(self.cell_ends.iter().copied());
+        from.zip(&self.cell_ends).map(|(from, &end)| &self.text[from..end]).collect()
     }
 }
 
 impl CellWriter for RowBuffer<'_> {
     #[inline]
     fn next_index(&mut self) -> Option<usize> {
-        if self.text.len() < CHUNK_BYTES { self.rows.next() } else { None }
+        if self.text.len() < CHUNK_BYTES { self.remaining_rows.next() } else { None }
     }
 
     fn write_cell(&mut self, write: &dyn Fn(&mut dyn ValueSink)) {
@@ -135,16 +135,21 @@ impl TableWriter<'_> {
             RowFormat::Text | RowFormat::Jsonl => {}
             RowFormat::Csv => writeln!(console.out, "{}", names.join(","))?,
             RowFormat::Json => {
-                let [kind, list] = self.document;
+                let [kind, list] = self.json_kind_and_key;
                 write!(console.out, "{{\"version\":{VERSION},\"kind\":\"{kind}\",\"{list}\":[")?;
                 writeln!(console.out, "{}", if rows == 0 { "]}" } else { "" })?;
             }
         }
         let make = |range: Range<usize>| {
-            let mut buffer =
-                RowBuffer { table: self, text: chunk_buffer(&range), ends: Vec::new(), column: 0, rows: range };
+            let mut buffer = RowBuffer {
+                table: self,
+                text: chunk_buffer(&range),
+                cell_ends: Vec::new(),
+                column: 0,
+                remaining_rows: range,
+            };
             write(&mut buffer);
-            let end = buffer.rows.start;
+            let end = buffer.remaining_rows.start;
             (buffer, end)
         };
         let (mut buffers, mut from, mut bytes) = (Vec::new(), 0, 0);

@@ -24,10 +24,16 @@ impl Explanation {
     /// `None` for the code of a rule that does not exist.
     pub(crate) fn new(code: Code) -> Option<Self> {
         let (title, meaning, behaviour, advice, kafka) = if let Some(rule) = rule(code) {
-            (rule.title, rule.meaning, None, rule.advice.into(), Some(rule.kafka))
+            (rule.title, rule.meaning, None, rule.advice.into(), Some(rule.kafka_references))
         } else {
             let help = code.help()?;
-            (code.meaning().trim_end_matches('.'), help.meaning, Some(help.kafka), help.all_advice().into(), None)
+            (
+                code.meaning().trim_end_matches('.'),
+                help.meaning,
+                Some(help.kafka_behavior),
+                help.all_advice().into(),
+                None,
+            )
         };
         Some(Self { id: code.as_str(), severity: code.severity(), title, meaning, behaviour, advice, kafka })
     }

@@ -19,12 +19,12 @@ pub(crate) use server_log::KnownMessage;
 pub use server_log::find_known_messages;
 
 use super::rules::framework::{Check, Context, DecommissionHistory, Rule, Violations, Watcher};
-use super::rules::{ABSENCE_RULES, LOG_DIR_RULES, SERVER_PROPERTIES_RULE};
+use super::rules::{LOG_DIR_RULES, MISSING_OBJECT_RULES, SERVER_PROPERTIES_RULE};
 use crate::base::ids::{NodeId, Timestamp, Uuid};
 use crate::base::problem::{Code, ConsequenceKind, Defect, Fix, Problem, Problems, Severity};
 use crate::evidence::checks::check_epochs;
 use crate::history::activity::Shutdown;
-use crate::image::{Change, EventFilter, Observer, Pass, Progress, State};
+use crate::image::{Change, EventFilter, Observer, Progress, ReplayPass, State};
 use crate::log::{BaseSnapshot, Log};
 use crate::source::RecordRef;
 use std::sync::Arc;
@@ -41,7 +41,7 @@ pub struct Audit {
     /// Problems found by rules, at most one per rule.
     pub rule_problems: Vec<Problem>,
     /// How many rule violations the baseline accepted.
-    pub accepted_count: u64,
+    pub baselined_count: u64,
 }
 
 impl Audit {
@@ -71,8 +71,8 @@ pub(crate) fn codes() -> impl Iterator<Item = Code> {
 }
 
 /// Reads a log and detects a final shutdown, without running any rules.
-pub(crate) fn read(log: &Arc<Log>) -> Audit {
-    let none = AuditOptions { only: [String::new()].into(), ..AuditOptions::default() };
+pub(crate) fn read_without_rules(log: &Arc<Log>) -> Audit {
+    let none = AuditOptions { only_codes: [String::new()].into(), ..AuditOptions::default() };
     audit(log, &none)
 }
 
@@ -92,17 +92,17 @@ pub(crate) fn check_log_dir(state: &State, own: (NodeId, Option<Uuid>), has_meta
     let mut context = options.new_context(state, state.image().provenance().time);
     context.identity = Some(own);
     let selected = LOG_DIR_RULES.iter().filter(|(_, needs_metadata)| has_metadata || !needs_metadata);
-    selected.filter_map(|(rule, _)| check_state(rule, &context, &options)?.into_problem()).collect()
+    selected.filter_map(|(rule, _)| run_state_rule(rule, &context, &options)?.into_problem()).collect()
 }
 
 /// Runs the rule about a node's `server.properties`, without a pass over the partitions.
 pub(crate) fn check_config(state: &State, options: &AuditOptions) -> Option<Problem> {
-    check_state(SERVER_PROPERTIES_RULE, &options.new_context(state, state.image().provenance().time), options)?
+    run_state_rule(SERVER_PROPERTIES_RULE, &options.new_context(state, state.image().provenance().time), options)?
         .into_problem()
 }
 
 /// Runs a rule, if it needs only the final state.
-fn check_state<'a>(rule: &Rule, context: &Context<'a>, options: &'a AuditOptions) -> Option<Violations<'a>> {
+fn run_state_rule<'a>(rule: &Rule, context: &Context<'a>, options: &'a AuditOptions) -> Option<Violations<'a>> {
     let Check::State(check) = rule.check else { return None };
     let mut violations = options.new_violations(rule, context.image());
     check(context, &mut violations);
@@ -120,16 +120,17 @@ fn audit_before_shutdown(mut audit: Audit, options: &AuditOptions) -> Audit {
     const SHUTDOWN_SYMPTOMS: [Code; 4] =
         [Code::BROKER_DOWN, Code::OFFLINE_PARTITION, Code::UNDER_MIN_ISR, Code::UNDER_REPLICATED_PARTITION];
     let log = audit.state.image().log();
-    let Some(found) = Shutdown::detect(log).filter(|found| found.is_in_snapshot(log)) else {
+    let Some(found) = Shutdown::detect(log).filter(|found| found.began_before_snapshot(log)) else {
         return audit;
     };
     let earlier = log.reopen(log.until(), BaseSnapshot::Before(found.start_offset)).ok();
-    let earlier = earlier.filter(|earlier| earlier.find_missing_records().is_none() && !found.is_in_snapshot(earlier));
+    let earlier =
+        earlier.filter(|earlier| earlier.find_missing_records().is_none() && !found.began_before_snapshot(earlier));
     if let Some(earlier) = earlier {
         let earlier = audit_to_end(&Arc::new(earlier), options);
         if earlier.shutdown.is_some() {
-            (audit.rule_problems, audit.accepted_count, audit.shutdown) =
-                (earlier.rule_problems, earlier.accepted_count, earlier.shutdown);
+            (audit.rule_problems, audit.baselined_count, audit.shutdown) =
+                (earlier.rule_problems, earlier.baselined_count, earlier.shutdown);
         }
         return audit;
     }
@@ -162,7 +163,7 @@ fn find_brokers_down_before(log: &Log, shutdown: &Shutdown, options: &AuditOptio
     // The shutdown has already shrunk ISRs.
     down.consequences.retain(|consequence| consequence.kind == ConsequenceKind::Offline);
     let brokers = state.image().cluster().brokers();
-    let is_separate = brokers.values().all(|broker| !broker.fenced || !shutdown.brokers.contains_key(&broker.id));
+    let is_separate = brokers.values().all(|broker| !broker.fenced || !shutdown.departures.contains_key(&broker.id));
     is_separate.then_some((down, state))
 }
 
@@ -172,9 +173,9 @@ fn selected_rules(options: &AuditOptions) -> impl Iterator<Item = &'static Rule>
 
 /// Replays a log, setting aside the state before a final shutdown, and runs the rules. `None` if `progress` cancels.
 fn replay_and_check(log: &Arc<Log>, options: &AuditOptions, progress: &dyn Progress) -> Option<Audit> {
-    let mut pass = Pass::new(log, Watchers::new(options));
+    let mut pass = ReplayPass::new(log, Watchers::new(options));
     let (mut batch_index, mut shutdown) = (0, None);
-    if let Some(found) = Shutdown::detect(log).filter(|found| !found.is_in_snapshot(log)) {
+    if let Some(found) = Shutdown::detect(log).filter(|found| !found.began_before_snapshot(log)) {
         batch_index = found.first_batch;
         pass.read_with_progress(0..batch_index, progress).then_some(())?;
         if found.stopped_entire_cluster(pass.replay().image()) {
@@ -186,13 +187,13 @@ fn replay_and_check(log: &Arc<Log>, options: &AuditOptions, progress: &dyn Progr
     let (mut state, watchers) = pass.finish_with_observer();
     state.add_defects(check_epochs(&state));
     let (effective_state, last_time) = match &shutdown {
-        Some((shutdown, before)) => (before, shutdown.time),
+        Some((shutdown, before)) => (before, shutdown.last_event_time),
         None => (&state, state.image().provenance().time),
     };
     let (rule_problems, accepted_count) = run_rules(effective_state, last_time, watchers, options);
     let mut defects = state.defects().clone();
     defects.retain_codes(|code| options.is_selected(code));
-    Some(Audit { state, shutdown, read_problems: defects.convert(), rule_problems, accepted_count })
+    Some(Audit { state, shutdown, read_problems: defects.convert(), rule_problems, baselined_count: accepted_count })
 }
 
 /// Runs the rules on a state. Returns the problems and the number of objects the baseline accepted.
@@ -200,9 +201,9 @@ fn run_rules(state: &State, last_time: Timestamp, watchers: Watchers, options: &
     let mut context = options.new_context(state, last_time);
     let scan = scan::scan(&context, options);
     context.placements = scan.placements;
-    context.down_impact = scan.down_impact;
+    context.down_broker_impact = scan.down_impact;
     context.shared_address_impact = scan.shared_address_impact;
-    context.offline = scan.offline;
+    context.unexplained_offline = scan.unexplained_offline;
     context.decommissions = watchers.decommissions;
     if selected_rules(options).next().is_some() {
         context.acls = Acls::from_image(state.image());
@@ -214,17 +215,17 @@ fn run_rules(state: &State, last_time: Timestamp, watchers: Watchers, options: &
         }
         all.push(violations);
     }
-    all.extend(selected_rules(options).filter_map(|rule| check_state(rule, &context, options)));
+    all.extend(selected_rules(options).filter_map(|rule| run_state_rule(rule, &context, options)));
     for (rule, watcher) in watchers.by_rule {
         let mut violations = options.new_violations(rule, state.image());
         watcher.finish(&context, &mut violations);
         all.push(violations);
     }
-    let accepted = all.iter().map(Violations::accepted_count).sum();
+    let accepted = all.iter().map(Violations::baselined_count).sum();
     let mut rule_problems: Vec<Problem> = all.into_iter().filter_map(Violations::into_problem).collect();
     if let Some(missing) = context.missing_records {
         for problem in &mut rule_problems {
-            if ABSENCE_RULES.iter().any(|r| r.code() == problem.code) {
+            if MISSING_OBJECT_RULES.iter().any(|r| r.code() == problem.code) {
                 downgrade_absence(problem, missing);
             }
         }
@@ -243,7 +244,7 @@ fn downgrade_absence(problem: &mut Problem, missing: &Defect) {
         _ => "the missing object may be in unreadable records",
     };
     problem.severity = Severity::Info;
-    problem.because = Some((missing.location.clone(), why.to_owned()));
+    problem.caused_by = Some((missing.location.clone(), why.to_owned()));
     problem.fixes = vec![Fix::new("Check a complete copy before you act on this.")];
 }
 
@@ -265,7 +266,7 @@ impl Watchers {
 
 impl Observer for Watchers {
     fn event_filter(&self) -> EventFilter {
-        EventFilter::Notable
+        EventFilter::SkipRoutineChanges
     }
 
     fn change(&mut self, record: RecordRef, change: &Change) {

@@ -16,13 +16,13 @@ pub struct AuditOptions {
     /// Release, static voters, and whether an earlier state was requested.
     pub overrides: Overrides,
     /// A node's configuration file, for brokers that do not report theirs.
-    pub properties: Option<ServerProperties>,
+    pub server_properties: Option<ServerProperties>,
     /// The current time; `None` uses the time of the last record.
     pub now: Option<Timestamp>,
     /// The codes to report; empty means all.
-    pub only: BTreeSet<String>,
+    pub only_codes: BTreeSet<String>,
     /// The codes to leave out.
-    pub ignored: BTreeSet<String>,
+    pub ignored_codes: BTreeSet<String>,
     /// Previously accepted problems.
     pub baseline: Baseline,
     /// The maximum number of objects listed per problem.
@@ -33,10 +33,10 @@ impl Default for AuditOptions {
     fn default() -> Self {
         Self {
             overrides: Overrides::default(),
-            properties: None,
+            server_properties: None,
             now: None,
-            only: BTreeSet::new(),
-            ignored: BTreeSet::new(),
+            only_codes: BTreeSet::new(),
+            ignored_codes: BTreeSet::new(),
             baseline: Baseline::default(),
             max_objects: 100,
         }
@@ -47,21 +47,21 @@ impl AuditOptions {
     /// Whether problems with this code should be reported.
     pub(crate) fn is_selected(&self, code: Code) -> bool {
         let id = code.as_str();
-        (self.only.is_empty() || self.only.contains(id)) && !self.ignored.contains(id)
+        (self.only_codes.is_empty() || self.only_codes.contains(id)) && !self.ignored_codes.contains(id)
     }
 
     /// Sets the node's own configuration, and takes the static voters from it unless they were given.
-    pub(crate) fn use_config(&mut self, config: Option<ServerProperties>) {
+    pub(crate) fn set_server_properties(&mut self, config: Option<ServerProperties>) {
         if let Some(config) = config.as_ref().filter(|_| self.overrides.voters.is_none()) {
             self.overrides.voters =
                 config.static_voters().ok().map(|ids| (ids, VoterSource::Config(Arc::clone(&config.path))));
         }
-        self.properties = config;
+        self.server_properties = config;
     }
 
     /// The input of the rules. `last_time` counts as the current time unless one was given.
     pub(super) fn new_context<'a>(&'a self, state: &'a State, last_time: Timestamp) -> Context<'a> {
-        Context::new(state, &self.overrides, self.properties.as_ref(), self.now.unwrap_or(last_time))
+        Context::new(state, &self.overrides, self.server_properties.as_ref(), self.now.unwrap_or(last_time))
     }
 
     pub(super) fn new_violations<'a>(&'a self, rule: &Rule, image: &'a Image) -> Violations<'a> {

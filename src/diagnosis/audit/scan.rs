@@ -15,7 +15,7 @@ pub(super) struct PartitionScan<'a> {
     pub(super) placements: Placements<'a>,
     pub(super) down_impact: PartitionImpact,
     pub(super) shared_address_impact: PartitionImpact,
-    pub(super) offline: Vec<(&'a Arc<Topic>, &'a Partition)>,
+    pub(super) unexplained_offline: Vec<(&'a Arc<Topic>, &'a Partition)>,
     pub(super) violations: Vec<(&'static Rule, Violations<'a>)>,
 }
 
@@ -42,30 +42,32 @@ fn scan_topics<'a>(context: &Context<'a>, options: &'a AuditOptions, topics: &[&
             let name = PartitionName(topic, state.id());
             for ((rule, is_violated), violations) in PARTITION_RULES.iter().zip(&mut violations) {
                 if is_violated(partition) {
-                    report(rule, partition, violations);
+                    report_violation(rule, partition, violations);
                 }
             }
             counter.count(name, partition);
             let is_awaited = state.is_offline()
-                && !partition.candidates().inactive.is_empty()
-                && partition.eligible_leader().is_none();
+                && !partition.candidates().inactive_complete.is_empty()
+                && partition.unclean_leader_in_elr().is_none();
             match partition.missing_cause() {
                 MissingReplicaCause::BrokerDown => count_impact(&mut scan.down_impact, partition),
                 MissingReplicaCause::SharedAddress => count_impact(&mut scan.shared_address_impact, partition),
-                MissingReplicaCause::Other if state.is_offline() => {
-                    scan.offline.push((topic, state));
+                MissingReplicaCause::Unexplained if state.is_offline() => {
+                    scan.unexplained_offline.push((topic, state));
                     scan.down_impact.offline += u64::from(is_awaited);
                 }
-                MissingReplicaCause::Nothing | MissingReplicaCause::CatchingUp | MissingReplicaCause::Other => {}
+                MissingReplicaCause::NoneMissing
+                | MissingReplicaCause::CatchingUp
+                | MissingReplicaCause::Unexplained => {}
             }
             if partition.missing_cause() == MissingReplicaCause::BrokerDown || is_awaited {
-                counter.count_missing(name, partition);
+                counter.count_awaited_brokers(name, partition);
             }
             if state.is_recovering() {
                 for broker in partition.out_of_sync().filter(|id| context.brokers.is_down(*id)) {
                     let placement = counter.0.entry(broker);
-                    placement.truncated += 1;
-                    placement.first_truncated.get_or_insert(name);
+                    placement.to_truncate += 1;
+                    placement.first_to_truncate.get_or_insert(name);
                 }
             }
         }
@@ -76,7 +78,7 @@ fn scan_topics<'a>(context: &Context<'a>, options: &'a AuditOptions, topics: &[&
 
 fn count_impact(impact: &mut PartitionImpact, partition: &PartitionContext<'_>) {
     impact.offline += u64::from(partition.state.is_offline());
-    impact.read_only += u64::from(partition.is_read_only());
+    impact.under_min_isr += u64::from(partition.rejects_acks_all());
     impact.out_of_sync += u64::from(!partition.state.is_offline());
 }
 
@@ -88,7 +90,7 @@ impl PartitionScan<'_> {
         }
         self.down_impact.merge(next.down_impact);
         self.shared_address_impact.merge(next.shared_address_impact);
-        self.offline.extend(next.offline);
+        self.unexplained_offline.extend(next.unexplained_offline);
         for ((_, violations), (_, more)) in self.violations.iter_mut().zip(next.violations) {
             violations.merge(more);
         }
@@ -118,7 +120,7 @@ const fn partition_rules<const N: usize>() -> ([(&'static Rule, Predicate); N], 
 
 /// Adds a violation, if the rule is selected.
 #[inline(never)]
-fn report(rule: &Rule, partition: &PartitionContext<'_>, violations: &mut Option<Violations<'_>>) {
+fn report_violation(rule: &Rule, partition: &PartitionContext<'_>, violations: &mut Option<Violations<'_>>) {
     let (Check::Partitions { describe, categories, .. }, Some(violations)) = (rule.check, violations) else {
         return;
     };
@@ -136,11 +138,11 @@ struct PlacementCounter<'a>(BrokerMap<Placement<'a>>);
 
 impl<'a> PlacementCounter<'a> {
     /// Counts a partition against each broker that it is waiting for.
-    fn count_missing(&mut self, name: PartitionName<'a>, partition: &PartitionContext<'_>) {
+    fn count_awaited_brokers(&mut self, name: PartitionName<'a>, partition: &PartitionContext<'_>) {
         if !partition.state.is_offline() {
             return partition.out_of_sync().for_each(|broker| self.0.entry(broker).out_of_sync += 1);
         }
-        let awaited = partition.candidates().inactive;
+        let awaited = partition.candidates().inactive_complete;
         for broker in if awaited.is_empty() { partition.view.replicas.iter().collect() } else { awaited } {
             let placement = self.0.entry(broker);
             placement.offline += 1;
@@ -156,21 +158,21 @@ impl<'a> PlacementCounter<'a> {
             self.entry(broker, name).in_sync += 1;
         }
         for broker in view.adding.iter().chain(view.removing.iter()) {
-            self.entry(broker, name).moving += 1;
+            self.entry(broker, name).reassigning += 1;
         }
         let eligible = ReplicaSet::new(view.elr);
         for broker in view.elr.iter().chain(view.last_known_elr.iter().filter(|id| !eligible.contains(*id))) {
-            self.entry(broker, name).eligible += 1;
+            self.entry(broker, name).in_elr += 1;
         }
         if !state.is_offline() {
-            self.entry(state.leader().0, name).leads += 1;
+            self.entry(state.leader().0, name).leaderships += 1;
         }
     }
 
     #[inline]
     fn entry(&mut self, broker: i32, name: PartitionName<'a>) -> &mut Placement<'a> {
         let placement = self.0.entry(broker);
-        placement.first.get_or_insert(name);
+        placement.first_partition.get_or_insert(name);
         placement
     }
 }

@@ -23,30 +23,30 @@ pub struct KnownMessage {
 }
 
 /// Longer lines are searched in pieces of this many bytes.
-const MAX_LINE: u64 = 1 << 20;
+const MAX_LINE_BYTES: u64 = 1 << 20;
 /// How many bytes of a line are quoted.
-const MAX_QUOTE: usize = 240;
+const MAX_QUOTE_BYTES: usize = 240;
 /// A node logs this once it has a leader. Until then, a healthy start complains that there is none.
 // Kafka: MetadataLoader.stillNeedToCatchUp.
-const CAUGHT_UP: &str = "The loader finished catching up";
+const CAUGHT_UP_MESSAGE: &str = "The loader finished catching up";
 
 struct Patterns {
     /// Matches if any message does. Most lines are rejected by this alone.
-    any: Regex,
+    any_message: Regex,
     caught_up: Regex,
-    each: Vec<(Regex, Vec<Code>)>,
+    per_message: Vec<(Regex, Vec<Code>)>,
 }
 
 static PATTERNS: LazyLock<Patterns> = LazyLock::new(|| {
     let file_codes = Code::ALL.iter().map(|code| (*code, code.messages()));
     let mut codes: BTreeMap<&str, Vec<Code>> = BTreeMap::new();
-    for (code, messages) in file_codes.chain(RULES.iter().map(|rule| (rule.code(), rule.messages))) {
+    for (code, messages) in file_codes.chain(RULES.iter().map(|rule| (rule.code(), rule.server_log_messages))) {
         messages.iter().for_each(|message| codes.entry(message).or_default().push(code));
     }
     Patterns {
-        any: compile(codes.keys().copied()),
-        caught_up: compile([CAUGHT_UP]),
-        each: codes.into_iter().map(|(message, codes)| (compile([message]), codes)).collect(),
+        any_message: compile(codes.keys().copied()),
+        caught_up: compile([CAUGHT_UP_MESSAGE]),
+        per_message: codes.into_iter().map(|(message, codes)| (compile([message]), codes)).collect(),
     }
 });
 
@@ -65,13 +65,14 @@ fn compile<'a>(messages: impl IntoIterator<Item = &'a str>) -> Regex {
 pub fn find_known_messages(mut input: impl BufRead) -> io::Result<Vec<KnownMessage>> {
     let mut found: BTreeMap<usize, KnownMessage> = BTreeMap::new();
     let (mut bytes, mut line) = (Vec::new(), 1u64);
-    while input.by_ref().take(MAX_LINE).read_until(b'\n', &mut bytes)? > 0 {
+    while input.by_ref().take(MAX_LINE_BYTES).read_until(b'\n', &mut bytes)? > 0 {
         if PATTERNS.caught_up.is_match(&bytes) {
             found.retain(|_, message| !message.codes.iter().copied().any(means_no_leader));
-        } else if PATTERNS.any.is_match(&bytes) {
-            for (index, (regex, codes)) in PATTERNS.each.iter().enumerate() {
+        } else if PATTERNS.any_message.is_match(&bytes) {
+            for (index, (regex, codes)) in PATTERNS.per_message.iter().enumerate() {
                 let Some(rest) = regex.find(&bytes).and_then(|matched| bytes.get(matched.start()..)) else { continue };
-                let text = String::from_utf8_lossy(rest.get(..MAX_QUOTE).unwrap_or(rest).trim_ascii_end()).into_owned();
+                let text =
+                    String::from_utf8_lossy(rest.get(..MAX_QUOTE_BYTES).unwrap_or(rest).trim_ascii_end()).into_owned();
                 let count = found.get(&index).map_or(1, |earlier| earlier.count + 1);
                 found.insert(index, KnownMessage { codes: codes.clone(), count, line, text });
             }

@@ -13,12 +13,12 @@ use crate::predict::replicas::DiskReport;
 use std::collections::BTreeMap;
 
 /// A problem in the `meta.properties` of a log directory.
-fn problem(code: Code, dir: &LogDir, summary: impl Into<String>) -> Problem {
+fn meta_properties_problem(code: Code, dir: &LogDir, summary: impl Into<String>) -> Problem {
     Problem::new(code, Location::file(dir.path.join("meta.properties")), summary)
 }
 
-fn level(image: &Image) -> Option<i16> {
-    image.features().metadata_version().map(|(level, _)| level)
+fn metadata_version(image: &Image) -> Option<i16> {
+    image.features().metadata_version().map(|(metadata_version, _)| metadata_version)
 }
 
 /// Compares a node's log directories with each other and with the cluster id of its metadata.
@@ -34,7 +34,7 @@ pub(super) fn check_ensemble(node: &Node, image: Option<&Image>, problems: &mut 
         };
         let name = dir.path.display();
         let mismatch = |summary| {
-            problem(Code::IdentityMismatch, dir, summary)
+            meta_properties_problem(Code::IdentityMismatch, dir, summary)
                 .startup_effect(StartupEffect::Refuses, "refuses to start with these log directories")
         };
         if let Some((id, other)) = dir.directory_id().and_then(|id| Some((id, by_id.insert(id, dir)?))) {
@@ -43,17 +43,23 @@ pub(super) fn check_ensemble(node: &Node, image: Option<&Image>, problems: &mut 
             problems.push(mismatch(summary).conflicts_with(other, "the same directory.id"));
         }
         if let Some((expected, found)) = cluster_id.zip(properties.cluster_id.as_deref()).filter(|(a, b)| a != b) {
-            let problem = mismatch(format!("log directory {name} belongs to another cluster"));
-            problems.push(problem.values(format!("cluster.id {expected}"), format!("cluster.id {found}")));
+            let meta_properties_problem = mismatch(format!("log directory {name} belongs to another cluster"));
+            problems.push(
+                meta_properties_problem.expected_found(format!("cluster.id {expected}"), format!("cluster.id {found}")),
+            );
         }
         match dir.directory_id() {
             Some(id) if id.is_reserved() => {
-                let problem = mismatch(format!("log directory {name} has a reserved directory.id"));
-                problems.push(problem.values("a random id", format!("directory.id {id}")));
+                let meta_properties_problem = mismatch(format!("log directory {name} has a reserved directory.id"));
+                problems.push(meta_properties_problem.expected_found("a random id", format!("directory.id {id}")));
             }
-            None if image.and_then(level).is_none_or(|level| level >= levels::DIRECTORIES) => {
-                let problem = problem(Code::NoDirectoryId, dir, "the log directory has no directory.id");
-                problems.push(problem.kafka("gives it one at start, from 3.7 on"));
+            None if image
+                .and_then(metadata_version)
+                .is_none_or(|metadata_version| metadata_version >= levels::DIRECTORIES) =>
+            {
+                let meta_properties_problem =
+                    meta_properties_problem(Code::NoDirectoryId, dir, "the log directory has no directory.id");
+                problems.push(meta_properties_problem.kafka_behavior("gives it one at start, from 3.7 on"));
             }
             _ => {}
         }
@@ -71,13 +77,13 @@ fn report_no_identity(dir: &LogDir) -> Problem {
             .fix(Fix::new(AUDIT_FIRST).when("if it is a controller"))
             .fix(Fix::new(FORMAT).when("if it is a broker, or the cluster is new")),
         Ok(_) => absent.startup_effect(StartupEffect::Refuses, "refuses to start"),
-        Err(IdentityError::Unread(reason)) => {
-            problem(Code::UnreadableDirectory, dir, format!("meta.properties was not read: {reason}"))
+        Err(IdentityError::Unreadable(reason)) => {
+            meta_properties_problem(Code::UnreadableDirectory, dir, format!("meta.properties was not read: {reason}"))
         }
         Err(IdentityError::Malformed(reason)) => {
-            problem(Code::BadSideFile, dir, format!("meta.properties cannot be parsed: {reason}"))
+            meta_properties_problem(Code::BadSideFile, dir, format!("meta.properties cannot be parsed: {reason}"))
                 .severity(Severity::Error)
-                .kafka("treats the log directory as failed, or refuses to start")
+                .kafka_behavior("treats the log directory as failed, or refuses to start")
         }
     }
 }
@@ -97,10 +103,12 @@ pub(super) fn check_registration(
         let is_new = dirs.len() == 1
             && dir.partitions.is_empty()
             && dir.directory_id().is_some_and(|own| !registered.contains(&own));
-        for problem in check_log_dir(state, (id, dir.directory_id()), dir.metadata_dir.is_some() || is_new) {
+        for meta_properties_problem in
+            check_log_dir(state, (id, dir.directory_id()), dir.metadata_dir.is_some() || is_new)
+        {
             // A problem in the metadata is the same for every directory, so report it once.
-            if !problems.stored().contains(&problem) {
-                problems.push(problem);
+            if !problems.stored().contains(&meta_properties_problem) {
+                problems.push(meta_properties_problem);
             }
         }
     }
@@ -110,7 +118,8 @@ pub(super) fn check_registration(
         return;
     }
     // Controllers register from 3.7-IV0 on, and leader changes list the voters.
-    let lists_all_nodes = level(image) >= Some(levels::CONTROLLERS_REGISTER) || !image.quorum().leaders().is_empty();
+    let lists_all_nodes =
+        metadata_version(image) >= Some(levels::CONTROLLER_REGISTRATION) || !image.quorum().leaders().is_empty();
     let is_known = brokers.contains_key(&id.0) || is_controller(image, id);
     if !is_known && lists_all_nodes && image.log().find_missing_records().is_none() {
         let summary = format!("node.id {id} belongs to no registered broker or controller, and to no voter");
@@ -121,19 +130,25 @@ pub(super) fn check_registration(
         let kafka =
             "refuses to start if server.properties has a different node.id; otherwise registers it as a new node";
         problems.push(
-            problem(Code::UnregisteredNode, first, summary).values(expected, format!("node.id {id}")).kafka(kafka),
+            meta_properties_problem(Code::UnregisteredNode, first, summary)
+                .expected_found(expected, format!("node.id {id}"))
+                .kafka_behavior(kafka),
         );
     }
     let mut voters = image.quorum().voters().into_iter().flat_map(|set| &set.voters);
-    let voter_dir = voters.find(|voter| voter.id == id).map(|voter| voter.directory);
+    let voter_dir = voters.find(|voter| voter.id == id).map(|voter| voter.directory_id);
     // A separate metadata.log.dir is not in the broker's log.dirs.
     for dir in dirs.iter().filter(|dir| !registered.is_empty() && !dir.has_only_metadata()) {
         if let Some(own) = dir.directory_id().filter(|own| !registered.contains(own) && voter_dir != Some(*own)) {
             let ids: Vec<String> = registered.iter().map(Uuid::to_string).collect();
             problems.push(
-                problem(Code::UnregisteredDirectory, dir, format!("broker {id} has not registered this log directory"))
-                    .values(format!("one of {}", ids.join(", ")), format!("directory.id {own}"))
-                    .kafka("registers it at the next start of the broker"),
+                meta_properties_problem(
+                    Code::UnregisteredDirectory,
+                    dir,
+                    format!("broker {id} has not registered this log directory"),
+                )
+                .expected_found(format!("one of {}", ids.join(", ")), format!("directory.id {own}"))
+                .kafka_behavior("registers it at the next start of the broker"),
             );
         }
     }
@@ -150,12 +165,14 @@ fn report_absent_dir(broker: NodeId, directory: Uuid, report: &DiskReport) -> Pr
         replicas.map_or("no replica is".to_owned(), |all| counted(Thousands(all.count), "replica is", "replicas are"));
     let summary =
         format!("directory {directory} of broker {broker} is not among these log directories; {count} assigned to it");
-    let problem = Problem::new(Code::AbsentDirectory, Location::default(), summary).kafka(
+    let meta_properties_problem = Problem::new(Code::AbsentDirectory, Location::default(), summary).kafka_behavior(
         "keeps its replicas offline while the failed directory is in log.dirs; once it is removed from log.dirs, \
          recreates them in the others",
     );
-    let Some(replicas) = replicas.filter(|replicas| !replicas.last_copies.is_empty()) else { return problem };
-    let names = join_and(&replicas.last_copies);
+    let Some(replicas) = replicas.filter(|replicas| !replicas.lost_last_replicas.is_empty()) else {
+        return meta_properties_problem;
+    };
+    let names = join_and(&replicas.lost_last_replicas);
     let fix = format!("do not start this broker without that disk: no other replica has all records of {names}");
-    problem.severity(Severity::Error).fix(Fix::new(fix))
+    meta_properties_problem.severity(Severity::Error).fix(Fix::new(fix))
 }

@@ -10,15 +10,15 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 /// Reports replicas without a directory, unless the partitions were simply left out of this copy.
-pub(super) fn check_missing(node: &Node, report: &DiskReport, registered: &[Uuid], problems: &mut Problems) {
+pub(super) fn check_missing_replicas(node: &Node, report: &DiskReport, registered: &[Uuid], problems: &mut Problems) {
     let (dirs, Some(id)) = (&node.log_dirs, node.id()) else { return };
     let is_used = |dir: &LogDir| node.log.storage().is_file(&dir.path.join(".lock"));
     if dirs.iter().all(|dir| dir.partitions.is_empty()) {
-        if report.missing.iter().any(|replica| replica.was_here) {
+        if report.missing.iter().any(|replica| replica.is_in_offset_checkpoints) {
             let summary = format!("all partition directories of broker {id} are missing");
             let fix = Fix::new("unless they were left out of this copy, restore them before the broker starts");
             let problem = Problem::new(Code::MissingReplica, Location::file(node.path()), summary);
-            problems.push(problem.kafka("recreates them empty").fix(fix));
+            problems.push(problem.kafka_behavior("recreates them empty").fix(fix));
         } else if node.log.dir().is_none() && (node.config.is_some() || dirs.iter().any(is_used)) {
             // Nobody collects evidence and leaves out the metadata log too: this disk was wiped, or is not mounted.
             if !problems.counts().any(|(code, ..)| code == Code::AbsentDirectory) {
@@ -34,7 +34,7 @@ pub(super) fn check_missing(node: &Node, report: &DiskReport, registered: &[Uuid
     let are_all_here = !registered.is_empty() && registered.iter().all(|id| dir_with(*id).is_some());
     let belongs_here = |id: Uuid| dir_with(id).map_or(are_all_here, |dir: &LogDir| !dir.partitions.is_empty());
     let (lost, elsewhere): (Vec<_>, Vec<_>) =
-        report.missing.iter().partition(|replica| belongs_here(replica.directory) || replica.was_here);
+        report.missing.iter().partition(|replica| belongs_here(replica.directory) || replica.is_in_offset_checkpoints);
     report_missing(id, lost, problems);
     if !elsewhere.is_empty() {
         let summary = format!("some replicas of broker {id} are not here; it may have more log directories");
@@ -68,11 +68,11 @@ fn report_missing<'a>(broker: NodeId, missing: impl IntoIterator<Item = &'a Miss
         let (outcome, then) = match recovery {
             ReplicaRecovery::Copied => (String::new(), ", and copies their data from the leaders"),
             ReplicaRecovery::Later(sources) => (
-                format!(", and nobody leads until {} starts", name_any_broker(sources)),
+                format!(", and nobody leads until {} starts", format_broker_choice(sources)),
                 ", and copies their data once another broker leads",
             ),
             ReplicaRecovery::Raced(sources, risk) => {
-                (format!(": start {} first", name_any_broker(sources)), describe_risk(*risk))
+                (format!(": start {} first", format_broker_choice(sources)), describe_risk(*risk))
             }
             ReplicaRecovery::Lost => (
                 ": no complete copy is left".to_owned(),
@@ -88,7 +88,7 @@ fn report_missing<'a>(broker: NodeId, missing: impl IntoIterator<Item = &'a Miss
             "recreates missing replicas empty"
         };
         let mut problem =
-            Problem::new(Code::MissingReplica, Location::default(), summary).kafka(format!("{start}{then}"));
+            Problem::new(Code::MissingReplica, Location::default(), summary).kafka_behavior(format!("{start}{then}"));
         if matches!(recovery, ReplicaRecovery::Raced(..) | ReplicaRecovery::Lost) {
             problem.severity = Severity::Error;
         }
@@ -124,12 +124,12 @@ fn report_renamed(broker: NodeId, replica: &MissingReplica, path: &Path, suffix:
     let summary = format!("the data of {name} on broker {broker} is in a directory that is {state}");
     Problem::new(Code::MissingReplica, Location::file(path), summary)
         .severity(Severity::Error)
-        .kafka(format!("{kafka}, and recreates the replica empty"))
+        .kafka_behavior(format!("{kafka}, and recreates the replica empty"))
         .fix(Fix::new(format!("before this broker starts, save a copy of the directory, and rename it to {name}")))
 }
 
 /// `broker 2`, `broker 2 or 3`. Any of them will do, so a few are enough.
-fn name_any_broker(ids: &[i32]) -> String {
+fn format_broker_choice(ids: &[i32]) -> String {
     format!("broker {}", ids.iter().take(5).map(i32::to_string).collect::<Vec<_>>().join(" or "))
 }
 

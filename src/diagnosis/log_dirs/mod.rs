@@ -24,16 +24,16 @@ pub(super) fn check_log_dirs(cluster: &Cluster) -> Vec<(DiskReport, Problems)> {
         cluster.node_refs().map(|node| (!cluster.agrees_with_best(node)).then(|| load(&cluster.nodes[node])));
     let diverged: Vec<_> = diverged.collect();
     let nodes = cluster.nodes.iter().zip(&diverged).map(|(node, own)| {
-        let metadata = Some(own.as_ref().unwrap_or(&best)).filter(|metadata| is_comparable(metadata, node));
+        let metadata = Some(own.as_ref().unwrap_or(&best)).filter(|metadata| metadata_applies_to(metadata, node));
         (node, metadata, DiskReport::new(node, metadata.map(|metadata| metadata.state.image())))
     });
-    let (mut nodes, current): (Vec<_>, _) = (nodes.collect(), cluster.current_nodes());
+    let (mut nodes, current): (Vec<_>, _) = (nodes.collect(), cluster.startable_nodes());
     let running = nodes.iter_mut().enumerate().filter(|(index, _)| current.contains(index));
     let mut reports: Vec<_> = running.filter_map(|(_, (node, _, report))| Some((node.id()?.0, report))).collect();
-    DiskReport::mark_shared_losses(&mut reports, best.state.image());
+    DiskReport::mark_lost_on_all_brokers(&mut reports, best.state.image());
     let checked = nodes.into_iter().map(|(node, metadata, report)| {
         let mut problems = check_node(cluster, node, metadata, &report);
-        problems.extend(metadata.and_then(|metadata| check_deleted(node, metadata)).into_iter().collect());
+        problems.extend(metadata.and_then(|metadata| check_deleted_topics(node, metadata)).into_iter().collect());
         (report, problems)
     });
     checked.collect()
@@ -45,7 +45,7 @@ fn check_node(cluster: &Cluster, node: &Node, metadata: Option<&ReferenceState>,
     if let Some((metadata, id)) = metadata.zip(node.id()) {
         identity::check_registration(&metadata.state, id, &node.log_dirs, report, &mut problems);
     }
-    node.log_dirs.iter().for_each(|dir| check_names(node, dir, image, &mut problems));
+    node.log_dirs.iter().for_each(|dir| check_dir_entries(node, dir, image, &mut problems));
     match metadata.and_then(|metadata| partitions::check_foreign_metadata(node, report, metadata)) {
         Some(problem) => problems.push(problem),
         None => problems.extend(partitions::check_partition_dirs(node, report, metadata).collect()),
@@ -58,9 +58,9 @@ fn check_node(cluster: &Cluster, node: &Node, metadata: Option<&ReferenceState>,
     });
     if let Some((metadata, id)) = metadata.zip(node.id()) {
         let registered = registered_dirs(metadata.state.image(), id.0);
-        missing::check_missing(node, report, &registered, &mut problems);
+        missing::check_missing_replicas(node, report, &registered, &mut problems);
         if cluster.absent_voters().is_empty() && metadata.missing_records().is_none() {
-            problems.extend(check_epochs(node, metadata).into_iter().collect());
+            problems.extend(check_partition_epochs(node, metadata).into_iter().collect());
         }
         // The other disks may be fine elsewhere, unless the configuration has no others.
         let has_all = node.config.as_ref().is_some_and(|file| file.log_dirs().len() == node.log_dirs.len());
@@ -69,7 +69,8 @@ fn check_node(cluster: &Cluster, node: &Node, metadata: Option<&ReferenceState>,
         }
     }
     if !cluster.nodes.iter().any(|node| node.has_records()) && node.log.find_missing_records().is_none() {
-        problems.extend(check_without_log(node).or_else(|| check_identity_only(cluster, node)).into_iter().collect());
+        problems
+            .extend(check_no_metadata_log(node).or_else(|| check_identity_only(cluster, node)).into_iter().collect());
     }
 
     // A new node has yet to register. Formatting from 3.7 on writes a directory.id.
@@ -82,7 +83,7 @@ fn check_node(cluster: &Cluster, node: &Node, metadata: Option<&ReferenceState>,
 }
 
 /// Reports the files and directories that stop a broker.
-fn check_names(node: &Node, dir: &LogDir, image: Option<&Image>, problems: &mut Problems) {
+fn check_dir_entries(node: &Node, dir: &LogDir, image: Option<&Image>, problems: &mut Problems) {
     let refuses =
         |problem: Problem| problem.startup_effect(StartupEffect::Refuses, "refuses to start while it is there");
     for path in dir.partitions.iter().filter_map(|partition| partition.misnamed_file.as_deref()) {
@@ -94,7 +95,7 @@ fn check_names(node: &Node, dir: &LogDir, image: Option<&Image>, problems: &mut 
         let problem =
             Problem::new(Code::BadSideFile, Location::file(dir.path.join(name)), format!("{name} is malformed"));
         let kafka = "treats the log directory as failed, which can stop the broker";
-        problems.push(problem.severity(Severity::Error).kafka(kafka));
+        problems.push(problem.severity(Severity::Error).kafka_behavior(kafka));
     }
     // Kafka: only LogManager rejects other directories, and it does not scan a separate metadata.log.dir.
     let is_skipped = image.zip(node.id()).filter(|_| dir.has_only_metadata()).is_some_and(|(image, id)| {
@@ -111,7 +112,7 @@ fn check_names(node: &Node, dir: &LogDir, image: Option<&Image>, problems: &mut 
 }
 
 /// Whether the metadata is the one that the node's partitions would be compared with.
-fn is_comparable(metadata: &ReferenceState, node: &Node) -> bool {
+fn metadata_applies_to(metadata: &ReferenceState, node: &Node) -> bool {
     let image = metadata.state.image();
     let voters = image.quorum().voter_ids();
     let is_observer = image.log().side_files().meta_properties.as_ref().and_then(|file| file.node_id);
@@ -123,7 +124,7 @@ fn is_comparable(metadata: &ReferenceState, node: &Node) -> bool {
 }
 
 /// Finds partitions that have seen leader epochs which the metadata has not handed out yet.
-fn check_epochs(node: &Node, metadata: &ReferenceState) -> Option<Problem> {
+fn check_partition_epochs(node: &Node, metadata: &ReferenceState) -> Option<Problem> {
     let topics = metadata.state.image().topics();
     let partitions = node.log_dirs.iter().flat_map(|log_dir| log_dir.partitions.iter().map(move |dir| (log_dir, dir)));
     let mut ahead = partitions.filter_map(|(log_dir, dir)| {
@@ -135,13 +136,18 @@ fn check_epochs(node: &Node, metadata: &ReferenceState) -> Option<Problem> {
     let count = counted(ahead.count() + 1, "partition has", "partitions have");
     let summary = "the metadata is older than the partitions on the disks, as after restoring it from a backup";
     let problem = Problem::new(Code::MetadataBehindData, Location::file(path), summary)
-        .values(format!("leader epoch {expected} at most"), format!("leader epoch {own}; {count} such an epoch"))
-        .kafka("starts without a warning, strays all newer topics, and may refuse or silently drop new messages");
+        .expected_found(
+            format!("leader epoch {expected} at most"),
+            format!("leader epoch {own}; {count} such an epoch"),
+        )
+        .kafka_behavior(
+            "starts without a warning, strays all newer topics, and may refuse or silently drop new messages",
+        );
     Some(problem.fix(Fix::new("copy them again").when("if the nodes were copied while they ran")))
 }
 
 /// Reports partitions of which no metadata is here.
-fn check_without_log(node: &Node) -> Option<Problem> {
+fn check_no_metadata_log(node: &Node) -> Option<Problem> {
     let location = Location::file(node.path());
     let strays = "starts an empty cluster if it is the only controller, and treats all partitions as strays, which \
                   3.4 deletes";
@@ -152,7 +158,7 @@ fn check_without_log(node: &Node) -> Option<Problem> {
         let summary = "this is the log directory of a broker in ZooKeeper mode: its topics are in ZooKeeper";
         let problem = Problem::new(Code::ZookeeperDirectory, location, summary);
         return Some(if node.has_kraft_config() {
-            problem.severity(Severity::Error).kafka(strays).fix(zookeeper_fix)
+            problem.severity(Severity::Error).kafka_behavior(strays).fix(zookeeper_fix)
         } else {
             problem
         });
@@ -163,7 +169,7 @@ fn check_without_log(node: &Node) -> Option<Problem> {
     let problem = Problem::new(Code::MissingEnd, location, "this log directory has partitions, but no metadata log");
     let fixes = [Fix::new(find), restore.when("if it used ZooKeeper")].into_iter();
     // A node that has a metadata directory has run in KRaft mode, with its metadata here.
-    Some(fixes.filter(|_| node.log.dir().is_none()).fold(problem.kafka(strays), Problem::fix))
+    Some(fixes.filter(|_| node.log.dir().is_none()).fold(problem.kafka_behavior(strays), Problem::fix))
 }
 
 /// Reports disks with nothing but `meta.properties`. A new data disk looks the same, but as a backup this is worthless.
@@ -176,7 +182,7 @@ fn check_identity_only(cluster: &Cluster, node: &Node) -> Option<Problem> {
 }
 
 /// Reports the messages of deleted topics that are still on the disk: the last chance to undo a mistake.
-fn check_deleted(node: &Node, metadata: &ReferenceState) -> Option<Problem> {
+fn check_deleted_topics(node: &Node, metadata: &ReferenceState) -> Option<Problem> {
     let is_deleted = |dir: &&PartitionDir| {
         let has_no_topic = dir.valid_topic_id().is_some_and(|id| metadata.state.image().topics().by_id(id).is_none());
         dir.suffix == Some(DirSuffix::Delete)
@@ -191,5 +197,5 @@ fn check_deleted(node: &Node, metadata: &ReferenceState) -> Option<Problem> {
     let summary = format!("the messages of the deleted {noun} {} are still in -delete directories", join_and(&topics));
     let problem = Problem::new(Code::DeletedTopicData, Location::file(node.path()), summary);
     let fix = Fix::new("save a copy of the -delete directories before a broker starts").when("if that was a mistake");
-    (!topics.is_empty()).then(|| problem.kafka("deletes them permanently, a minute after it starts").fix(fix))
+    (!topics.is_empty()).then(|| problem.kafka_behavior("deletes them permanently, a minute after it starts").fix(fix))
 }

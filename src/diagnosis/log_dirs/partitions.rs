@@ -36,16 +36,16 @@ fn problem(code: Code, summary: String) -> Problem {
 /// The problems that need nothing from the metadata but the classification.
 fn check_dir(log_dir: &LogDir, dir: &PartitionDir, classification: &Classification) -> Option<Problem> {
     let (name, subject) = (&dir.name, || format!("partition {} of topic {}", dir.partition, dir.topic()));
-    Some(match (classification.class, &dir.topic_id, classification.expected_id) {
+    Some(match (classification.class, &dir.topic_id, classification.expected_topic_or_dir_id) {
         (DirClass::Stray, ..) => problem(Code::StrayDirectory, format!("a broker renamed {} to -stray", subject()))
-            .kafka("never deletes it: delete it yourself if nobody needs its data"),
+            .kafka_behavior("never deletes it: delete it yourself if nobody needs its data"),
         (DirClass::NoTopicId, _, None) => {
-            problem(Code::NoTopicId, format!("{name} has no partition.metadata")).kafka(STRAY_EFFECT)
+            problem(Code::NoTopicId, format!("{name} has no partition.metadata")).kafka_behavior(STRAY_EFFECT)
         }
         (DirClass::NoTopicId, _, Some(id)) => {
             let summary =
                 format!("{name} has no partition.metadata; judging by its name, its topic id is probably {id}");
-            problem(Code::NoTopicId, summary).kafka(STRAY_EFFECT).fix(Fix::new(format!(
+            problem(Code::NoTopicId, summary).kafka_behavior(STRAY_EFFECT).fix(Fix::new(format!(
                 "to keep its data, copy partition.metadata from another replica of this topic (id {id}) before the \
                  broker starts"
             )))
@@ -55,10 +55,10 @@ fn check_dir(log_dir: &LogDir, dir: &PartitionDir, classification: &Classificati
                        partition as a stray";
             problem(Code::BadSideFile, format!("partition.metadata of {name} cannot be parsed: {reason}"))
                 .severity(Severity::Error)
-                .kafka("treats the whole log directory as failed, with all its replicas, or refuses to start")
+                .kafka_behavior("treats the whole log directory as failed, with all its replicas, or refuses to start")
                 .fix(Fix::new(fix))
         }
-        (_, TopicIdFile::Unread(reason), _) => {
+        (_, TopicIdFile::Unreadable(reason), _) => {
             problem(Code::UnreadableDirectory, format!("{name} was not read: {reason}"))
         }
         (DirClass::Duplicate, _, assigned) => {
@@ -66,13 +66,13 @@ fn check_dir(log_dir: &LogDir, dir: &PartitionDir, classification: &Classificati
                 format!("keep the one in directory {id}, which the metadata names")
             });
             problem(Code::DuplicateDirectory, format!("{} has another directory in these log directories", subject()))
-                .kafka("refuses to start while both are there")
+                .kafka_behavior("refuses to start while both are there")
                 .fix(Fix::new(choice + ", and move the other one away"))
         }
         (DirClass::WrongDirectory, _, Some(assigned)) => {
             problem(Code::WrongDirectory, format!("the metadata has {name} in another directory"))
-                .values(format!("directory {assigned}"), format!("directory {}", log_dir.directory_id()?))
-                .kafka("opens it here, and reports the directory to the controller")
+                .expected_found(format!("directory {assigned}"), format!("directory {}", log_dir.directory_id()?))
+                .kafka_behavior("opens it here, and reports the directory to the controller")
         }
         _ => return None,
     })
@@ -87,7 +87,7 @@ fn check_unassigned(dir: &PartitionDir, class: DirClass, broker: NodeId, metadat
             let owner = image.topics().by_id(id)?.name();
             let problem = problem(Code::MisnamedDirectory, format!("{name} has the topic id of topic {owner}"));
             let kafka = "opens it under the name of the directory, and does not find it for its topic";
-            return Some(problem.values(format!("{owner}-{partition}"), &**name).kafka(kafka));
+            return Some(problem.expected_found(format!("{owner}-{partition}"), &**name).kafka_behavior(kafka));
         }
         (DirClass::Recreated, _) => {
             let current = image.topics().by_name(dir.topic())?;
@@ -100,7 +100,7 @@ fn check_unassigned(dir: &PartitionDir, class: DirClass, broker: NodeId, metadat
             let summary =
                 format!("the data in {name} belongs to {older}; the topic that has the name now was created {created}");
             problem(Code::RecreatedTopic, summary)
-                .values(format!("topic id {}", current.id()), format!("topic id {id}"))
+                .expected_found(format!("topic id {}", current.id()), format!("topic id {id}"))
                 .conflicts_with(record_location(image.log(), current.record()), "the topic that has the name now")
         }
         // The broker has not had the chance to clean up after a deletion that somebody asked for.
@@ -126,13 +126,13 @@ fn check_unassigned(dir: &PartitionDir, class: DirClass, broker: NodeId, metadat
             let replicas: Vec<i32> =
                 image.partition(image.topics().by_id(id)?.partition(partition)?).replicas.iter().collect();
             problem(Code::NotAReplica, format!("broker {broker} has no replica of {name}"))
-                .values(format!("replicas {}", join_and(&replicas)), format!("broker {broker}"))
+                .expected_found(format!("replicas {}", join_and(&replicas)), format!("broker {broker}"))
         }
         _ => return None,
     };
-    let mut problem = problem.kafka(STRAY_EFFECT);
+    let mut problem = problem.kafka_behavior(STRAY_EFFECT);
     let reason = "its metadata records may be missing";
-    problem.because = metadata.missing_records().map(|missing| (missing.location.clone(), reason.to_owned()));
+    problem.caused_by = metadata.missing_records().map(|missing| (missing.location.clone(), reason.to_owned()));
     Some(problem)
 }
 
@@ -170,5 +170,9 @@ pub(super) fn check_foreign_metadata(node: &Node, report: &DiskReport, metadata:
     let kafka = "renames all of them to -stray at start and does not serve them (releases before 3.7 may delete them)";
     let fix = "Do not start this broker. Find the metadata that its data belongs to: the controllers were formatted \
                again, or the broker points at the wrong controllers.";
-    Some(Problem::new(Code::ForeignMetadata, Location::file(node.path()), summary).kafka(kafka).fix(Fix::new(fix)))
+    Some(
+        Problem::new(Code::ForeignMetadata, Location::file(node.path()), summary)
+            .kafka_behavior(kafka)
+            .fix(Fix::new(fix)),
+    )
 }

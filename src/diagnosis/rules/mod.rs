@@ -51,7 +51,7 @@ impl Code {
     pub const UNDER_MIN_ISR: Self = partitions::under_min_isr::RULE.code();
     /// Partitions have replicas out of sync.
     pub const UNDER_REPLICATED_PARTITION: Self = partitions::under_replicated_partition::RULE.code();
-    pub(crate) const UNFOLLOWED_LEADER: Self = quorum::leader_without_followers::RULE.code();
+    pub(crate) const LEADER_WITHOUT_FOLLOWERS: Self = quorum::leader_without_followers::RULE.code();
     pub(crate) const UNREGISTERED_BROKER: Self = brokers::unregistered_broker::RULE.code();
 }
 
@@ -169,7 +169,7 @@ pub(crate) const LOG_DIR_RULES: &[(&Rule, bool)] = &[
 pub(crate) const SERVER_PROPERTIES_RULE: &Rule = &static_configs::server_properties::RULE;
 
 /// Rules that rely on the absence of a registration, topic, voter or feature.
-pub(crate) const ABSENCE_RULES: &[&Rule] = &[
+pub(crate) const MISSING_OBJECT_RULES: &[&Rule] = &[
     // An empty ISR is valid with ELR, which the missing records may have enabled.
     &partitions::invalid_partition::RULE,
     &brokers::unregistered_broker::RULE,
@@ -190,7 +190,7 @@ pub(crate) fn rule(code: Code) -> Option<&'static Rule> {
 
 /// Whether a problem with this code means that there is no active controller, so that admin commands time out.
 pub(crate) fn means_no_leader(code: Code) -> bool {
-    [Code::LOST_MAJORITY, Code::UNFOLLOWED_LEADER, Code::FAILED_ELECTIONS].contains(&code)
+    [Code::LOST_MAJORITY, Code::LEADER_WITHOUT_FOLLOWERS, Code::FAILED_ELECTIONS].contains(&code)
 }
 
 #[cfg(test)]
@@ -241,7 +241,7 @@ mod tests {
                 // Catches a command name split across lines.
                 assert!(!text.contains("- "), "{id}: {text}");
             }
-            assert!(!rule.kafka.is_empty(), "{id}");
+            assert!(!rule.kafka_references.is_empty(), "{id}");
         }
     }
 }

@@ -12,14 +12,14 @@ impl RiskAssessor<'_> {
         if difference.action == Action::Removed {
             let replicas = self.replicas_after.get_or_init(|| replicas_by_broker(self.after));
             if let Some(count) = replicas.get(&id) {
-                found.add_with(R::BrokerRemoved, counted(Thousands(*count), "replica", "replicas"));
+                found.add_with_details(R::BrokerRemoved, counted(Thousands(*count), "replica", "replicas"));
             }
         } else if difference.action == Action::Changed {
             found.add_if(
                 difference.became_true("fenced") || difference.became_true("inControlledShutdown"),
                 R::BrokerFenced,
             );
-            if let [Some(Value::List(before)), Some(Value::List(after))] = difference.values("logDirs") {
+            if let [Some(Value::List(before)), Some(Value::List(after))] = difference.old_and_new("logDirs") {
                 found.add_if(before.iter().any(|id| !after.contains(id)), R::LogDirectoryLost);
             }
             found.add_if(difference.field("rack").is_some(), R::RackChanged);
@@ -31,8 +31,8 @@ impl RiskAssessor<'_> {
         let count = self.after.quorum().voters().map_or(0, |set| set.voters.len());
         let quorum = || format!("a majority is now {} of {count}", count / 2 + 1);
         match difference.action {
-            Action::Removed => found.add_with(R::VoterRemoved, quorum()),
-            Action::Added => found.add_with(R::VoterAdded, quorum()),
+            Action::Removed => found.add_with_details(R::VoterRemoved, quorum()),
+            Action::Added => found.add_with_details(R::VoterAdded, quorum()),
             _ => {
                 found.add_if(difference.field("directoryId").is_some(), R::VoterReplaced);
                 found.add_if(difference.fields.iter().any(|field| field.name.starts_with("endpoints.")), R::VoterMoved);
@@ -82,7 +82,7 @@ pub(super) fn assess_feature(difference: &Difference, name: &str, found: &mut Ri
     // A missing feature has level 0, except metadata.version, which every log has.
     let is_metadata_version = name == METADATA_VERSION;
     let level = |level: Option<i64>| i16::try_from(if is_metadata_version { level? } else { level.unwrap_or(0) }).ok();
-    let [Some(before), Some(after)] = difference.numbers("level").map(level) else { return };
+    let [Some(before), Some(after)] = difference.old_and_new_numbers("level").map(level) else { return };
     let is_irreversible = name == KRAFT_VERSION || (is_metadata_version && downgrade_blocker(after, before).is_some());
     found.add_if(after < before, R::FeatureLowered);
     found.add_if(after > before && is_irreversible, R::FeatureRaised);

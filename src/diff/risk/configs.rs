@@ -14,7 +14,7 @@ impl RiskAssessor<'_> {
         if kind == ConfigResourceType::TOPIC && !(has_topic(self.before) && has_topic(self.after)) {
             return;
         }
-        let Some([old, new]) = plain_values(difference, found) else { return };
+        let Some([old, new]) = non_secret_values(difference, found) else { return };
         let effective = |image: &Image, own: Option<&Value>| match own {
             Some(value) => EffectiveValue::explicit(value.as_text()),
             None => EffectiveValue::inherited(inherited_value(image, resource, key)),
@@ -35,7 +35,7 @@ pub(super) fn assess_static_config(difference: &Difference, key: &str, found: &m
     if difference.action != Action::Changed {
         return;
     }
-    let Some(values) = plain_values(difference, found) else { return };
+    let Some(values) = non_secret_values(difference, found) else { return };
     let default = definition(ConfigResourceType::BROKER, key).and_then(|definition| definition.default_value());
     let [before, after] = values.map(|value| match value.and_then(Value::as_text) {
         None => EffectiveValue::inherited(default.map(str::to_owned)),
@@ -45,8 +45,8 @@ pub(super) fn assess_static_config(difference: &Difference, key: &str, found: &m
 }
 
 /// The old and the new value. `None` if they are not selected, or if they are secret, which is reported.
-fn plain_values<'a>(difference: &'a Difference, found: &mut RiskList) -> Option<[Option<&'a Value>; 2]> {
-    let values = difference.values("value");
+fn non_secret_values<'a>(difference: &'a Difference, found: &mut RiskList) -> Option<[Option<&'a Value>; 2]> {
+    let values = difference.old_and_new("value");
     let is_secret = values.iter().any(|value| matches!(value, Some(Value::Secret(_))));
     found.add_if(is_secret, R::SecretChanged);
     (!is_secret && values != [None, None]).then_some(values)
@@ -144,7 +144,7 @@ fn assess_value(name: &str, before: &EffectiveValue, after: &EffectiveValue, fou
         .into_iter()
         .find_map(|(verb, side)| Some((verb, side.value.as_ref().filter(|_| !side.is_explicit)?)))
     {
-        Some((verb, value)) => found.add_with(code, format!("the inherited value {verb} {value}")),
+        Some((verb, value)) => found.add_with_details(code, format!("the inherited value {verb} {value}")),
         None => found.add(code),
     }
 }
@@ -175,6 +175,6 @@ fn assess_security(name: &str, before: &EffectiveValue, after: &EffectiveValue, 
 
 pub(super) fn assess_quota(difference: &Difference, found: &mut RiskList) {
     let limit = |value: Option<&Value>| if let Some(Value::Real(limit)) = value { *limit } else { f64::INFINITY };
-    let [old, new] = difference.values("value").map(limit);
+    let [old, new] = difference.old_and_new("value").map(limit);
     found.add_if(difference.field("value").is_some(), if new < old { R::QuotaTightened } else { R::QuotaLoosened });
 }

@@ -51,7 +51,7 @@ impl Change {
 pub(super) struct RiskAssessor<'a> {
     before: &'a Image,
     after: &'a Image,
-    by_name: bool,
+    is_cross_cluster: bool,
     min_isr_before: OnceLock<MinIsr<'a>>,
     min_isr_after: OnceLock<MinIsr<'a>>,
     replicas_after: OnceLock<HashMap<i32, u64>>,
@@ -63,7 +63,7 @@ impl<'a> RiskAssessor<'a> {
         Self {
             before: before.image(),
             after: after.image(),
-            by_name,
+            is_cross_cluster: by_name,
             min_isr_before: OnceLock::new(),
             min_isr_after: OnceLock::new(),
             replicas_after: OnceLock::new(),
@@ -118,7 +118,7 @@ impl RiskList {
         self.0.extend(applies.then(|| Risk { code, reason: code.reason().to_owned() }));
     }
 
-    fn add_with(&mut self, code: RiskCode, details: String) {
+    fn add_with_details(&mut self, code: RiskCode, details: String) {
         self.0.push(Risk { code, reason: format!("{} ({details})", code.reason()) });
     }
 }
@@ -126,6 +126,6 @@ impl RiskList {
 impl Difference {
     /// Whether a numeric field is lower than it was.
     fn decreased(&self, name: &str) -> bool {
-        matches!(self.numbers(name), [Some(old), Some(new)] if new < old)
+        matches!(self.old_and_new_numbers(name), [Some(old), Some(new)] if new < old)
     }
 }

@@ -39,7 +39,7 @@ impl RiskAssessor<'_> {
         let Some(new) = PartitionState::find(self.after, topic, number) else {
             let topics = self.after.topics();
             let has_namesake = difference.topic.as_ref().is_some_and(|name| topics.by_name(name).is_some());
-            if topics.by_id(topic).is_some() || (has_namesake && self.by_name) {
+            if topics.by_id(topic).is_some() || (has_namesake && self.is_cross_cluster) {
                 return found.add(R::PartitionRemoved);
             }
             return found.add(if has_namesake { R::TopicRecreated } else { R::TopicRemoved });
@@ -57,7 +57,7 @@ impl RiskAssessor<'_> {
             if let Some(min) = new.unmet_min_isr(&self.min_isr_after)
                 && same_topic.is_none_or(|old| old.unmet_min_isr(&self.min_isr_before).is_none())
             {
-                found.add_with(R::UnderMinIsr, format!("{in_sync} of the {min} required"));
+                found.add_with_details(R::UnderMinIsr, format!("{in_sync} of the {min} required"));
             }
             found.add_if(same_topic.is_some_and(|old| in_sync < old.partition.isr_count()), R::IsrShrunk);
         }
@@ -68,7 +68,7 @@ impl RiskAssessor<'_> {
             let keeps_a_replica = replicas.is_empty() || target.iter().any(|id| replicas.contains(id));
             found.add_if(same_topic.is_some() && !keeps_a_replica, R::ReplicasReplaced);
         }
-        let [was_lost, is_lost] = difference.values("directories").map(|value| match value {
+        let [was_lost, is_lost] = difference.old_and_new("directories").map(|value| match value {
             Some(Value::List(all)) => all.iter().filter(|id| **id == Value::Directory(Uuid::LOST)).count(),
             _ => 0,
         });

@@ -31,12 +31,12 @@ pub(crate) fn check_epochs(state: &State) -> Defects {
 #[derive(Debug, Default)]
 struct EpochTracker {
     epoch: Option<Epoch>,
-    highest: Option<Epoch>,
+    highest_epoch: Option<Epoch>,
     leader: Option<NodeId>,
     /// The expected next offset, if the previous batch is trusted.
-    next: Option<Offset>,
+    next_offset: Option<Offset>,
     /// The start offset of each epoch, unless records are missing right before it.
-    starts: Vec<(Epoch, Offset)>,
+    epoch_starts: Vec<(Epoch, Offset)>,
 }
 
 impl EpochTracker {
@@ -44,49 +44,50 @@ impl EpochTracker {
     // Kafka: LeaderState appends the LeaderChangeMessage before anything else of its epoch.
     fn add_batch(&mut self, batch: &Batch<'_>, defects: &mut Defects) {
         if !batch.is_trusted() {
-            self.next = None;
+            self.next_offset = None;
             return;
         }
         let header = batch.header();
         let (base, epoch) = (header.base_offset, header.epoch);
         // Only a new highest epoch counts. A decrease is reported elsewhere.
-        let is_epoch_start = match self.highest {
+        let is_epoch_start = match self.highest_epoch {
             None => base == Offset(0),
-            Some(before) => epoch > before && self.next == Some(base),
+            Some(before) => epoch > before && self.next_offset == Some(base),
         };
         let is_same_epoch = self.epoch == Some(epoch);
         let leader = leader_change(batch);
         let mismatch = |message| {
-            Defect::new(Code::LeaderChangeMismatch, batch.location(), message).kafka("does not look for it at start")
+            Defect::new(Code::LeaderChangeMismatch, batch.location(), message)
+                .kafka_behavior("does not look for it at start")
         };
         match (leader, self.leader) {
             // Kafka: up to 3.5 the first leader could write its bootstrap records first (KAFKA-15345).
             (None, _) if is_epoch_start && base > Offset(0) => {
                 let defect = mismatch(format!("epoch {epoch} begins without a leader change record"));
-                defects.push(defect.values("a leader change", "another record"));
+                defects.push(defect.expected_found("a leader change", "another record"));
             }
             (Some(leader), Some(before)) if is_same_epoch && leader != before => {
                 let defect = mismatch(format!("epoch {epoch} has a second leader, {leader}, after {before}"));
-                defects.push(defect.values(before.to_string(), leader.to_string()).severity(Severity::Error));
+                defects.push(defect.expected_found(before.to_string(), leader.to_string()).severity(Severity::Error));
             }
-            (Some(_), before) if is_same_epoch && (before.is_some() || self.starts.len() > 1) => {
+            (Some(_), before) if is_same_epoch && (before.is_some() || self.epoch_starts.len() > 1) => {
                 defects.push(mismatch(format!("a leader change inside epoch {epoch}, which has begun already")));
             }
             _ => {}
         }
         if is_epoch_start && !is_same_epoch {
-            self.starts.push((epoch, base));
+            self.epoch_starts.push((epoch, base));
         }
         self.leader = if is_same_epoch { leader.or(self.leader) } else { leader };
         self.epoch = Some(epoch);
-        self.highest = self.highest.max(self.epoch);
-        self.next = Some(header.last_offset().plus(1));
+        self.highest_epoch = self.highest_epoch.max(self.epoch);
+        self.next_offset = Some(header.last_offset().plus(1));
     }
 
     // Kafka: LeaderEpochFileCache. Entries below the log's start may linger, and one at its end belongs
     // to a leader that has not written yet.
     fn check_leader_epochs(&self, file: &LeaderEpochs, log: &Log, defects: &mut Defects) {
-        let first_batch = log.segments().first().and_then(|segment| log.batch(segment.batches().start));
+        let first_batch = log.segments().first().and_then(|segment| log.batch(segment.batch_range().start));
         let Some((start, end)) = first_batch.map(|batch| batch.header().base_offset).zip(log.log_end()) else { return };
         let first = file.entries.first().map_or(start, |entry| entry.1);
         let mut wrong = Vec::new();
@@ -102,7 +103,7 @@ impl EpochTracker {
             }
         }
         let last = file.entries.last().map(|entry| entry.0);
-        let unlisted = self.starts.iter().filter(|start| start.1 >= first && !file.entries.contains(start));
+        let unlisted = self.epoch_starts.iter().filter(|start| start.1 >= first && !file.entries.contains(start));
         let (later, skipped): (Vec<&(Epoch, Offset)>, Vec<_>) = unlisted.partition(|(epoch, _)| Some(*epoch) > last);
         wrong.extend(
             skipped
@@ -112,13 +113,15 @@ impl EpochTracker {
         let defect = |message: String| Defect::new(Code::SideFileMismatch, Location::file(file.path.clone()), message);
         if let Some(first) = wrong.first() {
             let more = if wrong.len() == 1 { String::new() } else { format!(" ({} more like it)", wrong.len() - 1) };
-            defects.push(defect(format!("leader-epoch-checkpoint says: {first}{more}")).kafka("keeps the entries"));
+            defects.push(
+                defect(format!("leader-epoch-checkpoint says: {first}{more}")).kafka_behavior("keeps the entries"),
+            );
         }
         if !later.is_empty() {
             let last =
                 if later.len() == 1 { "the last epoch".to_owned() } else { format!("the last {} epochs", later.len()) };
             let message = format!("leader-epoch-checkpoint does not have {last} of the log yet");
-            defects.push(defect(message).severity(Severity::Info).kafka("adds what is missing at start"));
+            defects.push(defect(message).severity(Severity::Info).kafka_behavior("adds what is missing at start"));
         }
     }
 
@@ -132,8 +135,8 @@ impl EpochTracker {
                 format!("quorum-state has epoch {}, but the log has reached epoch {epoch}", file.leader_epoch);
             defects.push(
                 defect(message)
-                    .values(format!("at least {epoch}"), file.leader_epoch.0.to_string())
-                    .kafka("takes the epoch of the log, and forgets the vote"),
+                    .expected_found(format!("at least {epoch}"), file.leader_epoch.0.to_string())
+                    .kafka_behavior("takes the epoch of the log, and forgets the vote"),
             );
         }
         if let Some(leader) = image.quorum().leader_of(file.leader_epoch) {
@@ -145,9 +148,9 @@ impl EpochTracker {
                 );
                 defects.push(
                     defect(message)
-                        .values(leader.leader.0.to_string(), file.leader_id.0.to_string())
+                        .expected_found(leader.leader.0.to_string(), file.leader_id.0.to_string())
                         .conflicts_with(location.clone(), format!("leader change to {}", leader.leader))
-                        .kafka("does not compare them: one epoch then has two leaders"),
+                        .kafka_behavior("does not compare them: one epoch then has two leaders"),
                 );
             }
             let sorted = |ids: &[NodeId]| ids.iter().copied().collect::<BTreeSet<_>>();
@@ -159,9 +162,9 @@ impl EpochTracker {
                     format!("quorum-state lists different voters than the leader of epoch {} had", leader.epoch);
                 defects.push(
                     defect(message)
-                        .values(join_ids(&leader.voters), join_ids(voters))
+                        .expected_found(join_ids(&leader.voters), join_ids(voters))
                         .conflicts_with(location, "the leader change with its voters")
-                        .kafka("uses controller.quorum.voters of each node")
+                        .kafka_behavior("uses controller.quorum.voters of each node")
                         .circumstance(Circumstance::VotersDiffer),
                 );
             }

@@ -19,7 +19,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 /// Checks what Kafka reads at a start, as far as a replay has not. This is quick.
-pub(crate) fn check_loaded(log: &Log) -> Defects {
+pub(crate) fn check_startup_files(log: &Log) -> Defects {
     let mut defects = records::check_frames(log);
     if let Some(file) = log.snapshot() {
         snapshot::check_structure(file, log, &mut defects);
@@ -72,7 +72,7 @@ pub fn check_every_record(log: &Log) -> Defects {
     for path in unused_snapshots(log).filter(|path| !is_reported(path)) {
         defects.extend(check_unused_snapshot(path, log));
     }
-    defects.edit(|defect| defect.severity = defect.severity.min(Severity::Warning));
+    defects.update_each(|defect| defect.severity = defect.severity.min(Severity::Warning));
     defects
 }
 
@@ -84,12 +84,14 @@ fn check_snapshot_file(path: &Arc<Path>, log: &Log) -> Defects {
                 let summary = format!("the file cannot be read: {error}");
                 Defect::new(Code::UnreadableFile, Location::file(Arc::clone(path)), summary)
             };
-            return Defects::from_iter([error.denied().map_or_else(unreadable, |denied| Defect::denied(path, denied))]);
+            return Defects::from_iter([error
+                .as_permission_denied()
+                .map_or_else(unreadable, |denied| Defect::permission_denied(path, denied))]);
         }
     };
     let mut defects = State::read(Arc::clone(&snapshot)).defects().clone();
     // The snapshot shares its small files with the log.
-    defects.retain(|defect| defect.location.file.as_ref() == Some(path) && defect.code.is_damage());
+    defects.retain(|defect| defect.location.file.as_ref() == Some(path) && defect.code.is_data_damage());
     defects.extend(records::check_records(&snapshot));
     for file in snapshot.files() {
         snapshot::check_structure(file, &snapshot, &mut defects);
@@ -100,9 +102,9 @@ fn check_snapshot_file(path: &Arc<Path>, log: &Log) -> Defects {
 
 fn check_unused_snapshot(path: &Arc<Path>, log: &Log) -> Defects {
     let mut defects = check_snapshot_file(path, log);
-    defects.edit(|defect| {
+    defects.update_each(|defect| {
         defect.summary = format!("in an older snapshot, {}", defect.summary);
-        (defect.effect, defect.kafka) = (None, Some("does not load this file".to_owned()));
+        (defect.effect, defect.kafka_behavior) = (None, Some("does not load this file".to_owned()));
         defect.circumstance = Some(crate::base::problem::Circumstance::UnusedSnapshot);
     });
     defects

@@ -112,7 +112,9 @@ fn check_control_record(batch: &Batch<'_>, record: &Record<'_>, defects: &mut De
         let (kind, count) = (parsed.type_id, parsed.leftover.len());
         let message = format!("a control record of type {kind} with {count} bytes after its end");
         defects.push(
-            Defect::new(Code::LeftoverBytes, location(), message).values("0", count.to_string()).kafka("ignores them"),
+            Defect::new(Code::LeftoverBytes, location(), message)
+                .expected_found("0", count.to_string())
+                .kafka_behavior("ignores them"),
         );
     }
     strings.report("control record", location, defects);
@@ -162,7 +164,7 @@ impl InvalidUtf8 {
             let message = format!("{name} with a string that is not UTF-8, at byte {position} of its value");
             defects.push(
                 Defect::new(Code::BadUtf8, location(), message)
-                    .kafka("reads it with replacement characters, and keeps them in later snapshots"),
+                    .kafka_behavior("reads it with replacement characters, and keeps them in later snapshots"),
             );
         }
     }

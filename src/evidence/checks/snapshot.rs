@@ -10,15 +10,15 @@ use crate::record::{SnapshotFooterRecord, SnapshotHeaderRecord};
 pub(super) fn check_structure(file: &LogFile, log: &Log, defects: &mut Defects) {
     for batch in log.file_batches(file).filter(|batch| batch.is_trusted() && batch.header().is_control()) {
         for (index, record) in (0..).zip(batch.records()).filter_map(|(index, record)| Some((index, record.ok()?))) {
-            let is_first = batch.index() == file.batches().start && index == 0;
-            let is_last = batch.index() + 1 == file.batches().end && index + 1 == i64::from(batch.header().count);
+            let is_first = batch.index() == file.batch_range().start && index == 0;
+            let is_last = batch.index() + 1 == file.batch_range().end && index + 1 == i64::from(batch.header().count);
             let message = match record.key().and_then(control_type) {
                 Some(SnapshotHeaderRecord::TYPE) if !is_first => "a header inside the snapshot",
                 Some(SnapshotFooterRecord::TYPE) if !is_last => "a footer before the end of the snapshot",
                 _ => continue,
             };
             let defect = Defect::new(Code::MisplacedRecord, batch.record_location(&record), message);
-            defects.push(defect.kafka("continues, and applies what follows"));
+            defects.push(defect.kafka_behavior("continues, and applies what follows"));
         }
     }
 }
@@ -27,7 +27,7 @@ pub(super) fn check_structure(file: &LogFile, log: &Log, defects: &mut Defects) 
 // Kafka: KafkaRaftLog.createNewSnapshot rejects an id whose epoch differs from the log's at that offset, or that is not
 // on a batch boundary.
 pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects) {
-    let FileKind::Snapshot { end, epoch } = file.kind() else { return };
+    let FileKind::Snapshot { snapshot_end: end, epoch } = file.kind() else { return };
     let Some(batch) = log.batch_at_offset(end.plus(-1)).filter(|_| !file.kind().is_bootstrap()) else { return };
     // A snapshot from a different history is reported when the log is opened.
     let last = log.segments().last();
@@ -43,15 +43,17 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
         );
         defects.push(
             Defect::new(Code::SnapshotMismatch, file_location(file), message)
-                .values(found.0.to_string(), epoch.0.to_string())
+                .expected_found(found.0.to_string(), epoch.0.to_string())
                 .conflicts_with(batch.location(), format!("a batch of epoch {found}"))
-                .kafka("does not compare them; the newest name wins"),
+                .kafka_behavior("does not compare them; the newest name wins"),
         );
     }
     let is_on_boundary = batch.header().last_offset().plus(1) == end;
     let time = batch.header().max_timestamp;
     // A leader of Kafka 3.5 writes a slightly later time than its batch has.
-    if let Some(header) = file.header_time().filter(|header| header.0.abs_diff(time.0) > 60_000 && is_on_boundary) {
+    if let Some(header) =
+        file.last_contained_time().filter(|header| header.0.abs_diff(time.0) > 60_000 && is_on_boundary)
+    {
         let message = format!(
             "the snapshot says that its last record was appended at {}, but the log says {}",
             Rfc3339(header),
@@ -60,9 +62,9 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
         defects.push(
             Defect::new(Code::SnapshotMismatch, file_location(file), message)
                 .severity(Severity::Warning)
-                .values(time.0.to_string(), header.0.to_string())
+                .expected_found(time.0.to_string(), header.0.to_string())
                 .conflicts_with(batch.location(), "the batch that holds its last offset")
-                .kafka("does not compare them"),
+                .kafka_behavior("does not compare them"),
         );
     }
     // The snapshot in use was already checked when the log was opened.

@@ -6,7 +6,7 @@
 use crate::base::error::Location;
 use crate::base::problem::{Circumstance, Code, Defect, Defects, Severity};
 use crate::diff::{Action, Difference, Selection, diff};
-use crate::image::{Records, State};
+use crate::image::{RecordResolver, State};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs;
 use crate::model::{FieldChange, Id, Value};
@@ -31,7 +31,7 @@ pub fn check_snapshot(replayed: &State, loaded: &State) -> Defects {
 /// Models what Kafka's snapshot writer cannot represent at a state's feature levels.
 // Kafka: ImageWriterOptions.handleLoss, PartitionRegistration.toRecord.
 struct SnapshotWriterLimits<'a> {
-    records: Records<'a>,
+    records: RecordResolver<'a>,
     level: i16,
     has_elr: bool,
 }
@@ -71,7 +71,7 @@ impl<'a> SnapshotWriterLimits<'a> {
                 Some("Kafka 4.2 and later drop keys that they do not know when they load a log".into())
             }
             _ if is_removed => {
-                let first = self.records.first_level(difference.before_record?)?;
+                let first = self.records.min_metadata_version(difference.before_record?)?;
                 below(first.level, first.description)
             }
             _ => None,
@@ -98,7 +98,7 @@ fn defect(difference: &Difference, cause: Option<String>, replayed: &State, loca
             });
             all.collect::<Vec<_>>().join(", ")
         };
-        defect = defect.values(side(|field| &field.before), side(|field| &field.after));
+        defect = defect.expected_found(side(|field| &field.before), side(|field| &field.after));
     }
     if let Some(origin) = difference.before_record.and_then(|record| replayed.image().log().origin(record)) {
         let other = Location::file(origin.file).with_position(origin.position).with_offset(origin.offset);
@@ -109,15 +109,15 @@ fn defect(difference: &Difference, cause: Option<String>, replayed: &State, loca
         _ if cause.is_some() || is_volatile => defect.severity(Severity::Info),
         Id::Controller(_) if difference.action == Action::Removed => defect
             .severity(Severity::Warning)
-            .kafka("starts without the registration; each controller registers again when it starts")
-            .circumstance(Circumstance::ControllerDropped),
+            .kafka_behavior("starts without the registration; each controller registers again when it starts")
+            .circumstance(Circumstance::LacksControllerRecord),
         Id::Topic(_) | Id::Partition(..) if difference.action != Action::Changed => {
-            defect.kafka("starts from the snapshot without a warning, and treats unknown partitions as strays")
+            defect.kafka_behavior("starts from the snapshot without a warning, and treats unknown partitions as strays")
         }
         _ => {
             let values = defect.found.as_ref().zip(defect.expected.as_ref());
             let values = values.map(|(found, expected)| format!(", with {found} instead of {expected}"));
-            defect.kafka(format!("starts from the snapshot without a warning{}", values.unwrap_or_default()))
+            defect.kafka_behavior(format!("starts from the snapshot without a warning{}", values.unwrap_or_default()))
         }
     }
 }

@@ -21,14 +21,14 @@ pub enum TopicIdFile {
     /// The file cannot be parsed, for the given reason.
     Malformed(Box<str>),
     /// The directory was not read, for the given reason.
-    Unread(Box<str>),
+    Unreadable(Box<str>),
 }
 
 /// Why the `meta.properties` of a log directory is unavailable.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum IdentityError {
     /// It was not read, which does not affect Kafka.
-    Unread(String),
+    Unreadable(String),
     /// It is invalid, for Kafka too.
     Malformed(String),
 }
@@ -79,7 +79,7 @@ impl PartitionDir {
             topic_len: topic.len(),
             partition,
             suffix,
-            topic_id: TopicIdFile::Unread(SYMLINK_REASON.into()),
+            topic_id: TopicIdFile::Unreadable(SYMLINK_REASON.into()),
             leader_epoch: None,
             misnamed_file: None,
             newest_segment: None,
@@ -92,8 +92,8 @@ impl PartitionDir {
         let files = storage.entries(&entry.path).unwrap_or_default();
         if let Some(bundled) = BundledPartition::load(storage, files.iter().map(|file| &*file.path)) {
             match bundled {
-                Ok(bundled) => bundled.restore(&mut dir, &entry.path),
-                Err(error) => dir.topic_id = TopicIdFile::Unread(error.to_string().into()),
+                Ok(bundled) => bundled.apply_to(&mut dir, &entry.path),
+                Err(error) => dir.topic_id = TopicIdFile::Unreadable(error.to_string().into()),
             }
             return Some(dir);
         }
@@ -133,11 +133,11 @@ pub struct LogDir {
     /// The metadata log, when it is here.
     pub metadata_dir: Option<PathBuf>,
     /// The broker epoch from `.kafka_cleanshutdown`, if the last shutdown was clean and the release records the epoch.
-    pub clean_shutdown: Option<i64>,
+    pub clean_shutdown_epoch: Option<i64>,
     /// The partitions that the broker last had here, each with the highest offset in its offset checkpoints.
-    pub checkpointed: BTreeMap<(String, i32), Offset>,
+    pub checkpointed_offsets: BTreeMap<(String, i32), Offset>,
     /// Whether this is a copy of only the small files: partitions had messages, but none has a segment or an index.
-    pub omits_messages: bool,
+    pub is_copy_without_segments: bool,
     /// Offset files that Kafka cannot parse.
     pub malformed_checkpoints: Vec<&'static str>,
 }
@@ -159,9 +159,9 @@ impl LogDir {
             unexpected_dirs: Vec::new(),
             repairs: Vec::new(),
             metadata_dir: None,
-            clean_shutdown: read_clean_shutdown(&storage, path),
-            checkpointed: BTreeMap::new(),
-            omits_messages: false,
+            clean_shutdown_epoch: read_clean_shutdown(&storage, path),
+            checkpointed_offsets: BTreeMap::new(),
+            is_copy_without_segments: false,
             malformed_checkpoints: Vec::new(),
         };
         for entry in &entries {
@@ -200,7 +200,10 @@ impl LogDir {
                 continue;
             };
             for (partition, offset) in entries {
-                self.checkpointed.entry(partition).and_modify(|known| *known = offset.max(*known)).or_insert(offset);
+                self.checkpointed_offsets
+                    .entry(partition)
+                    .and_modify(|known| *known = offset.max(*known))
+                    .or_insert(offset);
             }
         }
     }
@@ -210,8 +213,8 @@ impl LogDir {
         let has_segments = self.partitions.iter().any(|dir| dir.newest_segment.is_some());
         for dir in self.partitions.iter_mut().filter(|dir| dir.suffix.is_none() && dir.valid_topic_id().is_some()) {
             let (base, has_bytes) = dir.newest_segment.unwrap_or_default();
-            if !has_bytes && self.checkpointed.get(&(dir.topic().to_owned(), dir.partition)) > Some(&base) {
-                (dir.has_lost_messages, self.omits_messages) = (has_segments, !has_segments);
+            if !has_bytes && self.checkpointed_offsets.get(&(dir.topic().to_owned(), dir.partition)) > Some(&base) {
+                (dir.has_lost_messages, self.is_copy_without_segments) = (has_segments, !has_segments);
             }
         }
     }
@@ -246,10 +249,10 @@ const SYMLINK_REASON: &str = "it is a link, and links are not followed";
 
 fn read_identity(storage: &Files, path: &Path) -> std::result::Result<Option<MetaProperties>, IdentityError> {
     if storage.is_link(path) {
-        return Err(IdentityError::Unread(SYMLINK_REASON.to_owned()));
+        return Err(IdentityError::Unreadable(SYMLINK_REASON.to_owned()));
     }
     MetaProperties::load(storage, path).map_err(|unread| match unread {
-        SideFileError::Denied(denied) => IdentityError::Unread(denied.to_string()),
+        SideFileError::Denied(denied) => IdentityError::Unreadable(denied.to_string()),
         SideFileError::Invalid(reason) => IdentityError::Malformed(reason),
     })
 }
@@ -271,15 +274,17 @@ fn read_clean_shutdown(storage: &Files, log_dir: &Path) -> Option<i64> {
 fn read_topic_id(storage: &Files, dir: &Path) -> Option<TopicIdFile> {
     let path = dir.join("partition.metadata");
     if storage.is_link(&path) {
-        return Some(TopicIdFile::Unread(format!("partition.metadata: {SYMLINK_REASON}").into()));
+        return Some(TopicIdFile::Unreadable(format!("partition.metadata: {SYMLINK_REASON}").into()));
     }
     Some(match PartitionMetadata::load(storage, &path) {
         Ok(Some(read)) => TopicIdFile::Valid(read.topic_id),
         Ok(None) if !storage.is_dir(dir) => return None,
         Ok(None) => TopicIdFile::Missing,
         // The broker may have permissions that this user lacks.
-        Err(SideFileError::Denied(denied)) => TopicIdFile::Unread(denied.to_string().into()),
-        Err(SideFileError::Invalid(reason)) if storage.head(&path, 1).is_err() => TopicIdFile::Unread(reason.into()),
+        Err(SideFileError::Denied(denied)) => TopicIdFile::Unreadable(denied.to_string().into()),
+        Err(SideFileError::Invalid(reason)) if storage.head(&path, 1).is_err() => {
+            TopicIdFile::Unreadable(reason.into())
+        }
         Err(SideFileError::Invalid(reason)) => TopicIdFile::Malformed(reason.into()),
     })
 }

@@ -58,7 +58,7 @@ fn has_full_history(state: &State) -> bool {
         return false;
     }
     // Topics from before the migration may have been deleted without a record.
-    if state.image().migration().is_some_and(|(state, _)| state != 0) {
+    if state.image().zk_migration().is_some_and(|(state, _)| state != 0) {
         return false;
     }
     log.snapshot().is_none() && first.is_some_and(|batch| batch.header().base_offset == Offset(0))

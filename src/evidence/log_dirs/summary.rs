@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 pub(crate) const SUMMARY_FILE: &str = "kraftlens-summary.snapshot";
 
 /// How many bytes of a segment have their CRC checked. Any other batch counts if it is complete and in sequence.
-const MAX_CHECKED_BYTES: u64 = 24 << 10;
+const MAX_CRC_CHECKED_BYTES: u64 = 24 << 10;
 /// More than a million producers.
 const MAX_PRODUCER_SNAPSHOT_BYTES: u64 = 64 << 20;
 
@@ -114,7 +114,7 @@ impl PartitionSummary {
     /// Follows the batch headers from `position` up to the first invalid one.
     // Kafka: LogSegment.recover.
     fn read_batches(&mut self, segment: &FileReader, mut next: Offset, mut position: u64) -> io::Result<()> {
-        let mut unchecked = MAX_CHECKED_BYTES;
+        let mut unchecked = MAX_CRC_CHECKED_BYTES;
         while let Ok(header) = BatchHeader::parse_any_magic(&segment.read_at(position, HEADER_SIZE as u64)?) {
             let length = u64::from(header.length);
             let min_length = if header.magic == 2 { HEADER_SIZE as u64 } else { 26 };
@@ -153,7 +153,7 @@ impl BundledPartition {
     pub(crate) fn new(dir: &PartitionDir, log: Result<PartitionSummary, String>) -> Self {
         Self {
             log,
-            unread: if let TopicIdFile::Unread(reason) = &dir.topic_id { Some(reason.clone()) } else { None },
+            unread: if let TopicIdFile::Unreadable(reason) = &dir.topic_id { Some(reason.clone()) } else { None },
             leader_epoch: dir.leader_epoch,
             misnamed_file: dir.misnamed_file.as_deref().map(|path| file_name(path).into()),
             newest_segment: dir.newest_segment,
@@ -171,11 +171,11 @@ impl BundledPartition {
         paths.all(|path| path.extension().is_none_or(|extension| extension != "log")).then(read)
     }
 
-    pub(super) fn restore(self, dir: &mut PartitionDir, path: &Path) {
+    pub(super) fn apply_to(self, dir: &mut PartitionDir, path: &Path) {
         (dir.leader_epoch, dir.newest_segment) = (self.leader_epoch, self.newest_segment);
         dir.misnamed_file = self.misnamed_file.map(|name| path.join(file_name(Path::new(&name)).as_ref()));
         if let Some(reason) = self.unread {
-            dir.topic_id = TopicIdFile::Unread(reason);
+            dir.topic_id = TopicIdFile::Unreadable(reason);
         }
     }
 }

@@ -4,7 +4,7 @@ use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::NodeId;
 use crate::base::problem::Severity;
 use crate::evidence::{Node, collect};
-use crate::log::{GIVEN_CONFIG, LogOptions, ServerProperties, discover, may_be_log_file};
+use crate::log::{LogOptions, SUPPLIED_CONFIG_FILE, ServerProperties, discover, may_be_log_file};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Component, Path, PathBuf};
@@ -106,7 +106,7 @@ impl Contents {
         };
         self.configured_nodes += 1;
         let place = match node.config_dir().filter(|_| given.contains(config)) {
-            Some(dir) => dir.join(GIVEN_CONFIG),
+            Some(dir) => dir.join(SUPPLIED_CONFIG_FILE),
             None => config.path.to_path_buf(),
         };
         self.parts.insert((Part::Config, absolute(&place)), config.path.to_path_buf());

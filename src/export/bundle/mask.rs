@@ -30,9 +30,9 @@ pub(super) fn mask_log(file: &ScannedFile, schemas: &Schemas) -> Vec<u8> {
     for entry in file.entries.iter().filter(|entry| !entry.has_flag(BatchEntry::TRUNCATED)) {
         let Some(header) = entry.header(bytes) else { continue };
         out.extend(blank_garbage(&bytes[end..entry.position.0 as usize]));
-        end = entry.end().0 as usize;
+        end = entry.end_position().0 as usize;
         let batch = &bytes[entry.position.0 as usize..end];
-        if entry.is_readable() {
+        if entry.is_readable_by_kafka() {
             out.extend(mask_batch(file, entry, &header, batch, schemas));
         } else {
             out.extend(blank_batch(file, entry, &header, batch));
@@ -155,7 +155,7 @@ impl Masker<'_> {
         let frame = match Frame::parse(value) {
             Ok(frame) => frame,
             Err(FrameError::Kafka28Preview) => return self.fill(value, 0),
-            Err(FrameError::Version(_)) => return self.fill(value, MASK_BYTE),
+            Err(FrameError::UnknownVersion(_)) => return self.fill(value, MASK_BYTE),
             Err(_) => return self.fill(value, FILLER),
         };
         // Nearly all records are partitions, for which the typed reader is much faster.
@@ -185,10 +185,10 @@ impl Masker<'_> {
             Value::Bytes(bytes) if is_secret => self.fill(bytes, MASK_BYTE),
             Value::Array(list) => list.iter().for_each(|(item, _)| self.mask_value(item, is_secret)),
             Value::Struct(data) => {
-                data.unknown_tags(&mut |_, span| self.fill(data.bytes(span), MASK_BYTE));
+                data.for_each_unknown_tag(&mut |_, span| self.fill(data.bytes(span), MASK_BYTE));
                 for field in data.fields() {
                     if let Field::Present(value) = field.value {
-                        self.mask_value(value, is_secret || secrets::masks_field(&data, field.index));
+                        self.mask_value(value, is_secret || secrets::should_mask_field(&data, field.index));
                     }
                 }
             }

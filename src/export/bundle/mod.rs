@@ -17,8 +17,8 @@ use crate::evidence::log_dirs::{BundledPartition, LogDir, PartitionSummary, SUMM
 use crate::image::Progress;
 use crate::kafka::secrets::MASK_BYTE;
 use crate::log::{
-    BatchEntry, FileContent, FileKind, GIVEN_CONFIG, LOG_DIR_FILES, LogOptions, MASKED_MARKER, ScannedFile,
-    ServerProperties, file_name, may_be_log_file, parse_log_file_offset, scan_file,
+    BatchEntry, FileContent, FileKind, LOG_DIR_FILES, LogOptions, MASKED_MARKER_FILE, SUPPLIED_CONFIG_FILE,
+    ScannedFile, ServerProperties, file_name, may_be_log_file, parse_log_file_offset, scan_file,
 };
 use crate::record::schema::Schemas;
 use crate::source::{Files, Source};
@@ -129,7 +129,7 @@ impl Packer<'_> {
 
     /// Comes before the files of a directory, so that even a part of a bundle has it.
     fn mark_as_masked(&mut self, dir: &Path) -> io::Result<()> {
-        if self.options.reveal { Ok(()) } else { self.archive.add_file(&dir.join(MASKED_MARKER), None, &[]) }
+        if self.options.reveal { Ok(()) } else { self.archive.add_file(&dir.join(MASKED_MARKER_FILE), None, &[]) }
     }
 
     fn pack_metadata_dir(&mut self, dir: &Path, name: &Path) -> PackResult {
@@ -140,7 +140,7 @@ impl Packer<'_> {
         self.progress.set_total(sizes.sum::<u64>() as usize);
         for (path, file) in loaded {
             let name = name.join(path.file_name().unwrap_or_default());
-            if self.files.is_irregular(&path) {
+            if self.files.is_non_regular(&path) {
                 self.archive.add_dir(&name, None)?;
             } else {
                 self.pack_file(&path, &name, file)?;
@@ -154,7 +154,7 @@ impl Packer<'_> {
     fn load_dir(&self, dir: &Path) -> Result<Vec<(PathBuf, Result<Loaded>)>> {
         for _ in 0..MAX_ATTEMPTS {
             let mut paths = self.files.list(dir).map_err(|error| Error::io(error, dir))?;
-            paths.retain(|path| !path.ends_with(GIVEN_CONFIG) && !path.ends_with("server.properties"));
+            paths.retain(|path| !path.ends_with(SUPPLIED_CONFIG_FILE) && !path.ends_with("server.properties"));
             paths.sort();
             let loaded: Vec<_> = paths.into_iter().map(|path| (path.clone(), self.load(&path))).collect();
             let has_vanished = |(path, file): &(PathBuf, Result<Loaded>)| {
@@ -172,7 +172,7 @@ impl Packer<'_> {
         let name = file_name(path);
         let is_index = parse_log_file_offset(name.trim_end_matches(".deleted")).is_some();
         let is_known = is_index || LOG_DIR_FILES.contains(&&*name) || SIDE_FILES.contains(&&*name);
-        if self.files.is_irregular(path) {
+        if self.files.is_non_regular(path) {
             return Err(Error::io(io::Error::other("not a regular file"), path));
         } else if may_be_log_file(path) {
             return self.load_log(path);
@@ -195,14 +195,14 @@ impl Packer<'_> {
         // A link may lead to a file that only our user may read, so it must prove to be metadata.
         let reveal = self.options.reveal && !self.files.is_link(path);
         let bytes = match loaded {
-            Err(error) if error.denied().is_some() => return Err(error.into()),
+            Err(error) if error.as_permission_denied().is_some() => return Err(error.into()),
             Err(error) => {
                 self.packed.warnings.push(error);
                 return Ok(self.archive.add_unreadable(name)?);
             }
             Ok(Loaded::Other(bytes)) if reveal => bytes,
             Ok(Loaded::Other(bytes)) => small_files::mask_small_file(path, &bytes),
-            Ok(Loaded::Log(FileContent::DataLog, _)) => return Ok(()),
+            Ok(Loaded::Log(FileContent::DataTopicLog, _)) => return Ok(()),
             Ok(Loaded::Log(content, file)) => {
                 self.advance(file.size as usize)?;
                 let is_metadata = file.entries.iter().any(BatchEntry::is_trusted);

@@ -3,7 +3,7 @@
 use crate::base::text::parse_properties;
 use crate::evidence::log_dirs::parse_offset_checkpoint;
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::secrets::{REDACTED, masks_config};
+use crate::kafka::secrets::{REDACTED, should_mask_config};
 use crate::log::{file_name, is_valid_side_file};
 use itertools::Itertools as _;
 use serde_json::{Value, json};
@@ -59,7 +59,7 @@ pub(super) fn mask_server_properties<'a>(properties: impl Iterator<Item = (&'a s
         // Java takes a comment after a value as a part of it, so the value has to stay invalid.
         let comment = value.match_indices('#').find(|(index, _)| *index == 0 || value[..*index].ends_with([' ', '\t']));
         let value = comment.map_or(value, |(index, _)| &value[..=index]);
-        let is_masked = !value.is_empty() && masks_config(ConfigResourceType::BROKER, key, value);
+        let is_masked = !value.is_empty() && should_mask_config(ConfigResourceType::BROKER, key, value);
         (is_defined || is_key(key) && !value.is_empty())
             .then(|| property_line(key, if is_masked { REDACTED } else { value }))
     });

@@ -77,11 +77,13 @@ impl<'a> ExportTable<'a> {
         ("nextStep", T::Text, |(a, _), to| to.put(a.next_step())),
         ("node", T::Number, |(a, _), to| to.put(a.cluster.best_node().id())),
         ("path", T::Text, |(a, _), to| to.put(a.cluster.best_node().path().to_string_lossy())),
-        ("damaged", T::Bool, |(a, _), to| to.put(a.cluster.best_node().defects().is_damaged())),
+        ("damaged", T::Bool, |(a, _), to| to.put(a.cluster.best_node().defects().has_damage_errors())),
         ("incomplete", T::Bool, |(a, _), to| {
             to.put(IncompleteState::from_state(a.cluster.best_node().state()).is_some());
         }),
-        ("notSeen", T::Texts, |(a, unread), to| to.all(a.diagnosis.not_seen.iter().chain(*unread).map(String::as_str))),
+        ("notSeen", T::Texts, |(a, unread), to| {
+            to.all(a.diagnosis.evidence_gaps.iter().chain(*unread).map(String::as_str))
+        }),
         ("kraftlensVersion", T::Text, |_, to| to.put(env!("CARGO_PKG_VERSION"))),
     ];
 }
@@ -100,7 +102,7 @@ fn write_objects(table: &Table<'_>, fields: &[&Field], out: &mut dyn CellWriter)
         if !same_snapshot {
             origin = object.origin().cloned();
         }
-        let same_snapshot = same_snapshot && !table.derived().has_history();
+        let same_snapshot = same_snapshot && !table.derived().has_full_replay();
         for field in fields {
             let write = |sink: &mut dyn ValueSink| field.write(object, Some(table.derived()), sink);
             if (field.same_per_topic && same_topic) || (field.same_per_snapshot && same_snapshot) {

@@ -235,13 +235,13 @@ struct ColumnBuffer {
 impl ValueSink for ColumnBuffer {
     fn scalar(&mut self, value: &Value) {
         match (value, self.leaves.as_mut_slice()) {
-            (Value::Null | Value::Before(_), _) => self.null(),
+            (Value::Null | Value::AtOrBefore(_), _) => self.null(),
             (Value::Uuid(id) | Value::Directory(id), [leaf]) => {
                 let text = self.texts.ids.entry(*id).or_insert_with(|| id.to_string().into_bytes().into());
                 leaf.present().texts.push(text.clone());
             }
             // The old and new value of an event can have any type.
-            _ if self.kind == T::Text => self.text(&value.format(ValueFormat::Plain)),
+            _ if self.kind == T::Text => self.text(&value.format(ValueFormat::MachineReadable)),
             (Value::Bool(flag), _) => self.bool(*flag),
             (Value::Real(number), [leaf]) => leaf.present().reals.push(*number),
             (Value::Time(time), _) if time.0 >= 0 => self.int(time.0.min(MAX_TIME)),

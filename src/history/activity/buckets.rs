@@ -26,18 +26,18 @@ pub struct TimeBucket {
     /// The batches that were written in it.
     pub batch_count: u64,
     /// Record counts and bytes on disk, by type.
-    pub types: BTreeMap<RecordType, TypeTally>,
+    pub tallies_by_type: BTreeMap<RecordType, TypeTally>,
 }
 
 impl TimeBucket {
     /// The total size of the batches on disk.
     pub fn bytes(&self) -> u64 {
-        TypeTally::sum_of(&self.types).bytes
+        TypeTally::sum_of(&self.tallies_by_type).bytes
     }
 
     /// Records of all types.
     pub fn record_count(&self) -> u64 {
-        TypeTally::sum_of(&self.types).records
+        TypeTally::sum_of(&self.tallies_by_type).records
     }
 }
 

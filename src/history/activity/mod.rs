@@ -12,7 +12,7 @@ pub(crate) use node_exit::{NodeExit, has_broker_files, has_clean_shutdown_file};
 pub use registrations::NodeRole;
 pub(crate) use registrations::{Flapping, NodeProcess, NodeRegistrations};
 pub use shutdown::StopKind;
-pub(crate) use shutdown::{Shutdown, stopped_majority};
+pub(crate) use shutdown::{Shutdown, stopped_voter_majority};
 
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp};
 use crate::image::TypeTally;
@@ -34,7 +34,7 @@ pub struct LogActivity {
     /// The batches in the log, control batches included.
     pub batch_count: u64,
     /// Record counts and bytes on disk, by type.
-    pub types: BTreeMap<RecordType, TypeTally>,
+    pub tallies_by_type: BTreeMap<RecordType, TypeTally>,
     /// The length of a bucket, in milliseconds.
     pub bucket_ms: i64,
     /// At most 21 buckets from the first batch to the last, including empty ones.
@@ -48,7 +48,7 @@ pub struct LogActivity {
     /// Brokers and controllers that registered, by role and id.
     pub registrations: Vec<NodeRegistrations>,
     /// The size of the first batch, which precedes the measured period.
-    first_bytes: u64,
+    first_batch_bytes: u64,
 }
 
 /// From the first batch to the last.
@@ -133,7 +133,7 @@ impl LogActivity {
             let header = batch.header();
             let (last, time) = (header.last_offset(), header.max_timestamp);
             match before {
-                None => activity.first_bytes = header.length.into(),
+                None => activity.first_batch_bytes = header.length.into(),
                 Some((after, from)) if time.millis_since(from) >= Self::MIN_SILENCE_MS => {
                     activity.silences.push(Silence { after, from, to: time });
                 }
@@ -144,11 +144,11 @@ impl LogActivity {
             before = Some((last, latest));
             activity.batch_count += 1;
             let shares = tally_batch(&batch);
-            add_tallies(&mut activity.types, &shares);
+            add_tallies(&mut activity.tallies_by_type, &shares);
             // The first bucket begins at or before the earliest batch.
             let index = activity.buckets.partition_point(|bucket| bucket.start <= time) - 1;
             activity.buckets[index].batch_count += 1;
-            add_tallies(&mut activity.buckets[index].types, &shares);
+            add_tallies(&mut activity.buckets[index].tallies_by_type, &shares);
             activity.scan_batch(&batch, &mut collector);
         }
         let elapsed_ms = span.map_or(0, |span| span.to.millis_since(span.from));
@@ -189,18 +189,18 @@ impl LogActivity {
 
     /// The total size of the batches on disk.
     pub fn bytes(&self) -> u64 {
-        TypeTally::sum_of(&self.types).bytes
+        TypeTally::sum_of(&self.tallies_by_type).bytes
     }
 
     /// Records of all types.
     pub fn record_count(&self) -> u64 {
-        TypeTally::sum_of(&self.types).records
+        TypeTally::sum_of(&self.tallies_by_type).records
     }
 
     /// NoOp records: what an active controller writes when nothing happens.
     pub fn no_ops(&self) -> TypeTally {
         let kind = RecordType::Metadata(NoOpRecord::API_KEY);
-        self.types.get(&kind).copied().unwrap_or_default()
+        self.tallies_by_type.get(&kind).copied().unwrap_or_default()
     }
 
     /// Milliseconds from the first batch to the last, without the silences.
@@ -218,7 +218,7 @@ impl LogActivity {
     /// just a startup.
     pub fn bytes_per_day(&self) -> Option<u64> {
         let active_ms = i128::from(self.active_ms());
-        let bytes = i128::from(self.bytes().saturating_sub(self.first_bytes));
+        let bytes = i128::from(self.bytes().saturating_sub(self.first_batch_bytes));
         if active_ms < 60_000 {
             return None;
         }
@@ -257,7 +257,7 @@ fn snapshots(log: &Log) -> Vec<SnapshotInfo> {
     let snapshot = |path: &Path| {
         let name = path.file_name()?.to_string_lossy();
         let kind = FileKind::from_name(&name).filter(|_| name.ends_with(".checkpoint"))?;
-        let FileKind::Snapshot { end, epoch } = kind else { return None };
+        let FileKind::Snapshot { snapshot_end: end, epoch } = kind else { return None };
         let time = log.batch_at_offset(end.plus(-1)).map(|batch| batch.header().max_timestamp);
         let is_listed = !kind.is_bootstrap() && log.includes_offset(end.plus(-1));
         is_listed.then(|| SnapshotInfo { end, epoch, bytes: log.storage().size(path).unwrap_or(0), time })

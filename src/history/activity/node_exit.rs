@@ -6,9 +6,9 @@ use crate::log::Log;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum NodeExit {
     /// The node was stopped, and closed the metadata log.
-    Closed,
+    CleanlyStopped,
     /// The node was still running, or was killed.
-    Open,
+    RunningOrKilled,
     /// The copy lacks the files that would show it, or an earlier state was requested.
     Unknown,
 }
@@ -25,17 +25,17 @@ impl NodeExit {
         let (Some(dir), Some(end), Some(segment)) = (log.dir(), log.log_end(), log.segments().last()) else {
             return Self::Unknown;
         };
-        if log.has_later_records() {
+        if log.has_records_past_until() {
             return Self::Unknown;
         }
         let last_entry = log.storage().tail(&segment.path().with_extension("index"), 8).ok();
         let has_file_at_end = |extension| log.storage().is_file(&dir.join(format!("{:020}.{extension}", end.0)));
         if last_entry.is_some_and(|entry| entry == [0; 8]) {
-            Self::Open
+            Self::RunningOrKilled
         } else if has_file_at_end("snapshot") && !has_file_at_end("log") {
-            Self::Closed
+            Self::CleanlyStopped
         } else if is_in_log_dir(log, ".lock") && !has_clean_shutdown_file(log) {
-            Self::Open
+            Self::RunningOrKilled
         } else {
             Self::Unknown
         }
@@ -44,7 +44,7 @@ impl NodeExit {
 
 /// Whether the broker of this node finished its last shutdown.
 pub(crate) fn has_clean_shutdown_file(log: &Log) -> bool {
-    !log.has_later_records() && is_in_log_dir(log, CLEAN_SHUTDOWN_FILE)
+    !log.has_records_past_until() && is_in_log_dir(log, CLEAN_SHUTDOWN_FILE)
 }
 
 /// Whether the log directory has files that only a broker writes.

@@ -37,11 +37,11 @@ pub struct Shutdown {
     /// The base offset of that batch.
     pub start_offset: Offset,
     /// The offset at which the last broker left, or the first one registered again.
-    pub offset: Offset,
+    pub last_event_offset: Offset,
     /// When that was written.
-    pub time: Timestamp,
+    pub last_event_time: Timestamp,
     /// The brokers that left, by id.
-    pub brokers: BTreeMap<i32, BrokerDeparture>,
+    pub departures: BTreeMap<i32, BrokerDeparture>,
     /// Milliseconds that the log continued after the last one had left.
     pub trailing_ms: i64,
     /// Whether partition leaders were elected later, which shows that a controller and some brokers kept running.
@@ -133,9 +133,9 @@ impl Shutdown {
             let run = run.get_or_insert_with(|| Self {
                 first_batch: entry.batch_index,
                 start_offset: entry.offset,
-                offset: entry.offset,
-                time: entry.time,
-                brokers: BTreeMap::new(),
+                last_event_offset: entry.offset,
+                last_event_time: entry.time,
+                departures: BTreeMap::new(),
                 trailing_ms: entry.trailing_ms,
                 has_later_elections: leader_elected_at
                     .is_some_and(|time| time.millis_since(entry.time) > MAX_FAILOVER_MS),
@@ -147,7 +147,7 @@ impl Shutdown {
                 _ => entry.batch_index,
             };
             run.start_offset = log.batch(run.first_batch).map_or(entry.offset, |batch| batch.header().base_offset);
-            let departure = run.brokers.entry(id).or_default();
+            let departure = run.departures.entry(id).or_default();
             match entry.event {
                 E::ShutdownStarted(_) => {
                     departure.is_controlled = true;
@@ -164,7 +164,7 @@ impl Shutdown {
         let mut run = run?;
         let left = last_controlled.into_iter().chain(last_killed).max_by_key(|entry| entry.offset);
         if let Some(last) = first_registered.or(left) {
-            (run.offset, run.time) = (last.offset, last.time);
+            (run.last_event_offset, run.last_event_time) = (last.offset, last.time);
         }
         Some(run)
     }
@@ -188,7 +188,7 @@ impl Shutdown {
         if up.peek().is_none() {
             return false;
         }
-        if up.all(|broker| self.brokers.contains_key(&broker.id)) {
+        if up.all(|broker| self.departures.contains_key(&broker.id)) {
             return self.is_orderly_end(before);
         }
         // A registration or election implies an active controller.
@@ -198,13 +198,13 @@ impl Shutdown {
         }
         // The last nodes cannot record their own stop, so only their files show whether they ran on.
         let is_stopped = match NodeExit::detect(before.log()) {
-            NodeExit::Closed => true,
-            NodeExit::Open => self.local_broker(before.log()).is_some(),
+            NodeExit::CleanlyStopped => true,
+            NodeExit::RunningOrKilled => self.local_broker(before.log()).is_some(),
             NodeExit::Unknown => self.is_controlled(),
         };
         // A combined node also leaves as a voter, and one that was already down had no vote.
-        let has_left = |id| self.brokers.contains_key(&id) || brokers.get(&id).is_some_and(|broker| broker.fenced);
-        is_stopped && departed_majority(before, has_left).is_some()
+        let has_left = |id| self.departures.contains_key(&id) || brokers.get(&id).is_some_and(|broker| broker.fenced);
+        is_stopped && departed_voter_majority(before, has_left).is_some()
     }
 
     /// Whether the shutdown was controlled, or no broker crashed and the log ends soon after. `image` is the state
@@ -220,7 +220,7 @@ impl Shutdown {
         if self.has_reregistered_broker() || level.is_none_or(|(level, _)| level < levels::CONTROLLED_SHUTDOWN) {
             return false;
         }
-        let uncontrolled = self.brokers.iter().filter(|(_, departure)| !departure.is_controlled);
+        let uncontrolled = self.departures.iter().filter(|(_, departure)| !departure.is_controlled);
         let brokers = uncontrolled.filter_map(|(id, _)| image.cluster().brokers().get(id));
         let (fenced, up): (Vec<_>, Vec<_>) = brokers.filter(|b| !b.in_controlled_shutdown).partition(|b| b.fenced);
         let up: BTreeSet<i32> = up.iter().map(|broker| broker.id).collect();
@@ -232,16 +232,16 @@ impl Shutdown {
     /// The id of this node, if its broker took part.
     fn local_broker(&self, log: &Log) -> Option<i32> {
         let local = log.side_files().meta_properties.as_ref()?.node_id?.0;
-        self.brokers.contains_key(&local).then_some(local)
+        self.departures.contains_key(&local).then_some(local)
     }
 
     /// How the brokers were stopped, according to the records and the files of this node.
     pub(crate) fn stop_kind(&self, log: &Log) -> StopKind {
         let local = self.local_broker(log);
         let closed = local.filter(|_| has_clean_shutdown_file(log));
-        if local.is_some() && closed.is_none() && NodeExit::detect(log) == NodeExit::Open {
+        if local.is_some() && closed.is_none() && NodeExit::detect(log) == NodeExit::RunningOrKilled {
             StopKind::Unfinished
-        } else if self.brokers.iter().all(|(id, departure)| departure.is_controlled || closed == Some(*id)) {
+        } else if self.departures.iter().all(|(id, departure)| departure.is_controlled || closed == Some(*id)) {
             StopKind::Clean
         } else {
             StopKind::Unknown
@@ -254,18 +254,18 @@ impl Shutdown {
     }
 
     /// Whether it began before the end of the snapshot, so that replay never passes through the state before it.
-    pub(crate) fn is_in_snapshot(&self, log: &Log) -> bool {
+    pub(crate) fn began_before_snapshot(&self, log: &Log) -> bool {
         self.start_offset < log.apply_from()
     }
 
     /// Whether all brokers did a controlled shutdown.
     pub(crate) fn is_controlled(&self) -> bool {
-        self.brokers.values().all(|broker| broker.is_controlled)
+        self.departures.values().all(|broker| broker.is_controlled)
     }
 
     /// Whether any broker has registered again.
     pub(crate) fn has_reregistered_broker(&self) -> bool {
-        self.brokers.values().any(|broker| broker.is_restarting)
+        self.departures.values().any(|broker| broker.is_restarting)
     }
 }
 
@@ -339,7 +339,7 @@ fn is_controller_restart(earlier: &Batch<'_>, later: &Batch<'_>) -> bool {
 
 /// Milliseconds that the controllers ran on after the requested moment, up to just over `MAX_DEPARTURE_GAP_MS`.
 fn millis_after_cutoff(log: &Log) -> i64 {
-    let Some(until) = log.until().filter(|_| log.has_later_records()) else { return 0 };
+    let Some(until) = log.until().filter(|_| log.has_records_past_until()) else { return 0 };
     let from = log.split_batches_at(until).0.saturating_sub(1);
     let batches = (from..log.batch_count()).filter_map(|index| log.batch(index));
     let mut batches = batches.filter(|batch| batch.is_applicable() && !batch.in_snapshot());
@@ -356,13 +356,15 @@ fn millis_after_cutoff(log: &Log) -> i64 {
 }
 
 /// The voters that are combined nodes and whose broker is down or leaving, if the others are no majority.
-pub(crate) fn stopped_majority(image: &Image) -> Option<Vec<i32>> {
+pub(crate) fn stopped_voter_majority(image: &Image) -> Option<Vec<i32>> {
     let brokers = image.cluster().brokers();
-    departed_majority(image, |id| brokers.get(&id).is_some_and(|broker| broker.fenced || broker.in_controlled_shutdown))
+    departed_voter_majority(image, |id| {
+        brokers.get(&id).is_some_and(|broker| broker.fenced || broker.in_controlled_shutdown)
+    })
 }
 
 /// The voters that have left, if the others are no majority.
-fn departed_majority(image: &Image, has_left: impl Fn(i32) -> bool) -> Option<Vec<i32>> {
+fn departed_voter_majority(image: &Image, has_left: impl Fn(i32) -> bool) -> Option<Vec<i32>> {
     let voters = image.quorum().voter_ids();
     let left: Vec<i32> = voters.iter().map(|voter| voter.0).filter(|id| has_left(*id)).collect();
     (!voters.is_empty() && left.len() >= voters.len().div_ceil(2)).then_some(left)
@@ -406,7 +408,7 @@ fn broker_events(batch: &Batch<'_>, has_seen_no_op: &mut bool, include_elections
             continue;
         }
         let mut add = |event| events.push((record.offset(), event));
-        match DecodedRecord::decode(batch.log(), &record).record() {
+        match DecodedRecord::decode(batch.log(), &record).record_even_if_trailing() {
             Some(MetadataRecord::RegisterBroker(r)) if r.fenced => add(E::Registered(r.broker_id)),
             Some(MetadataRecord::RegisterBroker(_) | MetadataRecord::UnfenceBroker(_)) => add(E::Unfenced),
             Some(MetadataRecord::UnregisterBroker(r)) => add(E::Unregistered(r.broker_id)),

@@ -9,7 +9,7 @@ use super::fold::fold;
 use super::log_events::missing_offsets;
 use crate::base::ids::{Offset, Timestamp, Uuid};
 use crate::diff::{Action, Difference, describe_change, describe_setting, diff_change};
-use crate::image::{Change, EventFilter, Image, Observer, Partition, Pass, Progress};
+use crate::image::{Change, EventFilter, Image, Observer, Partition, Progress, ReplayPass};
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::{BaseSnapshot, Batch, Log};
 use crate::model::{Id, Kind, Subject, TopicNames, Value};
@@ -21,9 +21,9 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 impl ClusterHistory {
-    /// Replays `log`. Open it with [`BaseSnapshot::History`] for the longest history. Returns `None` if canceled.
+    /// Replays `log`. Open it with [`BaseSnapshot::EarliestWithDeleted`] for the longest history. Returns `None` if canceled.
     pub fn replay(log: &Arc<Log>, options: &HistoryOptions, progress: &dyn Progress) -> Option<Self> {
-        let mut pass = Pass::new(log, HistoryRecorder::new(log, options.clone()));
+        let mut pass = ReplayPass::new(log, HistoryRecorder::new(log, options.clone()));
         pass.read_with_progress(0..log.batch_count(), progress).then(|| pass.finish_with_observer().1.finish())
     }
 
@@ -31,7 +31,8 @@ impl ClusterHistory {
     pub(crate) fn replay_longest(log: &Arc<Log>, options: &HistoryOptions, progress: &dyn Progress) -> Option<Self> {
         // A running node may have written more since `log` was opened.
         let until = log.until().or(log.end().map(|end| end.plus(-1)));
-        let longest = log.has_older_history().then(|| log.reopen(until, BaseSnapshot::History).ok()).flatten();
+        let longest =
+            log.has_older_history().then(|| log.reopen(until, BaseSnapshot::EarliestWithDeleted).ok()).flatten();
         let log = longest.map_or_else(|| Arc::clone(log), Arc::new);
         if log.segments().is_empty() { Some(Self::default()) } else { Self::replay(&log, options, progress) }
     }
@@ -40,7 +41,7 @@ impl ClusterHistory {
 /// Reads the longest history of the directory of `log` and returns `ClusterHistory::last_healthy_offset`. Also `None` if it
 /// is canceled, or the files can no longer be read.
 pub fn find_last_healthy(log: &Log, progress: &dyn Progress) -> Option<Offset> {
-    let log = Arc::new(log.reopen(log.until(), BaseSnapshot::History).ok()?);
+    let log = Arc::new(log.reopen(log.until(), BaseSnapshot::EarliestWithDeleted).ok()?);
     ClusterHistory::replay(&log, &HistoryOptions::default(), progress)?.last_healthy_offset(&log)
 }
 
@@ -55,16 +56,16 @@ pub(crate) struct HistoryRecorder {
     taken_count: usize,
     intervals: Vec<Interval>,
     /// Where the history begins.
-    origin: LogPoint,
+    history_start: LogPoint,
     /// The last record of the current batch and of the one before. `None` until the log begins.
-    now: Option<LogPoint>,
-    previous: Option<LogPoint>,
+    current_batch_end: Option<LogPoint>,
+    previous_batch_end: Option<LogPoint>,
     /// Whether the current batch describes the state before the history: a snapshot, or the log that it covers.
     is_initial_state: bool,
     /// Whether the leaders write NoOp records when idle, so that silence means that there is no leader.
-    has_heartbeat: bool,
+    has_seen_no_op: bool,
     /// The ranges of missing offsets that are still ahead.
-    missing: VecDeque<(Offset, Offset)>,
+    missing_ranges: VecDeque<(Offset, Offset)>,
     nodes: NodeTracker,
     partitions: PartitionTracker,
 }
@@ -73,19 +74,19 @@ impl HistoryRecorder {
     /// Creates an observer for a pass over `log`.
     pub(crate) fn new(log: &Arc<Log>, options: HistoryOptions) -> Self {
         let first = log.batches().find(|batch| is_replayed(batch)).map(|batch| batch.header().max_timestamp);
-        let time = first.or_else(|| log.snapshot()?.header_time()).unwrap_or(Timestamp(-1));
+        let time = first.or_else(|| log.snapshot()?.last_contained_time()).unwrap_or(Timestamp(-1));
         Self {
             image: Image::empty(Arc::clone(log)),
             options,
             events: Vec::new(),
             taken_count: 0,
             intervals: Vec::new(),
-            origin: LogPoint { offset: log.apply_from(), time },
-            now: None,
-            previous: None,
+            history_start: LogPoint { offset: log.apply_from(), time },
+            current_batch_end: None,
+            previous_batch_end: None,
             is_initial_state: true,
-            has_heartbeat: false,
-            missing: missing_offsets(log).map(|(first, last, _)| (first, last)).collect(),
+            has_seen_no_op: false,
+            missing_ranges: missing_offsets(log).map(|(first, last, _)| (first, last)).collect(),
             nodes: NodeTracker::default(),
             partitions: PartitionTracker::default(),
         }
@@ -101,31 +102,32 @@ impl HistoryRecorder {
         self.attribute_transitions();
         let new = self.events[self.taken_count..].to_vec();
         self.taken_count = self.events.len();
-        self.select(new)
+        self.select_and_fold(new)
     }
 
     /// Ends everything that is still going on at the last record, and returns the history.
     pub(crate) fn finish(mut self) -> ClusterHistory {
         self.attribute_transitions();
-        let end = self.now.unwrap_or(self.origin);
+        let end = self.current_batch_end.unwrap_or(self.history_start);
         self.report_missing(LogPoint { offset: Offset(i64::MAX), ..end });
-        for interval in self.intervals.iter_mut().filter(|interval| interval.ongoing) {
+        for interval in self.intervals.iter_mut().filter(|interval| interval.is_ongoing) {
             interval.end = end;
         }
         self.finish_nodes(end);
         let offline_counts = self.finish_partitions(end);
         let (events, mut intervals) = (std::mem::take(&mut self.events), std::mem::take(&mut self.intervals));
         // Leaders that the snapshot has outlived are not part of this history.
-        let is_outlived =
-            |one: &Interval| matches!(one.kind, IntervalKind::Leader { .. }) && !one.ongoing && one.end == self.origin;
+        let is_outlived = |one: &Interval| {
+            matches!(one.kind, IntervalKind::Leader { .. }) && !one.is_ongoing && one.end == self.history_start
+        };
         intervals.retain(|interval| !is_outlived(interval) && self.includes(interval));
-        intervals.sort_by_key(|interval| (interval.start.offset, !interval.began_earlier));
-        let range = self.now.map(|end| (self.origin, end));
-        ClusterHistory { events: self.select(events), intervals, offline_counts, range }
+        intervals.sort_by_key(|interval| (interval.start.offset, !interval.began_before_log));
+        let range = self.current_batch_end.map(|end| (self.history_start, end));
+        ClusterHistory { events: self.select_and_fold(events), intervals, offline_counts, range }
     }
 
     /// Applies the bounds and the selection, and folds what remains.
-    fn select(&self, mut events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
+    fn select_and_fold(&self, mut events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
         let selects_partitions = self.options.selection.can_select(Kind::Partition);
         events.retain(|event| {
             self.options.bounds.overlaps(event.start, event.end)
@@ -160,7 +162,9 @@ impl HistoryRecorder {
     /// Where a record is. Everything before the history is at its origin.
     fn point(&self, record_ref: RecordRef) -> LogPoint {
         let origin = self.log().origin(record_ref).filter(|origin| !origin.in_snapshot);
-        origin.map_or(self.origin, |origin| LogPoint { offset: origin.offset, time: origin.time }.max(self.origin))
+        origin.map_or(self.history_start, |origin| {
+            LogPoint { offset: origin.offset, time: origin.time }.max(self.history_start)
+        })
     }
 
     /// Adds an event and returns its index.
@@ -171,7 +175,7 @@ impl HistoryRecorder {
 
     /// Where an event begins, or the history if there is none.
     fn start_of(&self, event: Option<usize>) -> LogPoint {
-        event.map_or(self.origin, |index| self.events[index].start)
+        event.map_or(self.history_start, |index| self.events[index].start)
     }
 
     /// The latest event, unless it has been returned already.
@@ -181,30 +185,36 @@ impl HistoryRecorder {
 
     /// Begins an interval and returns its index.
     fn open_interval(&mut self, kind: IntervalKind, start: LogPoint) -> usize {
-        self.intervals.push(Interval { kind, start, end: start, began_earlier: self.is_initial_state, ongoing: true });
+        self.intervals.push(Interval {
+            kind,
+            start,
+            end: start,
+            began_before_log: self.is_initial_state,
+            is_ongoing: true,
+        });
         self.intervals.len() - 1
     }
 
     fn close_interval(&mut self, index: usize, end: LogPoint) {
-        (self.intervals[index].end, self.intervals[index].ongoing) = (end, false);
+        (self.intervals[index].end, self.intervals[index].is_ongoing) = (end, false);
     }
 
     /// Sets how long the state lasted that an event led to.
     fn set_duration(&mut self, index: Option<usize>, end: LogPoint, ongoing: bool) {
         if let Some(event) = index.map(|index| &mut self.events[index]) {
-            event.duration = Some(Elapsed { ms: end.millis_since(event.start), ongoing });
+            event.duration = Some(Elapsed { ms: end.millis_since(event.start), is_ongoing: ongoing });
         }
     }
 
     /// Reports the missing offsets that lie before `next`.
     fn report_missing(&mut self, next: LogPoint) {
-        while let Some(&(first, last)) = self.missing.front().filter(|(first, _)| *first < next.offset) {
-            self.missing.pop_front();
-            let start = LogPoint { offset: first, ..self.now.unwrap_or(self.origin) };
+        while let Some(&(first, last)) = self.missing_ranges.front().filter(|(first, _)| *first < next.offset) {
+            self.missing_ranges.pop_front();
+            let start = LogPoint { offset: first, ..self.current_batch_end.unwrap_or(self.history_start) };
             let end = LogPoint { offset: last, ..next };
-            let mut event = ClusterEvent::new(ClusterEventKind::Missing { first, last }, start);
+            let mut event = ClusterEvent::new(ClusterEventKind::MissingOffsets { first, last }, start);
             event.extend_to(start, end);
-            event.duration = Some(Elapsed { ms: end.millis_since(start), ongoing: false });
+            event.duration = Some(Elapsed { ms: end.millis_since(start), is_ongoing: false });
             self.events.push(event);
             let unknown = self.open_interval(IntervalKind::Unknown, start);
             self.close_interval(unknown, end);
@@ -218,7 +228,7 @@ impl HistoryRecorder {
         }
         self.attribute_transitions();
         for event in self.object_events(record_ref, change, false) {
-            let topic = event.update().and_then(|update| match &update.id {
+            let topic = event.object_update().and_then(|update| match &update.id {
                 Id::Config(resource, _) if resource.kind == ConfigResourceType::TOPIC.0 => Some(&resource.name),
                 _ => None,
             });
@@ -259,8 +269,8 @@ impl HistoryRecorder {
     }
 
     fn object_update(&self, difference: Difference, is_side_effect: bool) -> ObjectUpdate {
-        let reveal = self.options.reveal;
-        let values = difference.values(if difference.kind() == Kind::Feature { "level" } else { "value" });
+        let reveal = self.options.reveals_secrets;
+        let values = difference.old_and_new(if difference.kind() == Kind::Feature { "level" } else { "value" });
         let [before, after] =
             values.map(|value| if reveal { value.cloned().map(Value::revealed) } else { value.cloned() });
         let description = match &difference.id {
@@ -279,7 +289,7 @@ fn is_replayed(batch: &Batch<'_>) -> bool {
     !batch.in_snapshot() && batch.is_applicable() && batch.header().last_offset() >= batch.log().apply_from()
 }
 
-fn is_heartbeat(batch: &Batch<'_>) -> bool {
+fn is_no_op_batch(batch: &Batch<'_>) -> bool {
     let first = batch.records().next().and_then(Result::ok).filter(|_| !batch.header().is_control());
     first
         .and_then(|record| Frame::parse(record.value()?).ok())
@@ -288,7 +298,7 @@ fn is_heartbeat(batch: &Batch<'_>) -> bool {
 
 impl Observer for HistoryRecorder {
     fn event_filter(&self) -> EventFilter {
-        EventFilter::Changes
+        EventFilter::SkipNewPartitions
     }
 
     fn batch(&mut self, batch: &Batch<'_>) {
@@ -297,14 +307,14 @@ impl Observer for HistoryRecorder {
         }
         let header = batch.header();
         if self.is_initial_state {
-            self.begin_leader(batch);
-            self.begin_partitions();
+            self.open_initial_leadership(batch);
+            self.open_initial_out_of_sync();
             self.is_initial_state = false;
         }
         let now = LogPoint { offset: header.last_offset(), time: header.max_timestamp };
         self.report_missing(LogPoint { offset: header.base_offset, ..now });
-        self.has_heartbeat = self.has_heartbeat || is_heartbeat(batch);
-        self.previous = self.now.replace(now);
+        self.has_seen_no_op = self.has_seen_no_op || is_no_op_batch(batch);
+        self.previous_batch_end = self.current_batch_end.replace(now);
         if self.partitions.has_expired_transitions(now) {
             self.attribute_transitions();
         }
@@ -330,20 +340,20 @@ impl Observer for HistoryRecorder {
             Change::Controller { id, before, after } => {
                 self.controller_changed(record_ref, *id, before.as_deref(), after.as_deref());
             }
-            Change::Leader { after, .. } => self.leader_changed(after),
+            Change::QuorumLeader { after, .. } => self.leader_changed(after),
             Change::Voters { after, .. } => {
                 self.voters_changed(record_ref, after.voters.iter().map(|voter| voter.id).collect());
                 self.nodes.has_dynamic_quorum = true;
                 self.object_changed(record_ref, change);
             }
             // Every cluster that was born on KRaft records that it is not migrating.
-            Change::Migration { before: None, after: (0, _) } => {}
+            Change::ZkMigration { before: None, after: (0, _) } => {}
             Change::Feature { .. }
             | Change::KraftVersion { .. }
             | Change::Config { .. }
             | Change::Quota { .. }
-            | Change::Record { .. }
-            | Change::Migration { .. } => self.object_changed(record_ref, change),
+            | Change::AclScramOrToken { .. }
+            | Change::ZkMigration { .. } => self.object_changed(record_ref, change),
             // Producer id allocation is routine, and mirrors are a draft feature.
             Change::None | Change::ElrCleared { .. } | Change::Mirror { .. } | Change::ProducerIds { .. } => {}
         }

@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// A shorter silence before an election is the usual time between two records.
 const MIN_NO_LEADER_MS: i64 = 2_000;
 /// After this long without a leader, the last known state of the brokers says nothing.
-const MIN_UNKNOWN_MS: i64 = 60_000;
+const MIN_UNKNOWN_STATE_MS: i64 = 60_000;
 
 #[derive(Debug, Default)]
 pub(super) struct NodeTracker {
@@ -30,7 +30,7 @@ pub(super) struct NodeTracker {
 #[derive(Debug)]
 struct TrackedBroker {
     state: BrokerPhase,
-    interval: usize,
+    interval_index: usize,
     has_been_up: bool,
     /// The event that took the broker out of service, whose duration is not known yet.
     absence_event: Option<usize>,
@@ -39,12 +39,15 @@ struct TrackedBroker {
 #[derive(Debug)]
 struct Leadership {
     id: Option<NodeId>,
-    interval: usize,
-    election: Option<usize>,
+    interval_index: usize,
+    election_event: Option<usize>,
 }
 
 pub(super) fn leader_subject(id: Option<NodeId>, epoch: Epoch) -> Subject<'static> {
-    Subject { owner: id.map(|id| id.to_string().into()), ..TopicNames::default().subject(Id::EpochLeader(epoch)) }
+    Subject {
+        principal_or_leader: id.map(|id| id.to_string().into()),
+        ..TopicNames::default().subject(Id::EpochLeader(epoch))
+    }
 }
 
 impl HistoryRecorder {
@@ -108,7 +111,7 @@ impl HistoryRecorder {
         let start = self.start_of(event);
         let (mut absence_event, mut has_been_up) = (None, self.is_initial_state || state == Some(BrokerPhase::Up));
         if let Some(tracked) = self.nodes.brokers.remove(&id) {
-            self.close_interval(tracked.interval, start);
+            self.close_interval(tracked.interval_index, start);
             has_been_up |= tracked.has_been_up;
             // A broker that is starting is still absent.
             if state == Some(BrokerPhase::Starting) && tracked.state != BrokerPhase::ShuttingDown {
@@ -122,7 +125,7 @@ impl HistoryRecorder {
             absence_event = event;
         }
         let interval = self.open_interval(IntervalKind::Broker { id, state }, start);
-        self.nodes.brokers.insert(id, TrackedBroker { state, interval, has_been_up, absence_event });
+        self.nodes.brokers.insert(id, TrackedBroker { state, interval_index: interval, has_been_up, absence_event });
     }
 
     pub(super) fn static_configs_changed(&mut self, before: &Broker, after: &Broker, change: &Change) {
@@ -133,8 +136,11 @@ impl HistoryRecorder {
         if !self.is_initial_state && before.registration != after.registration && has_both {
             let keys = self.object_events(after.registration, change, true);
             if !keys.is_empty() {
-                let index =
-                    self.push_event(ClusterEventKind::StaticConfigs { broker: after.id }, after.registration, true);
+                let index = self.push_event(
+                    ClusterEventKind::StaticConfigChange { broker: after.id },
+                    after.registration,
+                    true,
+                );
                 self.events[index].children = keys;
             }
         }
@@ -149,9 +155,9 @@ impl HistoryRecorder {
     }
 
     /// How a registration shows that the controller is decommissioned, if it does.
-    fn decommission_form(&self, controller: &Controller) -> Option<ControllerChange> {
+    fn decommission_change(&self, controller: &Controller) -> Option<ControllerChange> {
         let ranges = RangeForm::from_registration(&self.image.records().controller(controller.registration)?);
-        let unmarked = (ranges == RangeForm::Permissive).then_some(ControllerChange::MadePermissive);
+        let unmarked = (ranges == RangeForm::Permissive).then_some(ControllerChange::FeatureRangesOpened);
         if controller.decommission.is_some() { Some(ControllerChange::Decommissioned(ranges)) } else { unmarked }
     }
 
@@ -165,7 +171,7 @@ impl HistoryRecorder {
         if self.is_initial_state {
             return;
         }
-        let [old_form, form] = [before, after].map(|side| self.decommission_form(side?));
+        let [old_form, form] = [before, after].map(|side| self.decommission_change(side?));
         let release = before.zip(after).filter(|_| form.is_none());
         let release = release
             .and_then(|(old, new)| self.release_change(Id::Controller(id), [old, new].map(ObjectData::Controller)));
@@ -175,7 +181,7 @@ impl HistoryRecorder {
             (.., Some(_)) if form == old_form => return,
             (.., Some(form)) => form,
             (None, ..) => ControllerChange::Registered,
-            _ if old_form.is_some() => ControllerChange::Returned,
+            _ if old_form.is_some() => ControllerChange::Recommissioned,
             (Some(old), Some(new), _) if old.incarnation == new.incarnation && release.is_none() => return,
             _ => ControllerChange::Restarted,
         };
@@ -187,7 +193,7 @@ impl HistoryRecorder {
     pub(super) fn voters_changed(&mut self, record: RecordRef, voters: BTreeSet<NodeId>) {
         let before = self.nodes.voters.replace(voters.clone());
         // The first voters are news only to a cluster that begins here.
-        let before = before.or_else(|| (self.origin.offset.0 == 0).then(BTreeSet::new));
+        let before = before.or_else(|| (self.history_start.offset.0 == 0).then(BTreeSet::new));
         let Some(before) = before.filter(|_| !self.is_initial_state) else { return };
         for &NodeId(id) in before.symmetric_difference(&voters) {
             let is_added = voters.contains(&NodeId(id));
@@ -197,14 +203,14 @@ impl HistoryRecorder {
     }
 
     /// Opens the interval of the leader that was elected before the history begins.
-    pub(super) fn begin_leader(&mut self, first: &Batch<'_>) {
+    pub(super) fn open_initial_leadership(&mut self, first: &Batch<'_>) {
         let epoch = first.header().epoch;
         // A control batch is usually the election itself.
         if self.nodes.leader.is_none() && !first.header().is_control() {
             let state = self.log().side_files().quorum_state.as_ref();
             let id = state.filter(|state| state.leader_epoch == epoch && state.leader_id.0 >= 0).map(|s| s.leader_id);
-            let interval = self.open_interval(IntervalKind::Leader { id, epoch }, self.origin);
-            self.nodes.leader = Some(Leadership { id, interval, election: None });
+            let interval = self.open_interval(IntervalKind::Leader { id, epoch }, self.history_start);
+            self.nodes.leader = Some(Leadership { id, interval_index: interval, election_event: None });
         }
     }
 
@@ -212,15 +218,15 @@ impl HistoryRecorder {
         self.attribute_transitions();
         let (leader, epoch, start) = (new.leader, new.epoch, self.point(new.record));
         let silent_since =
-            self.previous.filter(|last| self.has_heartbeat && start.millis_since(*last) >= MIN_NO_LEADER_MS);
+            self.previous_batch_end.filter(|last| self.has_seen_no_op && start.millis_since(*last) >= MIN_NO_LEADER_MS);
         let old = self.nodes.leader.take();
         if let Some(old) = &old {
-            self.close_interval(old.interval, silent_since.unwrap_or(start));
-            self.set_duration(old.election, silent_since.unwrap_or(start), false);
+            self.close_interval(old.interval_index, silent_since.unwrap_or(start));
+            self.set_duration(old.election_event, silent_since.unwrap_or(start), false);
         }
         let previous = old.and_then(|old| old.id);
         if let Some(last) = silent_since {
-            let is_long = start.millis_since(last) >= MIN_UNKNOWN_MS;
+            let is_long = start.millis_since(last) >= MIN_UNKNOWN_STATE_MS;
             for kind in [IntervalKind::NoLeader].into_iter().chain(is_long.then_some(IntervalKind::Unknown)) {
                 let interval = self.open_interval(kind, last);
                 self.close_interval(interval, start);
@@ -232,7 +238,7 @@ impl HistoryRecorder {
             self.push_event(ClusterEventKind::Election { leader, epoch, previous, silence_ms }, new.record, is_selected)
         });
         let interval = self.open_interval(IntervalKind::Leader { id: Some(leader), epoch }, start);
-        self.nodes.leader = Some(Leadership { id: Some(leader), interval, election });
+        self.nodes.leader = Some(Leadership { id: Some(leader), interval_index: interval, election_event: election });
         // The log of a static quorum names its voters only here.
         if !self.nodes.has_dynamic_quorum {
             self.voters_changed(new.record, new.voters.iter().copied().collect());
@@ -250,10 +256,12 @@ impl HistoryRecorder {
             && fencing.effects.is_empty()
         {
             fencing.kind = ClusterEventKind::Broker(id, BrokerChange::Stopped);
-            self.intervals[tracked.interval].kind = IntervalKind::Broker { id, state: BrokerPhase::Stopped };
+            self.intervals[tracked.interval_index].kind = IntervalKind::Broker { id, state: BrokerPhase::Stopped };
         }
-        let events =
-            brokers.into_values().map(|tracked| tracked.absence_event).chain(leader.map(|leader| leader.election));
+        let events = brokers
+            .into_values()
+            .map(|tracked| tracked.absence_event)
+            .chain(leader.map(|leader| leader.election_event));
         events.for_each(|event| self.set_duration(event, end, true));
     }
 }

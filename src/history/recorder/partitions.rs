@@ -34,9 +34,9 @@ pub(super) struct PartitionTracker {
     /// How many partitions have replicas out of sync.
     out_of_sync: u64,
     /// The lowest such count so far: these have been out of sync since before the log begins.
-    preexisting: u64,
+    initial_out_of_sync: u64,
     /// The open intervals for the preexisting ones, and for those beyond them.
-    preexisting_interval: Option<usize>,
+    initial_lag_interval: Option<usize>,
     out_of_sync_interval: Option<usize>,
 }
 
@@ -51,11 +51,11 @@ struct Transition {
     is_unclean: bool,
     has_lost_replica: bool,
     /// Whether a reassignment began or ended, if either.
-    is_reassigning: Option<bool>,
+    began_reassignment: Option<bool>,
 }
 
 /// Which of the fields of a partition are selected.
-struct CountedFields {
+struct SelectedFields {
     leader: bool,
     isr: bool,
     replicas: bool,
@@ -65,14 +65,14 @@ struct CountedFields {
 #[derive(Debug)]
 struct Outage {
     /// `None` for those that were offline where the log begins.
-    event: Option<usize>,
-    interval: usize,
-    remaining: u64,
+    event_index: Option<usize>,
+    interval_index: usize,
+    still_offline: u64,
 }
 
 /// A recent broker event that may explain transitions.
 struct Cause {
-    event: usize,
+    event_index: usize,
     broker: NodeId,
     change: BrokerChange,
 }
@@ -114,17 +114,17 @@ impl HistoryRecorder {
 
     /// Which changes of a partition are counted. A selection without partitions still shows what its brokers did to all
     /// of them.
-    fn counted_fields(&self, topic: Uuid, partition: i32) -> CountedFields {
+    fn selected_fields(&self, topic: Uuid, partition: i32) -> SelectedFields {
         let selection = &self.options.selection;
         if selection.is_everything() || !selection.can_select(Kind::Partition) {
-            return CountedFields { leader: true, isr: true, replicas: true };
+            return SelectedFields { leader: true, isr: true, replicas: true };
         }
         let subject = self.subject(Id::Partition(topic, partition));
         let [leader, isr, replicas] = ["leader", "isr", "replicas"].map(|name| {
             let field = FieldChange { name: name.into(), before: None, after: None, is_volatile: false };
             selection.selects_field(&subject, &field)
         });
-        CountedFields { leader, isr, replicas }
+        SelectedFields { leader, isr, replicas }
     }
 
     fn topic_event(&self, change: TopicChange, id: Uuid, partitions: u64) -> ClusterEventKind {
@@ -147,7 +147,7 @@ impl HistoryRecorder {
         for partition in topic.partitions() {
             is_selected = is_selected || self.selects_in_topic(Id::Partition(id, partition.id()));
             self.end_offline(id, partition.id(), point);
-            if partition.is_under_replicated() && self.counted_fields(id, partition.id()).isr {
+            if partition.is_under_replicated() && self.selected_fields(id, partition.id()).isr {
                 self.count_out_of_sync(true, false, record);
             }
         }
@@ -162,11 +162,11 @@ impl HistoryRecorder {
     pub(super) fn partitions_created(&mut self, topic: Uuid, partitions: &[Partition]) {
         let event = (!self.is_initial_state).then(|| self.add_partitions(topic, partitions)).flatten();
         for partition in partitions.iter().filter(|new| new.is_offline() || new.is_under_replicated()) {
-            let counted = self.counted_fields(topic, partition.id());
-            self.count_out_of_sync(false, counted.isr && partition.is_under_replicated(), partition.created());
+            let counted = self.selected_fields(topic, partition.id());
+            self.count_out_of_sync(false, counted.isr && partition.is_under_replicated(), partition.creation_record());
             if counted.leader && partition.is_offline() {
                 self.begin_offline(topic, partition.id(), event);
-                self.record_offline_count(self.point(partition.created()));
+                self.record_offline_count(self.point(partition.creation_record()));
             }
         }
     }
@@ -174,7 +174,7 @@ impl HistoryRecorder {
     /// Counts new partitions under the creation of their topic, or as an event of their own. Returns the event.
     fn add_partitions(&mut self, id: Uuid, partitions: &[Partition]) -> Option<usize> {
         self.attribute_transitions();
-        let (first, last) = (partitions.first()?.created(), self.point(partitions.last()?.created()));
+        let (first, last) = (partitions.first()?.creation_record(), self.point(partitions.last()?.creation_record()));
         let continues = self.last_event().is_some_and(|event| {
             matches!(event.kind, ClusterEventKind::Topic { change, id: topic, partitions, .. }
                 if topic == id && change != TopicChange::Deleted && (event.end.time == last.time || partitions == 0))
@@ -194,50 +194,51 @@ impl HistoryRecorder {
     }
 
     pub(super) fn partition_changed(&mut self, topic: Uuid, before: &Partition, after: &Partition) {
-        let counted = self.counted_fields(topic, after.id());
+        let counted = self.selected_fields(topic, after.id());
         let keeps_replicas =
             before.is_reassigning() == after.is_reassigning() && before.replica_count() == after.replica_count();
         let change = Transition {
-            record: after.last(),
+            record: after.last_record(),
             topic,
             partition: after.id(),
             old_leader: if counted.leader { before.leader() } else { after.leader() },
             new_leader: after.leader(),
             is_unclean: counted.leader && after.is_recovering() && !before.is_recovering(),
             has_lost_replica: counted.isr && keeps_replicas && after.isr_count() < before.isr_count(),
-            is_reassigning: (counted.replicas && !keeps_replicas).then_some(after.is_reassigning()),
+            began_reassignment: (counted.replicas && !keeps_replicas).then_some(after.is_reassigning()),
         };
         if counted.isr {
             self.count_out_of_sync(before.is_under_replicated(), after.is_under_replicated(), change.record);
         }
-        if change.old_leader != change.new_leader || change.has_lost_replica || change.is_reassigning.is_some() {
+        if change.old_leader != change.new_leader || change.has_lost_replica || change.began_reassignment.is_some() {
             self.partitions.transitions.push(change);
-            self.partitions.pending_since = self.partitions.pending_since.or(self.now);
+            self.partitions.pending_since = self.partitions.pending_since.or(self.current_batch_end);
         }
     }
 
     /// Adds each waiting transition to the recent broker event that explains it, or else to an event without a cause.
     pub(super) fn attribute_transitions(&mut self) {
-        let since = self.partitions.pending_since.take().unwrap_or(self.origin);
+        let since = self.partitions.pending_since.take().unwrap_or(self.history_start);
         let Some(first) = self.partitions.transitions.first().map(|first| self.point(first.record)) else { return };
         let recent = self.events.iter().enumerate().skip(self.taken_count).rev().take(MAX_CAUSES);
         let causes = recent.filter_map(|(event, recent)| match recent.kind {
             _ if since.millis_since(recent.end) > MAX_CAUSE_DELAY_MS => None,
             ClusterEventKind::Broker(_, BrokerChange::ShuttingDown) if recent.start > first => None,
-            ClusterEventKind::Broker(id, change) => Some(Cause { event, broker: NodeId(id), change }),
+            ClusterEventKind::Broker(id, change) => Some(Cause { event_index: event, broker: NodeId(id), change }),
             _ => None,
         });
         let mut causes: Vec<Cause> = causes.collect();
         // The fencing that ends a controlled shutdown finds the work done.
         causes.sort_by_key(|cause| cause.change != BrokerChange::ShuttingDown);
         let cause_of =
-            |change: &Transition| causes.iter().find(|cause| cause.explains(change)).map(|cause| cause.event);
+            |change: &Transition| causes.iter().find(|cause| cause.explains(change)).map(|cause| cause.event_index);
         let mut transitions = std::mem::take(&mut self.partitions.transitions);
         let mut without_cause = None;
         for run in transitions.chunk_by(|a, b| cause_of(a) == cause_of(b)) {
             let first = &run[0];
             let event = cause_of(first).unwrap_or_else(|| {
-                *without_cause.get_or_insert_with(|| self.push_event(ClusterEventKind::Partitions, first.record, false))
+                *without_cause
+                    .get_or_insert_with(|| self.push_event(ClusterEventKind::PartitionChanges, first.record, false))
             });
             self.apply_transitions(event, run);
         }
@@ -249,17 +250,17 @@ impl HistoryRecorder {
         let [first, last] = [0, transitions.len() - 1].map(|index| self.point(transitions[index].record));
         let event = &mut self.events[index];
         event.extend_to(first, last);
-        let (has_cause, effects) = (event.kind != ClusterEventKind::Partitions, &mut event.effects);
+        let (has_cause, effects) = (event.kind != ClusterEventKind::PartitionChanges, &mut event.effects);
         for change in transitions {
             match (change.old_leader.0 >= 0, change.new_leader.0 >= 0) {
-                (false, true) => effects.online += 1,
+                (false, true) => effects.back_online += 1,
                 (true, true) if change.old_leader != change.new_leader => effects.leader_changes += 1,
                 _ => {}
             }
-            effects.unclean += u64::from(change.is_unclean);
+            effects.unclean_elections += u64::from(change.is_unclean);
             effects.out_of_sync += u64::from(change.has_lost_replica && !has_cause);
-            effects.reassigning += u64::from(change.is_reassigning == Some(true));
-            effects.reassigned += u64::from(change.is_reassigning == Some(false));
+            effects.reassignments_begun += u64::from(change.began_reassignment == Some(true));
+            effects.reassignments_ended += u64::from(change.began_reassignment == Some(false));
         }
         for change in transitions {
             match (change.old_leader.0 >= 0, change.new_leader.0 >= 0) {
@@ -273,22 +274,24 @@ impl HistoryRecorder {
 
     fn begin_offline(&mut self, topic: Uuid, partition: i32, event: Option<usize>) {
         let outages = &self.partitions.outages;
-        if !outages.last().is_some_and(|last| last.event == event && last.remaining > 0) {
+        if !outages.last().is_some_and(|last| last.event_index == event && last.still_offline > 0) {
             let start = self.start_of(event);
             let interval = self.open_interval(IntervalKind::Offline { partitions: 0, names: Vec::new() }, start);
-            self.partitions.outages.push(Outage { event, interval, remaining: 0 });
+            self.partitions.outages.push(Outage { event_index: event, interval_index: interval, still_offline: 0 });
         }
         let state = &mut self.partitions;
         let outage = state.outages.len() - 1;
         state.offline.insert((topic, partition), outage);
-        state.outages[outage].remaining += 1;
+        state.outages[outage].still_offline += 1;
         let add = |count: &mut u64, names: &mut Vec<String>| {
             *count += 1;
             if names.len() < MAX_NAMES {
                 names.push(format!("{}-{partition}", state.topic_name(topic)));
             }
         };
-        if let IntervalKind::Offline { partitions, names } = &mut self.intervals[state.outages[outage].interval].kind {
+        if let IntervalKind::Offline { partitions, names } =
+            &mut self.intervals[state.outages[outage].interval_index].kind
+        {
             add(partitions, names);
         }
         if let Some(effects) = event.map(|index| &mut self.events[index].effects) {
@@ -299,8 +302,8 @@ impl HistoryRecorder {
     fn end_offline(&mut self, topic: Uuid, partition: i32, point: LogPoint) {
         let Some(index) = self.partitions.offline.remove(&(topic, partition)) else { return };
         let outage = &mut self.partitions.outages[index];
-        outage.remaining -= 1;
-        if let Outage { event, interval, remaining: 0 } = *outage {
+        outage.still_offline -= 1;
+        if let Outage { event_index: event, interval_index: interval, still_offline: 0 } = *outage {
             self.close_interval(interval, point);
             self.set_offline_duration(event, point, false);
         }
@@ -308,7 +311,7 @@ impl HistoryRecorder {
 
     fn set_offline_duration(&mut self, event: Option<usize>, end: LogPoint, ongoing: bool) {
         if let Some(event) = event.map(|index| &mut self.events[index]) {
-            let duration = Elapsed { ms: end.millis_since(event.start), ongoing };
+            let duration = Elapsed { ms: end.millis_since(event.start), is_ongoing: ongoing };
             event.effects.offline_duration = event.effects.offline_duration.max(Some(duration));
         }
     }
@@ -322,11 +325,11 @@ impl HistoryRecorder {
     }
 
     /// Opens the interval of the partitions that are out of sync where the log begins.
-    pub(super) fn begin_partitions(&mut self) {
+    pub(super) fn open_initial_out_of_sync(&mut self) {
         let peak = self.partitions.out_of_sync;
-        self.partitions.preexisting = peak;
-        self.partitions.preexisting_interval =
-            (peak > 0).then(|| self.open_interval(IntervalKind::OutOfSync { peak }, self.origin));
+        self.partitions.initial_out_of_sync = peak;
+        self.partitions.initial_lag_interval =
+            (peak > 0).then(|| self.open_interval(IntervalKind::OutOfSync { peak }, self.history_start));
     }
 
     fn count_out_of_sync(&mut self, was_out_of_sync: bool, is_out_of_sync: bool, record: RecordRef) {
@@ -335,7 +338,7 @@ impl HistoryRecorder {
         if was_out_of_sync == is_out_of_sync || self.is_initial_state {
             return;
         }
-        if count > self.partitions.preexisting {
+        if count > self.partitions.initial_out_of_sync {
             let open = self.partitions.out_of_sync_interval;
             let index =
                 open.unwrap_or_else(|| self.open_interval(IntervalKind::OutOfSync { peak: 0 }, self.point(record)));
@@ -346,8 +349,8 @@ impl HistoryRecorder {
             return;
         }
         let state = &mut self.partitions;
-        state.preexisting = count;
-        for index in [state.out_of_sync_interval.take(), state.preexisting_interval.take_if(|_| count == 0)] {
+        state.initial_out_of_sync = count;
+        for index in [state.out_of_sync_interval.take(), state.initial_lag_interval.take_if(|_| count == 0)] {
             index.into_iter().for_each(|index| self.close_interval(index, self.point(record)));
         }
     }
@@ -355,8 +358,8 @@ impl HistoryRecorder {
     /// Returns the number of offline partitions over time.
     pub(super) fn finish_partitions(&mut self, end: LogPoint) -> Vec<(LogPoint, u64)> {
         let PartitionTracker { outages, offline_counts, .. } = std::mem::take(&mut self.partitions);
-        for outage in outages.into_iter().filter(|outage| outage.remaining > 0) {
-            self.set_offline_duration(outage.event, end, true);
+        for outage in outages.into_iter().filter(|outage| outage.still_offline > 0) {
+            self.set_offline_duration(outage.event_index, end, true);
         }
         offline_counts
     }

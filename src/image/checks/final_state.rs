@@ -17,7 +17,7 @@ use std::collections::{BTreeSet, HashMap};
 pub(crate) fn check(image: &Image, open: Option<&Transaction>, is_level_certain: bool, defects: &mut Defects) {
     let log = image.log();
     // An open transaction is normal if reading stopped before the end of the log.
-    let unfinished = open.filter(|_| !log.has_later_records());
+    let unfinished = open.filter(|_| !log.has_records_past_until());
     if let Some(transaction) = unfinished {
         defects.push(open_transaction(image, transaction));
     }
@@ -34,14 +34,15 @@ pub(crate) fn check(image: &Image, open: Option<&Transaction>, is_level_certain:
 // Kafka: ActivationRecordsGenerator.recordsForNonEmptyLog.
 fn open_transaction(image: &Image, open: &Transaction) -> Defect {
     let name = Quoted(open.name.as_deref().unwrap_or("without a name"));
-    let message = format!("transaction {name} is open, with {} pending", counted(open.records, "record", "records"));
-    let defect = Defect::new(Code::OpenTransaction, record_location(image.log(), open.begin), message);
+    let message =
+        format!("transaction {name} is open, with {} pending", counted(open.record_count, "record", "records"));
+    let defect = Defect::new(Code::OpenTransaction, record_location(image.log(), open.begin_record), message);
     if image.features().metadata_version().is_none_or(|(level, _)| level >= levels::TRANSACTIONS) {
-        return defect.kafka("the next controller aborts it when it becomes active");
+        return defect.kafka_behavior("the next controller aborts it when it becomes active");
     }
     defect
         .severity(Severity::Error)
-        .kafka("a controller stops when it becomes active: metadata.version is too low for transactions")
+        .kafka_behavior("a controller stops when it becomes active: metadata.version is too low for transactions")
 }
 
 fn no_metadata_version(image: &Image, in_transaction: bool) -> Defect {
@@ -50,7 +51,8 @@ fn no_metadata_version(image: &Image, in_transaction: bool) -> Defect {
         matches!(defect.code, Code::NoFooter | Code::EmptySnapshot) && defect.location.file.as_ref() == snapshot
     };
     // No release writes these without a metadata.version.
-    let is_recent = image.features().others().next().is_some() || !image.cluster().controllers().is_empty();
+    let is_recent =
+        image.features().non_metadata_features().next().is_some() || !image.cluster().controllers().is_empty();
     let message = if damage.stored().iter().any(truncates_snapshot) {
         "metadata.version is not recorded in the readable part of the snapshot"
     } else if damage.counts().any(|(code, ..)| code == Code::OffsetGap) {
@@ -64,9 +66,9 @@ fn no_metadata_version(image: &Image, in_transaction: bool) -> Defect {
     };
     let defect = Defect::new(Code::NoMetadataVersion, Location::default(), message);
     if is_recent {
-        defect.severity(Severity::Error).kafka("a controller of 4.x stops on it: unknown metadata version")
+        defect.severity(Severity::Error).kafka_behavior("a controller of 4.x stops on it: unknown metadata version")
     } else {
-        defect.kafka("3.x assumes 3.0-IV1 (1); a controller of 4.x stops on it: unknown metadata version")
+        defect.kafka_behavior("3.x assumes 3.0-IV1 (1); a controller of 4.x stops on it: unknown metadata version")
     }
 }
 
@@ -74,13 +76,13 @@ fn no_metadata_version(image: &Image, in_transaction: bool) -> Defect {
 // Kafka: ClusterControlManager tracks the owner of each directory and throws if another broker claims it.
 fn check_shared_directories(log: &Log, image: &Image, defects: &mut Defects) {
     let mut brokers: Vec<_> = image.cluster().brokers().values().collect();
-    brokers.sort_by_key(|broker| broker.log_dirs);
+    brokers.sort_by_key(|broker| broker.log_dirs_record);
     let mut owners: HashMap<Uuid, (i32, RecordRef)> = HashMap::new();
     for broker in brokers {
         let Some(view) = image.broker(broker) else {
             continue;
         };
-        let own = (broker.id, broker.log_dirs);
+        let own = (broker.id, broker.log_dirs_record);
         for directory in view.log_dirs.iter() {
             let (owner, record) = *owners.entry(directory).or_insert(own);
             if owner == broker.id {
@@ -88,10 +90,10 @@ fn check_shared_directories(log: &Log, image: &Image, defects: &mut Defects) {
             }
             let message =
                 format!("broker {} registers log directory {directory}, which belongs to broker {owner}", broker.id);
-            let mut defect = Defect::new(Code::SharedDirectory, record_location(log, broker.log_dirs), message)
+            let mut defect = Defect::new(Code::SharedDirectory, record_location(log, broker.log_dirs_record), message)
                 .conflicts_with(record_location(log, record), format!("broker {owner} with the same directory"))
-                .kafka("a controller stops at this record; brokers apply it");
-            defect.rest_loads = Some(true);
+                .kafka_behavior("a controller stops at this record; brokers apply it");
+            defect.loads_without_record = Some(true);
             defects.push(defect);
         }
     }
@@ -104,9 +106,9 @@ fn check_decommissioned_voters(log: &Log, image: &Image, defects: &mut Defects) 
         let id = controller.id;
         let message = format!("controller {id} is decommissioned but is still a live voter");
         defects.push(
-            Defect::new(Code::DecommissionedVoter, record_location(log, decommission.since), message)
+            Defect::new(Code::DecommissionedVoter, record_location(log, decommission.first_record), message)
                 .conflicts_with(record_location(log, set.record), format!("voters with {id} among them"))
-                .kafka("a level may be finalized that this voter cannot read"),
+                .kafka_behavior("a level may be finalized that this voter cannot read"),
         );
     }
 }

@@ -6,7 +6,7 @@ use crate::base::ids::{Offset, Position, Uuid};
 use crate::base::problem::{Code, DataLoss, Defect, Defects, Severity};
 use crate::image::Image;
 use crate::image::decoded::{DecodedRecord, type_name};
-use crate::log::{Batch, FileKind, Log, Record, Trust};
+use crate::log::{Batch, FileKind, Log, Record, TrustMode};
 use crate::record::{self, MetadataRecord};
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,7 +18,7 @@ pub(crate) fn refine_defects(defects: &mut Defects, image: &Image) {
     name_removed_topics(defects, log);
     link_to_damage(defects, log);
     mark_unreachable(defects, log);
-    mark_rest_loads(defects, image);
+    mark_loads_without_record(defects, image);
 }
 
 /// For records that refer to a deleted topic, adds the topic's name and the record that removed it.
@@ -60,7 +60,7 @@ fn name_removed_topics(defects: &mut Defects, log: &Log) {
             }
         }
     }
-    defects.edit(|defect| {
+    defects.update_each(|defect| {
         let Some(id) = topic(defect) else { return };
         let Some((location, offset)) = removals.get(&id) else {
             return;
@@ -93,11 +93,12 @@ fn is_in_snapshot(log: &Log, position: ReadPosition) -> bool {
 /// Flags defects that Kafka never reaches, because it truncates the log or stops loading the snapshot earlier.
 fn mark_unreachable(defects: &mut Defects, log: &Log) {
     if let Some(stop) = snapshot_load_failure(defects, log) {
-        defects.edit(|defect| {
+        defects.update_each(|defect| {
             let here = read_position(log, &defect.location);
-            if here.is_some_and(|here| !is_in_snapshot(log, here)) && defect.rest_loads.is_some() {
-                defect.kafka = Some(format!("never reaches it: it stops loading the snapshot earlier, at {stop}"));
-                defect.rest_loads = None;
+            if here.is_some_and(|here| !is_in_snapshot(log, here)) && defect.loads_without_record.is_some() {
+                defect.kafka_behavior =
+                    Some(format!("never reaches it: it stops loading the snapshot earlier, at {stop}"));
+                defect.loads_without_record = None;
             }
         });
     }
@@ -106,7 +107,7 @@ fn mark_unreachable(defects: &mut Defects, log: &Log) {
     // The truncated file may not be among the log's segments, so fall back to the next one.
     let next = log.segments().iter().find(|segment| Some(segment.path()) > cut.location.file.as_ref());
     let next = next.and_then(|segment| read_position(log, &Location::file(Arc::clone(segment.path()))));
-    defects.edit(|defect| {
+    defects.update_each(|defect| {
         let Some(here) = read_position(log, &defect.location) else {
             return;
         };
@@ -115,11 +116,11 @@ fn mark_unreachable(defects: &mut Defects, log: &Log) {
             None => next.is_some_and(|next| here >= next),
         };
         if behind && !is_in_snapshot(log, here) {
-            defect.kafka = Some(format!(
+            defect.kafka_behavior = Some(format!(
                 "never reaches it: it truncates the log earlier, at {}",
                 with_file_name_only(&cut.location)
             ));
-            defect.rest_loads = None;
+            defect.loads_without_record = None;
         }
     });
 }
@@ -127,11 +128,11 @@ fn mark_unreachable(defects: &mut Defects, log: &Log) {
 /// Where Kafka stops loading the snapshot that the state is based on.
 fn snapshot_load_failure(defects: &Defects, log: &Log) -> Option<Location> {
     let path = log.snapshot()?.path();
-    let stops = |defect: &&Defect| {
+    let may_stop_controller = |defect: &&Defect| {
         let code = matches!(defect.code, Code::CrcMismatch | Code::ZeroTail | Code::NotABatch | Code::UnsupportedMagic);
         code && defect.location.file.as_ref() == Some(path)
     };
-    defects.stored().iter().find(stops).map(|defect| with_file_name_only(&defect.location))
+    defects.stored().iter().find(may_stop_controller).map(|defect| with_file_name_only(&defect.location))
 }
 
 /// Shortens a location's path to the file name.
@@ -141,20 +142,20 @@ fn with_file_name_only(location: &Location) -> Location {
 }
 
 /// For each record that stops a controller, determines whether everything after it loads.
-fn mark_rest_loads(defects: &mut Defects, image: &Image) {
+fn mark_loads_without_record(defects: &mut Defects, image: &Image) {
     // Defects that were only counted come after the kept ones.
-    let mut later = defects.counts().any(|(code, _, count)| count > Defects::MAX_STORED && stops(code));
+    let mut later = defects.counts().any(|(code, _, count)| count > Defects::MAX_STORED && may_stop_controller(code));
     let log = image.log();
     let mut loads = Vec::new();
     for defect in defects.stored().iter().rev() {
         loads.push(!later && !has_dependents(defect, image, log));
-        later |= defect.rest_loads.is_some();
+        later |= defect.loads_without_record.is_some();
     }
-    defects.edit(|defect| defect.rest_loads = defect.rest_loads.and(loads.pop()));
+    defects.update_each(|defect| defect.loads_without_record = defect.loads_without_record.and(loads.pop()));
 }
 
 /// Codes of records at which a controller may stop.
-fn stops(code: Code) -> bool {
+fn may_stop_controller(code: Code) -> bool {
     MissingObject::from_code(code).is_some() || code.is_undecodable_record()
 }
 
@@ -178,9 +179,9 @@ enum MissingObject {
     Broker,
     Controller,
     Acl,
-    Name,
+    FreeTopicName,
     Transaction,
-    Removal,
+    RemovalTarget,
 }
 
 impl MissingObject {
@@ -191,9 +192,9 @@ impl MissingObject {
             Code::UnknownBroker | Code::BrokerEpochMismatch => Self::Broker,
             Code::UnknownController => Self::Controller,
             Code::UnknownAcl => Self::Acl,
-            Code::DuplicateTopicName | Code::DuplicateTopicId => Self::Name,
+            Code::DuplicateTopicName | Code::DuplicateTopicId => Self::FreeTopicName,
             Code::BadTransaction => Self::Transaction,
-            Code::RemovesNothing => Self::Removal,
+            Code::RemovesNothing => Self::RemovalTarget,
             _ => return None,
         })
     }
@@ -206,9 +207,9 @@ impl MissingObject {
             Self::Broker => api_key == 0,
             Self::Controller => api_key == 27,
             Self::Acl => api_key == 18,
-            Self::Name => api_key == 9,
+            Self::FreeTopicName => api_key == 9,
             Self::Transaction => matches!(api_key, 23..=25),
-            Self::Removal => matches!(api_key, 0 | 11 | 27),
+            Self::RemovalTarget => matches!(api_key, 0 | 11 | 27),
         }
     }
 }
@@ -247,8 +248,10 @@ fn required_object(missing: MissingObject, record: &MetadataRecord<'_>) -> Optio
         (MissingObject::Broker, R::BrokerRegistrationChange(r)) => ObjectKey::Broker(r.broker_id),
         (MissingObject::Broker, R::FenceBroker(r)) => ObjectKey::Broker(r.id),
         (MissingObject::Broker, R::UnfenceBroker(r)) => ObjectKey::Broker(r.id),
-        (MissingObject::Broker | MissingObject::Removal, R::UnregisterBroker(r)) => ObjectKey::Broker(r.broker_id),
-        (MissingObject::Controller | MissingObject::Removal, R::UnregisterController(r)) => {
+        (MissingObject::Broker | MissingObject::RemovalTarget, R::UnregisterBroker(r)) => {
+            ObjectKey::Broker(r.broker_id)
+        }
+        (MissingObject::Controller | MissingObject::RemovalTarget, R::UnregisterController(r)) => {
             ObjectKey::Controller(r.controller_id)
         }
         (MissingObject::Acl, R::RemoveAccessControlEntry(r)) => ObjectKey::Acl(r.id),
@@ -270,7 +273,8 @@ const MAX_EXPLAINED: usize = 1000;
 
 /// Links records that cannot be applied to the damage that caused the failure.
 fn link_to_damage(defects: &mut Defects, log: &Log) {
-    let conflicts = |defect: &Defect| MissingObject::from_code(defect.code).is_some() && defect.rest_loads.is_some();
+    let conflicts =
+        |defect: &Defect| MissingObject::from_code(defect.code).is_some() && defect.loads_without_record.is_some();
     if !defects.stored().iter().any(conflicts) {
         return;
     }
@@ -282,8 +286,9 @@ fn link_to_damage(defects: &mut Defects, log: &Log) {
     skipped.sort_by_key(|range| range.position);
     let untrusted_objects = untrusted_objects(log);
     let mut left = MAX_EXPLAINED;
-    defects.edit(|defect| {
-        let Some(missing) = MissingObject::from_code(defect.code).filter(|_| defect.rest_loads.is_some()) else {
+    defects.update_each(|defect| {
+        let Some(missing) = MissingObject::from_code(defect.code).filter(|_| defect.loads_without_record.is_some())
+        else {
             return;
         };
         let Some(here) = read_position(log, &defect.location) else {
@@ -308,7 +313,7 @@ fn link_to_damage(defects: &mut Defects, log: &Log) {
             }
         };
         if because.is_some() {
-            defect.because = because;
+            defect.caused_by = because;
             defect.severity = defect.severity.min(Severity::Warning);
         }
     });
@@ -334,7 +339,7 @@ fn skipped_range(defect: &Defect, log: &Log) -> Option<SkippedRange> {
     let skips_rest = defect.code == Code::RecordCountMismatch && defect.lost.is_some();
     // A record decoded with an assumed layout is not lost.
     let is_one_record = defect.code.is_undecodable_record() && defect.lost.is_some();
-    let applied = defect.code == Code::CrcMismatch && log.trust() == Trust::Untrusted;
+    let applied = defect.code == Code::CrcMismatch && log.trust() == TrustMode::AllReadable;
     if applied || !(skips_batch || skips_rest || is_one_record) {
         return None;
     }

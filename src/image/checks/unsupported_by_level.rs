@@ -17,8 +17,9 @@ pub(crate) fn report(log: &Log, image: &Image, defects: &mut Defects) {
     let Some((level, set)) = image.features().metadata_version() else {
         return;
     };
-    let by_kind = [broker(image, level), partition(image, level), mirror(image, level)];
-    let lost: Vec<_> = by_kind.into_iter().flatten().chain(records(image, level)).collect();
+    let by_kind =
+        [unsupported_broker(image, level), unsupported_partition(image, level), unsupported_mirror(image, level)];
+    let lost: Vec<_> = by_kind.into_iter().flatten().chain(unsupported_records(image, level)).collect();
     let Some(&(_, first)) = lost.first() else {
         return;
     };
@@ -28,7 +29,7 @@ pub(crate) fn report(log: &Log, image: &Image, defects: &mut Defects) {
     defects.push(
         Defect::new(Code::UnwritableState, record_location(log, set), message)
             .conflicts_with(record_location(log, first), "the first such record")
-            .kafka(
+            .kafka_behavior(
                 "no controller starts: it rewrites the state at that level while loading, and fails because metadata \
                  would be lost",
             ),
@@ -37,55 +38,56 @@ pub(crate) fn report(log: &Log, image: &Image, defects: &mut Defects) {
 
 type Unrepresentable = Option<(&'static str, RecordRef)>;
 
-fn broker(image: &Image, level: i16) -> Unrepresentable {
+fn unsupported_broker(image: &Image, level: i16) -> Unrepresentable {
     if level >= levels::CORDONED_DIRECTORIES {
         return None;
     }
-    let mut views = image.cluster().brokers().values().filter_map(|broker| image.broker(broker));
+    let mut views =
+        image.cluster().brokers().values().filter_map(|unsupported_broker| image.broker(unsupported_broker));
     views.find_map(|view| {
         let description = if level < levels::MIGRATION && view.registration.is_migrating_zk_broker.value() {
             "brokers that migrate from ZooKeeper"
         } else if level < levels::DIRECTORIES && !view.log_dirs.is_empty() {
             "log directories of brokers"
-        } else if view.cordoned.is_some() {
+        } else if view.cordoned_dirs.is_some() {
             "cordoned log directories"
         } else {
             return None;
         };
-        Some((description, view.broker.last))
+        Some((description, view.broker.last_record))
     })
 }
 
 /// Objects whose records the level does not write.
-fn records(image: &Image, level: i16) -> impl Iterator<Item = (&'static str, RecordRef)> {
+fn unsupported_records(image: &Image, level: i16) -> impl Iterator<Item = (&'static str, RecordRef)> {
     let controller = image.cluster().controllers().values().next().map(|controller| controller.registration);
     image.sample_records().chain(controller).filter_map(move |handle| {
-        let first = image.records().first_level(handle)?;
+        let first = image.records().min_metadata_version(handle)?;
         (level < first.level).then_some((first.description, handle))
     })
 }
 
-fn partition(image: &Image, level: i16) -> Unrepresentable {
+fn unsupported_partition(image: &Image, level: i16) -> Unrepresentable {
     if level >= levels::DIRECTORIES {
         return None;
     }
     let mut all = image.topics().iter().flat_map(|topic| topic.partitions());
-    let first = all.find(|partition| lists_directories(image, partition))?;
-    Some(("replicas with log directories", first.last()))
+    let first = all.find(|unsupported_partition| lists_directories(image, unsupported_partition))?;
+    Some(("replicas with log directories", first.last_record()))
 }
 
-fn lists_directories(image: &Image, partition: &Partition) -> bool {
+fn lists_directories(image: &Image, unsupported_partition: &Partition) -> bool {
     // Record version 0 has no directories, so nearly all records can be skipped without decoding.
-    let handle = partition.directories_record();
+    let handle = unsupported_partition.directories_record();
     let frame = image.records().value(handle).and_then(|value| Frame::parse(value).ok());
     frame.is_none_or(|frame| frame.version > 0)
-        && matches!(image.partition(partition).directories, Directories::Listed(_))
+        && matches!(image.partition(unsupported_partition).directories, Directories::Listed(_))
 }
 
-fn mirror(image: &Image, level: i16) -> Unrepresentable {
+fn unsupported_mirror(image: &Image, level: i16) -> Unrepresentable {
     if level >= levels::MIRRORS {
         return None;
     }
-    let first = image.topics().iter().find_map(|topic| topic.mirror())?;
+    let first = image.topics().iter().find_map(|topic| topic.mirror_record())?;
     Some(("topics in a cluster mirror", first))
 }

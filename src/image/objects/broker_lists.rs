@@ -26,22 +26,22 @@ pub(crate) struct BrokerFilter(pub(crate) u32);
 
 impl BrokerFilter {
     /// The total number of bits used.
-    pub(crate) const BITS: u32 = Self::IDS + 1;
-    const IDS: u32 = 23;
+    pub(crate) const BITS: u32 = Self::ID_BITS + 1;
+    const ID_BITS: u32 = 23;
     /// Set if every id is in `0..IDS` and every list contains only replicas.
-    const EXACT: u32 = 1 << Self::IDS;
+    const EXACT_FLAG: u32 = 1 << Self::ID_BITS;
 
     #[inline(always)]
     pub(crate) fn from_replicas(replicas: Array<'_, i32>) -> Self {
-        Self(Self::id_bits(replicas) ^ Self::EXACT)
+        Self(Self::id_bits(replicas) ^ Self::EXACT_FLAG)
     }
 
     /// Adds the ids in the other lists.
     #[inline(always)]
     pub(crate) fn with_lists(self, [a, b, c, d, e]: [Array<'_, i32>; 5]) -> Self {
-        let own = self.0 & !Self::EXACT;
+        let own = self.0 & !Self::EXACT_FLAG;
         let all = own | Self::id_bits(a) | Self::id_bits(b) | Self::id_bits(c) | Self::id_bits(d) | Self::id_bits(e);
-        if all == own { self } else { Self(all & !Self::EXACT) }
+        if all == own { self } else { Self(all & !Self::EXACT_FLAG) }
     }
 
     /// Returns the bits for these ids, plus the next higher bit if any id is negative or too large for a bit of its
@@ -50,14 +50,14 @@ impl BrokerFilter {
     fn id_bits(list: Array<'_, i32>) -> u32 {
         let mut bits = 0;
         for id in list {
-            bits |= Self::bit(id) | u32::from(id.cast_unsigned() >= Self::IDS) << Self::IDS;
+            bits |= Self::bit(id) | u32::from(id.cast_unsigned() >= Self::ID_BITS) << Self::ID_BITS;
         }
         bits
     }
 
     #[inline]
     fn bit(broker: i32) -> u32 {
-        1 << (broker.cast_unsigned() % Self::IDS)
+        1 << (broker.cast_unsigned() % Self::ID_BITS)
     }
 
     /// Whether a broker is in a list; `None` if the record must be read to decide.
@@ -66,9 +66,9 @@ impl BrokerFilter {
         if self.0 & Self::bit(broker) == 0 {
             return Some(false);
         }
-        match self.0 & Self::EXACT {
+        match self.0 & Self::EXACT_FLAG {
             0 => None,
-            _ if broker.cast_unsigned() >= Self::IDS => Some(false),
+            _ if broker.cast_unsigned() >= Self::ID_BITS => Some(false),
             _ => (list == BrokerList::Replicas).then_some(true),
         }
     }

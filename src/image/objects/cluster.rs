@@ -5,7 +5,7 @@ use crate::base::ids::Uuid;
 use crate::base::problem::Code;
 use crate::image::change::Change;
 use crate::image::conflict::Conflict;
-use crate::image::records::Records;
+use crate::image::records::RecordResolver;
 use crate::kafka::decommission;
 use crate::record::{Array, BrokerRegistrationChangeRecord, RegisterBrokerRecord, RegisterControllerRecord};
 use crate::source::RecordRef;
@@ -28,14 +28,14 @@ pub struct Broker {
     /// The RegisterBrokerRecord.
     pub registration: RecordRef,
     /// The record that last changed it.
-    pub last: RecordRef,
+    pub last_record: RecordRef,
     /// The record that last changed `fenced`. Records that repeat the same value are ignored.
-    pub fenced_by: RecordRef,
+    pub fencing_record: RecordRef,
     /// The record that last changed `in_controlled_shutdown`.
-    pub shutdown_by: RecordRef,
+    pub shutdown_record: RecordRef,
     /// The record that named its log directories.
-    pub(crate) log_dirs: RecordRef,
-    cordoned: RecordRef,
+    pub(crate) log_dirs_record: RecordRef,
+    cordoned_dirs_record: RecordRef,
 }
 
 /// A broker's registration state.
@@ -75,7 +75,7 @@ impl Broker {
 
     fn set_fenced(&mut self, handle: RecordRef, fenced: bool) {
         if self.fenced != fenced {
-            (self.fenced, self.fenced_by) = (fenced, handle);
+            (self.fenced, self.fencing_record) = (fenced, handle);
         }
     }
 }
@@ -97,9 +97,9 @@ pub struct Controller {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Decommission {
     /// The first decommissioning record after the last normal registration.
-    pub since: RecordRef,
+    pub first_record: RecordRef,
     /// The registration that it replaced, if the files contain it.
-    pub replaced: Option<RecordRef>,
+    pub replaced_registration: Option<RecordRef>,
 }
 
 /// PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL.
@@ -113,10 +113,10 @@ pub(crate) struct BrokerView<'a> {
     /// `log.dirs` as directory ids, in the record's order.
     pub log_dirs: Array<'a, Uuid>,
     /// Cordoned directories; `None` if the broker has not reported them.
-    pub cordoned: Option<Array<'a, Uuid>>,
+    pub cordoned_dirs: Option<Array<'a, Uuid>>,
 }
 
-impl<'a> Records<'a> {
+impl<'a> RecordResolver<'a> {
     /// Decodes a broker's records. Returns `None` if the file no longer contains them.
     pub(crate) fn broker_view(self, broker: &'a Broker) -> Option<BrokerView<'a>> {
         let registration = self.broker(broker.registration)?;
@@ -127,15 +127,15 @@ impl<'a> Records<'a> {
         Some(BrokerView {
             broker,
             registration,
-            log_dirs: if broker.log_dirs == broker.registration {
+            log_dirs: if broker.log_dirs_record == broker.registration {
                 registration.log_dirs.value()
             } else {
-                change(broker.log_dirs)?.log_dirs.value()
+                change(broker.log_dirs_record)?.log_dirs.value()
             },
-            cordoned: if broker.cordoned == broker.registration {
+            cordoned_dirs: if broker.cordoned_dirs_record == broker.registration {
                 registration.cordoned_log_dirs.value()
             } else {
-                change(broker.cordoned)?.cordoned_log_dirs.value()
+                change(broker.cordoned_dirs_record)?.cordoned_log_dirs.value()
             },
         })
     }
@@ -174,7 +174,9 @@ impl Cluster {
         let mut protocols = record.end_points.iter().map(|e| e.security_protocol);
         let conflict = protocols.find(|p| !SECURITY_PROTOCOLS.contains(p)).map(|unknown| {
             let message = format!("broker {} registers an unknown security protocol", record.broker_id);
-            Conflict::new(Code::InvalidValue, handle, message).values("0 to 3", unknown.to_string()).applied()
+            Conflict::new(Code::InvalidValue, handle, message)
+                .expected_found("0 to 3", unknown.to_string())
+                .mark_applied()
         });
         // A fenced broker that registers again as fenced keeps its original `fenced_by`.
         let old = self.brokers.get(&record.broker_id);
@@ -188,11 +190,11 @@ impl Cluster {
             fenced: record.fenced,
             in_controlled_shutdown: stopping,
             registration: handle,
-            last: handle,
-            fenced_by: fenced.map_or(handle, |old| old.fenced_by),
-            shutdown_by: shutdown.map_or(handle, |old| old.shutdown_by),
-            log_dirs: handle,
-            cordoned: handle,
+            last_record: handle,
+            fencing_record: fenced.map_or(handle, |old| old.fencing_record),
+            shutdown_record: shutdown.map_or(handle, |old| old.shutdown_record),
+            log_dirs_record: handle,
+            cordoned_dirs_record: handle,
         };
         Ok((self.put(broker), conflict))
     }
@@ -203,9 +205,9 @@ impl Cluster {
         let conflict = match &before {
             None => {
                 let message = format!("broker {id} is unregistered but was never registered");
-                Some(Conflict::new(Code::RemovesNothing, handle, message).applied())
+                Some(Conflict::new(Code::RemovesNothing, handle, message).mark_applied())
             }
-            Some(broker) if broker.epoch != epoch => Some(epoch_conflict(handle, broker, epoch).applied()),
+            Some(broker) if broker.epoch != epoch => Some(epoch_conflict(handle, broker, epoch).mark_applied()),
             Some(_) => None,
         };
         (Change::Broker { id, before, after: None }, conflict)
@@ -230,10 +232,16 @@ impl Cluster {
     }
 
     /// Applies the legacy FenceBrokerRecord or UnfenceBrokerRecord.
-    pub(crate) fn fence(&mut self, handle: RecordRef, id: i32, epoch: i64, fenced: bool) -> Result<Change, Conflict> {
+    pub(crate) fn set_fenced(
+        &mut self,
+        handle: RecordRef,
+        id: i32,
+        epoch: i64,
+        fenced: bool,
+    ) -> Result<Change, Conflict> {
         let mut broker = self.broker_with_epoch(handle, id, epoch)?;
         broker.set_fenced(handle, fenced);
-        broker.last = handle;
+        broker.last_record = handle;
         Ok(self.put(broker))
     }
 
@@ -247,7 +255,7 @@ impl Cluster {
         let mut broker = self.broker_with_epoch(handle, record.broker_id, record.broker_epoch)?;
         let invalid = |field: &str, expected: &str, found: i8| {
             let message = format!("change of broker {}: {field} is unknown", record.broker_id);
-            Conflict::new(Code::InvalidValue, handle, message).values(expected, found.to_string())
+            Conflict::new(Code::InvalidValue, handle, message).expected_found(expected, found.to_string())
         };
         match record.fenced.value() {
             0 => {}
@@ -257,16 +265,16 @@ impl Cluster {
         match record.in_controlled_shutdown.value() {
             0 => {}
             1 if broker.in_controlled_shutdown => {}
-            1 => (broker.in_controlled_shutdown, broker.shutdown_by) = (true, handle),
+            1 => (broker.in_controlled_shutdown, broker.shutdown_record) = (true, handle),
             other => return Err(invalid("controlled shutdown", "0 or 1", other)),
         }
         if !record.log_dirs.value().is_empty() {
-            broker.log_dirs = handle;
+            broker.log_dirs_record = handle;
         }
         if record.cordoned_log_dirs.value().is_some() {
-            broker.cordoned = handle;
+            broker.cordoned_dirs_record = handle;
         }
-        broker.last = handle;
+        broker.last_record = handle;
         Ok(self.put(broker))
     }
 
@@ -284,15 +292,15 @@ impl Cluster {
             if !SECURITY_PROTOCOLS.contains(&endpoint.security_protocol) {
                 let message = format!("controller {} registers an unknown security protocol", record.controller_id);
                 return Err(Conflict::new(Code::InvalidValue, handle, message)
-                    .values("0 to 3", endpoint.security_protocol.to_string()));
+                    .expected_found("0 to 3", endpoint.security_protocol.to_string()));
             }
         }
         let old = self.controllers.get(&record.controller_id);
         let is_decommissioned =
-            record.features.iter().any(|f| f.name.bytes() == decommission::DECOMMISSIONED.as_bytes());
+            record.features.iter().any(|f| f.name.bytes() == decommission::DECOMMISSIONED_FEATURE.as_bytes());
         let decommission = is_decommissioned.then(|| match old.and_then(|c| c.decommission) {
             Some(decommission) => decommission,
-            None => Decommission { since: handle, replaced: old.map(|c| c.registration) },
+            None => Decommission { first_record: handle, replaced_registration: old.map(|c| c.registration) },
         });
         let controller = Arc::new(Controller {
             id: record.controller_id,
@@ -309,7 +317,7 @@ impl Cluster {
         let before = self.controllers.remove(&id);
         let conflict = before.is_none().then(|| {
             let message = format!("controller {id} is unregistered but was never registered");
-            Conflict::new(Code::RemovesNothing, handle, message).applied()
+            Conflict::new(Code::RemovesNothing, handle, message).mark_applied()
         });
         (Change::Controller { id, before, after: None }, conflict)
     }
@@ -319,6 +327,6 @@ fn epoch_conflict(handle: RecordRef, broker: &Broker, epoch: i64) -> Conflict {
     let (id, registered) = (broker.id, broker.epoch);
     let message = format!("record for broker {id} carries epoch {epoch}; the broker is registered with {registered}");
     Conflict::new(Code::BrokerEpochMismatch, handle, message)
-        .values(broker.epoch.to_string(), epoch.to_string())
-        .against(broker.registration, format!("registration with epoch {}", broker.epoch))
+        .expected_found(broker.epoch.to_string(), epoch.to_string())
+        .conflicts_with(broker.registration, format!("registration with epoch {}", broker.epoch))
 }

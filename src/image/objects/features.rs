@@ -17,13 +17,15 @@ pub use crate::kafka::levels::METADATA_VERSION;
 #[derive(Clone, Debug, Default)]
 pub struct Features {
     metadata_version: Option<(i16, RecordRef)>,
-    others: BTreeMap<Arc<str>, (i16, RecordRef)>,
+    non_metadata_features: BTreeMap<Arc<str>, (i16, RecordRef)>,
 }
 
 impl Features {
     /// The first feature that only Confluent Server has, and the record that set it.
     pub(crate) fn confluent_feature(&self) -> Option<(&Arc<str>, RecordRef)> {
-        self.others().find(|(name, ..)| name.starts_with("confluent.")).map(|(name, _, handle)| (name, handle))
+        self.non_metadata_features()
+            .find(|(name, ..)| name.starts_with("confluent."))
+            .map(|(name, _, handle)| (name, handle))
     }
 
     /// The metadata.version level; `None` in a log created by 3.0 to 3.2.
@@ -32,8 +34,8 @@ impl Features {
     }
 
     /// The other features, by name. Disabled features (level 0) are omitted.
-    pub fn others(&self) -> impl Iterator<Item = (&Arc<str>, i16, RecordRef)> {
-        self.others.iter().map(|(name, &(level, record))| (name, level, record))
+    pub fn non_metadata_features(&self) -> impl Iterator<Item = (&Arc<str>, i16, RecordRef)> {
+        self.non_metadata_features.iter().map(|(name, &(level, record))| (name, level, record))
     }
 
     /// The level of any feature but kraft.version, 0 when off.
@@ -41,7 +43,7 @@ impl Features {
         if name == METADATA_VERSION {
             return self.metadata_version.map_or(0, |(level, _)| level);
         }
-        self.others.get(name).map_or(0, |&(level, _)| level)
+        self.non_metadata_features.get(name).map_or(0, |&(level, _)| level)
     }
 
     /// The record that set the level of a feature.
@@ -49,7 +51,7 @@ impl Features {
         if name == METADATA_VERSION {
             return self.metadata_version.map(|(_, record)| record);
         }
-        self.others.get(name).map(|&(_, record)| record)
+        self.non_metadata_features.get(name).map(|&(_, record)| record)
     }
 
     pub(crate) fn set(
@@ -65,20 +67,20 @@ impl Features {
                 let message = "kraft.version as a feature level record, which has no effect";
                 let no_effect = Conflict::new(Code::InvalidValue, handle, message)
                     .severity(Severity::Info)
-                    .kafka("4.0 and later skip it; 3.9 stored it")
+                    .kafka_behavior("4.0 and later skip it; 3.9 stored it")
                     .controller_continues()
-                    .applied();
+                    .mark_applied();
                 Ok((Change::None, unsupported_level(handle, &name, level).or(Some(no_effect))))
             }
             METADATA_VERSION => self.set_metadata_version(handle, level),
             _ => {
                 let conflict = unsupported_level(handle, &name, level);
-                let before = self.others.get(&*name).copied();
+                let before = self.non_metadata_features.get(&*name).copied();
                 let name: Arc<str> = name.into();
                 let after = (level != 0).then_some((level, handle));
                 match after {
-                    Some(value) => self.others.insert(name.clone(), value),
-                    None => self.others.remove(&name),
+                    Some(value) => self.non_metadata_features.insert(name.clone(), value),
+                    None => self.non_metadata_features.remove(&name),
                 };
                 if before.is_none() && after.is_none() {
                     return Ok((Change::None, conflict));
@@ -93,9 +95,9 @@ impl Features {
     fn set_metadata_version(&mut self, handle: RecordRef, level: i16) -> Result<(Change, Option<Conflict>), Conflict> {
         if level < 1 {
             let mut conflict = Conflict::new(Code::InvalidValue, handle, "metadata.version is set to an invalid level")
-                .values("1 or more", level.to_string());
+                .expected_found("1 or more", level.to_string());
             if let Some((old, record)) = self.metadata_version {
-                conflict = conflict.against(record, format!("level {old}, which stays"));
+                conflict = conflict.conflicts_with(record, format!("level {old}, which stays"));
             }
             return Err(conflict);
         }
@@ -106,23 +108,28 @@ impl Features {
                 Some(
                     Conflict::new(Code::InvalidValue, handle, message)
                         .severity(Severity::Warning)
-                        .kafka("a release that does not know the level keeps the previous one, or stops"),
+                        .kafka_behavior("a release that does not know the level keeps the previous one, or stops"),
                 )
             }
-            Some(_) if level < levels::MINIMUM_4X => {
+            Some(_) if level < levels::MIN_LEVEL_FOR_4X => {
                 let message =
                     format!("metadata.version {}, which 3.x reads but 4.0 and later do not", LevelText(level));
                 Some(
                     Conflict::new(Code::UnsupportedLevel, handle, message)
-                        .values(format!("{} or later", LevelText(levels::MINIMUM_4X)), LevelText(level).to_string())
+                        .expected_found(
+                            format!("{} or later", LevelText(levels::MIN_LEVEL_FOR_4X)),
+                            LevelText(level).to_string(),
+                        )
                         .severity(Severity::Info)
-                        .kafka("a controller of 4.0 or later stops at this record; raise the level with 3.9 first"),
+                        .kafka_behavior(
+                            "a controller of 4.0 or later stops at this record; raise the level with 3.9 first",
+                        ),
                 )
             }
             Some(_) => None,
         };
         let name = Arc::from(METADATA_VERSION);
-        Ok((Change::Feature { name, before, after: Some((level, handle)) }, conflict.map(Conflict::applied)))
+        Ok((Change::Feature { name, before, after: Some((level, handle)) }, conflict.map(Conflict::mark_applied)))
     }
 }
 
@@ -140,8 +147,8 @@ fn unsupported_level(handle: RecordRef, name: &str, level: i16) -> Option<Confli
         None => format!("feature {name:?}, which no release up to 4.4 knows, at level {level}"),
     };
     let conflict = Conflict::new(Code::UnsupportedLevel, handle, message)
-        .values(format!("0 to {highest}"), level.to_string())
-        .kafka("a controller stops at this record, unless its build supports the level; brokers apply it")
-        .applied();
+        .expected_found(format!("0 to {highest}"), level.to_string())
+        .kafka_behavior("a controller stops at this record, unless its build supports the level; brokers apply it")
+        .mark_applied();
     Some(conflict)
 }

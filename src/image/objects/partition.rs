@@ -6,20 +6,20 @@ use super::broker_lists::{self, BrokerFilter, BrokerList};
 use crate::base::ids::{Epoch, NodeId, Uuid};
 use crate::base::problem::Code;
 use crate::image::conflict::Conflict;
-use crate::image::records::Records;
+use crate::image::records::RecordResolver;
 use crate::record::{self, Array, Field, MetadataRecord, PartitionChangeRecord, PartitionRecord};
 use crate::source::RecordRef;
 
 /// The state of one partition. Lists of replicas are not here: see [`PartitionView`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Partition {
-    set_by: Origins,
+    set_by: PackedOrigins,
     id: i32,
     leader: i32,
     leader_epoch: i32,
     partition_epoch: i32,
-    replicas: u16,
-    isr: u16,
+    replica_count: u16,
+    isr_count: u16,
     /// The low half of [`Named`].
     broker_filter: u16,
     flags: u16,
@@ -27,8 +27,8 @@ pub struct Partition {
 
 /// [`FieldOrigins`] in the space of three handles.
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Origins {
-    /// Only the ISR and the leader have changed, as they do when brokers restart. [`LAST_SET_ISR`] says which did last.
+enum PackedOrigins {
+    /// Only the ISR and the leader have changed, as they do when brokers restart. [`ISR_CHANGED_LAST`] says which did last.
     Compact {
         created: RecordRef,
         isr: RecordRef,
@@ -72,10 +72,10 @@ impl FieldOrigins {
 const RECOVERING: u16 = 1;
 const ADDING: u16 = 2;
 const REMOVING: u16 = 4;
-const PREFERRED: u16 = 8;
+const HAS_PREFERRED_LEADER: u16 = 8;
 const HAS_ELR: u16 = 16;
 const UNDER_REPLICATED: u16 = 32;
-const LAST_SET_ISR: u16 = 64;
+const ISR_CHANGED_LAST: u16 = 64;
 /// The flag bits from this one up store the high part of [`Named`].
 const FILTER_SHIFT: u32 = 8;
 const _: () = assert!(FILTER_SHIFT + BrokerFilter::BITS <= 2 * u16::BITS);
@@ -119,7 +119,7 @@ impl Partition {
 
     /// Whether the first replica leads; leaderless partitions do not count as such.
     pub fn has_preferred_leader(&self) -> bool {
-        self.flags & PREFERRED != 0
+        self.flags & HAS_PREFERRED_LEADER != 0
     }
 
     /// Whether the ELR or the last known ELR is non-empty.
@@ -134,23 +134,23 @@ impl Partition {
 
     /// The number of replicas, capped at 65535.
     pub fn replica_count(&self) -> usize {
-        usize::from(self.replicas)
+        usize::from(self.replica_count)
     }
 
     /// The number of in-sync replicas, capped at 65535.
     pub(crate) fn isr_count(&self) -> usize {
-        usize::from(self.isr)
+        usize::from(self.isr_count)
     }
 
     /// The PartitionRecord that created it.
     #[inline]
-    pub fn created(&self) -> RecordRef {
+    pub fn creation_record(&self) -> RecordRef {
         self.origins().created
     }
 
     /// The record that last changed it.
     #[inline]
-    pub fn last(&self) -> RecordRef {
+    pub fn last_record(&self) -> RecordRef {
         self.origins().last
     }
 
@@ -219,13 +219,13 @@ impl Partition {
             record.last_known_elr.value().unwrap_or_default(),
         );
         let mut partition = Self {
-            set_by: Origins::Compact { created: handle, isr: handle, leader: handle },
+            set_by: PackedOrigins::Compact { created: handle, isr: handle, leader: handle },
             id: record.partition_id,
             leader: record.leader,
             leader_epoch: record.leader_epoch,
             partition_epoch: record.partition_epoch,
-            replicas: 0,
-            isr: 0,
+            replica_count: 0,
+            isr_count: 0,
             broker_filter: 0,
             flags: 0,
         };
@@ -235,7 +235,7 @@ impl Partition {
             adding: record.adding_replicas.len(),
             removing: record.removing_replicas.len(),
             elr: elr.len() + last_known_elr.len(),
-            preferred: is_preferred_leader(record.leader, record.replicas),
+            has_preferred_leader: is_preferred_leader(record.leader, record.replicas),
             recovering: state == 1,
             broker_filter: BrokerFilter::from_replicas(record.replicas).with_lists([
                 record.isr,
@@ -258,7 +258,7 @@ impl Partition {
         &mut self,
         handle: RecordRef,
         record: &PartitionChangeRecord<'_>,
-        records: Records<'_>,
+        records: RecordResolver<'_>,
     ) -> Result<(), Conflict> {
         let state = record.leader_recovery_state.value();
         if !(-1..=1).contains(&state) {
@@ -268,7 +268,7 @@ impl Partition {
         let change = (handle, record, records);
         let leader = if record.leader.value() == -2 { self.leader } else { record.leader.value() };
         // The record with the replicas is far away in memory, and most changes can do without it.
-        let is_known = self.replicas < u16::MAX && (leader == self.leader || self.has_preferred_leader());
+        let is_known = self.replica_count < u16::MAX && (leader == self.leader || self.has_preferred_leader());
         let (replicas, preferred, filter) = if is_known && record.replicas.value().is_none() {
             (self.replica_count(), leader == self.leader && self.has_preferred_leader(), self.broker_filter())
         } else {
@@ -289,7 +289,7 @@ impl Partition {
             && listed.len() != replicas
         {
             return Err(directory_count_mismatch(handle, replicas, listed.len())
-                .against(origins.directories, format!("{} directories", listed.len())));
+                .conflicts_with(origins.directories, format!("{} directories", listed.len())));
         }
         let summary = ListSummary {
             replicas,
@@ -297,7 +297,7 @@ impl Partition {
             adding: adding.len(),
             removing: removing.len(),
             elr: elr.len() + last_known_elr.len(),
-            preferred,
+            has_preferred_leader: preferred,
             recovering: if state == -1 { self.is_recovering() } else { state == 1 },
             broker_filter: filter.with_lists([isr, removing, adding, elr, last_known_elr]),
         };
@@ -320,7 +320,7 @@ impl Partition {
     #[inline(always)]
     fn list_after<'a>(
         &self,
-        (handle, record, records): (RecordRef, &PartitionChangeRecord<'a>, Records<'a>),
+        (handle, record, records): (RecordRef, &PartitionChangeRecord<'a>, RecordResolver<'a>),
         list: BrokerList,
         origins: &mut RecordRef,
     ) -> Array<'a, i32> {
@@ -343,29 +343,29 @@ impl Partition {
     fn record_change(&mut self, handle: RecordRef, origins: FieldOrigins) {
         self.partition_epoch = self.partition_epoch.wrapping_add(1);
         let origins = FieldOrigins { last: handle, ..origins };
-        self.flags = self.flags & !LAST_SET_ISR | if origins.isr == handle { LAST_SET_ISR } else { 0 };
-        self.set_by = Origins::Compact { created: origins.created, isr: origins.isr, leader: origins.leader };
+        self.flags = self.flags & !ISR_CHANGED_LAST | if origins.isr == handle { ISR_CHANGED_LAST } else { 0 };
+        self.set_by = PackedOrigins::Compact { created: origins.created, isr: origins.isr, leader: origins.leader };
         if self.origins() != origins {
-            self.set_by = Origins::Full(Box::new(origins));
+            self.set_by = PackedOrigins::Full(Box::new(origins));
         }
     }
 
     #[inline(always)]
     fn origins(&self) -> FieldOrigins {
         match self.set_by {
-            Origins::Compact { created, isr, leader } => {
-                let last = if self.flags & LAST_SET_ISR == 0 { leader } else { isr };
+            PackedOrigins::Compact { created, isr, leader } => {
+                let last = if self.flags & ISR_CHANGED_LAST == 0 { leader } else { isr };
                 FieldOrigins { last, isr, leader, ..FieldOrigins::all(created) }
             }
-            Origins::Full(ref origins) => **origins,
+            PackedOrigins::Full(ref origins) => **origins,
         }
     }
 
     #[inline]
     fn store_summary(&mut self, summary: &ListSummary) {
         let count = |n: usize| u16::try_from(n).unwrap_or(u16::MAX);
-        self.replicas = count(summary.replicas);
-        self.isr = count(summary.isr);
+        self.replica_count = count(summary.replicas);
+        self.isr_count = count(summary.isr);
         let BrokerFilter(filter) = summary.broker_filter;
         self.broker_filter = filter as u16;
         let high = (filter >> u16::BITS) as u16;
@@ -374,7 +374,7 @@ impl Partition {
             | flag(summary.recovering, RECOVERING)
             | flag(summary.adding > 0, ADDING)
             | flag(summary.removing > 0, REMOVING)
-            | flag(summary.preferred, PREFERRED)
+            | flag(summary.has_preferred_leader, HAS_PREFERRED_LEADER)
             | flag(summary.elr > 0, HAS_ELR)
             | flag(summary.isr < summary.replicas.saturating_sub(summary.adding), UNDER_REPLICATED);
     }
@@ -391,7 +391,7 @@ struct ListSummary {
     adding: usize,
     removing: usize,
     elr: usize,
-    preferred: bool,
+    has_preferred_leader: bool,
     recovering: bool,
     broker_filter: BrokerFilter,
 }
@@ -457,9 +457,9 @@ impl<'a> PartitionView<'a> {
     }
 
     #[inline(always)]
-    fn read(partition: &'a Partition, records: Records<'a>) -> Self {
+    fn read(partition: &'a Partition, records: RecordResolver<'a>) -> Self {
         // In most partitions only the ISR ever changes, so one record has all the other lists.
-        if let Origins::Compact { created, isr, .. } = partition.set_by
+        if let PackedOrigins::Compact { created, isr, .. } = partition.set_by
             && let Some((_, record)) = record::read_partition(records.value(created).unwrap_or_default())
         {
             return Self {
@@ -473,10 +473,10 @@ impl<'a> PartitionView<'a> {
                 directories: directories(Some(record.directories.value()), record.replicas.len()),
             };
         }
-        Self::read_each(partition, records)
+        Self::read_lists_separately(partition, records)
     }
 
-    fn read_each(partition: &'a Partition, records: Records<'a>) -> Self {
+    fn read_lists_separately(partition: &'a Partition, records: RecordResolver<'a>) -> Self {
         let list = |list| read_list(partition, list, records);
         let replicas = list(BrokerList::Replicas);
         Self {
@@ -492,7 +492,7 @@ impl<'a> PartitionView<'a> {
     }
 }
 
-fn read_directories(handle: RecordRef, records: Records<'_>) -> Option<Array<'_, Uuid>> {
+fn read_directories(handle: RecordRef, records: RecordResolver<'_>) -> Option<Array<'_, Uuid>> {
     match &records.read(handle) {
         Some(MetadataRecord::Partition(record)) => Some(record.directories.value()),
         Some(MetadataRecord::PartitionChange(record)) => record.directories.value(),
@@ -513,16 +513,16 @@ fn directories(listed: Option<Array<'_, Uuid>>, replicas: usize) -> Directories<
 #[cold]
 fn bad_recovery_state(handle: RecordRef, state: i8) -> Conflict {
     Conflict::new(Code::InvalidValue, handle, "unknown leader recovery state")
-        .values("0 (recovered) or 1 (recovering)", state.to_string())
+        .expected_found("0 (recovered) or 1 (recovering)", state.to_string())
 }
 
 #[cold]
 fn directory_count_mismatch(handle: RecordRef, replicas: usize, directories: usize) -> Conflict {
     Conflict::new(Code::DirectoryCountMismatch, handle, format!("{replicas} replicas, but {directories} directories"))
-        .values(format!("{replicas} directories"), format!("{directories}"))
+        .expected_found(format!("{replicas} directories"), format!("{directories}"))
 }
 
-impl<'a> Records<'a> {
+impl<'a> RecordResolver<'a> {
     /// A partition with its lists.
     #[inline(always)]
     pub(crate) fn partition(self, partition: &'a Partition) -> PartitionView<'a> {
@@ -532,7 +532,7 @@ impl<'a> Records<'a> {
     /// Whether a broker is in one of a partition's lists. Over millions of partitions, this is faster than reading the
     /// lists.
     #[inline]
-    pub fn has_broker(self, partition: &Partition, list: BrokerList, broker: i32) -> bool {
+    pub fn is_broker_in_list(self, partition: &Partition, list: BrokerList, broker: i32) -> bool {
         partition
             .broker_filter()
             .contains(list, broker)
@@ -542,7 +542,7 @@ impl<'a> Records<'a> {
 
 /// Reads a single list, skipping the record if the list is known to be empty.
 #[inline(always)]
-fn read_list<'a>(partition: &Partition, list: BrokerList, records: Records<'a>) -> Array<'a, i32> {
+fn read_list<'a>(partition: &Partition, list: BrokerList, records: RecordResolver<'a>) -> Array<'a, i32> {
     let is_empty = match list {
         BrokerList::Replicas | BrokerList::Isr => false,
         BrokerList::Removing | BrokerList::Adding => !partition.is_reassigning(),
@@ -551,7 +551,7 @@ fn read_list<'a>(partition: &Partition, list: BrokerList, records: Records<'a>) 
     if is_empty { Array::EMPTY } else { decode_list(partition, list, records) }
 }
 
-fn decode_list<'a>(partition: &Partition, list: BrokerList, records: Records<'a>) -> Array<'a, i32> {
+fn decode_list<'a>(partition: &Partition, list: BrokerList, records: RecordResolver<'a>) -> Array<'a, i32> {
     let handle = partition.set_by(list);
     // Most partitions never change, so decode their PartitionRecord only as far as the requested list.
     let list_index = match list {

@@ -16,11 +16,11 @@ pub struct Voter {
     /// `node.id`.
     pub id: NodeId,
     /// `directory.id` of its metadata log directory; zero when unknown.
-    pub directory: Uuid,
+    pub directory_id: Uuid,
     /// Controller listeners: name, host, port.
     pub endpoints: Vec<Endpoint>,
     /// The range of kraft.version it supports.
-    pub kraft_version: (i16, i16),
+    pub kraft_version_range: (i16, i16),
 }
 
 /// Where a voter listens.
@@ -63,7 +63,7 @@ pub struct EpochLeader {
     /// Voter ids as the leader knew them: for a static quorum the only trace of it in the log.
     pub voters: Vec<NodeId>,
     /// The voters that granted their vote.
-    pub granting: Vec<NodeId>,
+    pub granting_voters: Vec<NodeId>,
     /// The LeaderChangeMessage.
     pub record: RecordRef,
 }
@@ -153,13 +153,13 @@ impl Quorum {
             .take_while(|voter| fits(voter).is_some())
             .map(|voter| Voter {
                 id: NodeId(voter.voter_id),
-                directory: voter.voter_directory_id,
+                directory_id: voter.voter_directory_id,
                 endpoints: voter
                     .endpoints
                     .iter()
                     .map(|e| Endpoint { name: e.name.to_str().into(), host: e.host.to_str().into(), port: e.port })
                     .collect(),
-                kraft_version: (
+                kraft_version_range: (
                     voter.kraft_version_feature.min_supported_version,
                     voter.kraft_version_feature.max_supported_version,
                 ),
@@ -189,10 +189,10 @@ impl Quorum {
             epoch,
             leader: NodeId(record.leader_id),
             voters: record.voters.iter().map(|v| NodeId(v.voter_id)).collect(),
-            granting: record.granting_voters.iter().map(|v| NodeId(v.voter_id)).collect(),
+            granting_voters: record.granting_voters.iter().map(|v| NodeId(v.voter_id)).collect(),
             record: handle,
         });
         self.leaders.push(after.clone());
-        Change::Leader { before, after }
+        Change::QuorumLeader { before, after }
     }
 }

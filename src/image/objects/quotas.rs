@@ -10,11 +10,11 @@ use std::sync::Arc;
 /// The entity that a quota applies to: (type, name) pairs sorted by type. A null name is the type's default.
 // There may be 100,000 entities, most with one part. A map would use eleven times the memory.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Entity(Box<[EntityPart]>);
+pub struct QuotaEntity(Box<[EntityPart]>);
 
 type EntityPart = (Arc<str>, Option<Arc<str>>);
 
-impl Entity {
+impl QuotaEntity {
     /// Extracts the entity from a record.
     // Kafka: if two parts have the same type, the last one wins (ClientQuotasDelta.replay).
     pub(crate) fn from_record(record: &ClientQuotaRecord<'_>) -> Self {
@@ -57,11 +57,11 @@ pub struct Quota {
 }
 
 /// Quotas by entity and key.
-pub(crate) type Quotas = Settings<Entity, Quota>;
+pub(crate) type Quotas = Settings<QuotaEntity, Quota>;
 
 impl Quotas {
     pub(crate) fn set(&mut self, handle: RecordRef, record: &ClientQuotaRecord<'_>) -> Change {
-        let entity = Entity::from_record(record);
+        let entity = QuotaEntity::from_record(record);
         let key: Arc<str> = record.key.to_str().into();
         let after = (!record.remove).then_some(Quota { value: record.value, record: handle });
         let before = self.replace(&entity, &key, after);

@@ -28,7 +28,7 @@ impl<K: Ord> RecordMap<K> {
 
     pub(crate) fn set(&mut self, handle: RecordRef, key: K) -> Change {
         let before = self.0.insert(key, handle);
-        Change::Record { before, after: Some(handle) }
+        Change::AclScramOrToken { before, after: Some(handle) }
     }
 
     /// Returns `None` if there is no such object.
@@ -37,7 +37,7 @@ impl<K: Ord> RecordMap<K> {
         K: Borrow<Q>,
     {
         let before = self.0.remove(key)?;
-        Some(Change::Record { before: Some(before), after: None })
+        Some(Change::AclScramOrToken { before: Some(before), after: None })
     }
 }
 

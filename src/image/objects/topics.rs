@@ -7,7 +7,7 @@ use crate::base::problem::Code;
 use crate::base::text::{Quoted, counted, java_cmp};
 use crate::image::change::Change;
 use crate::image::conflict::Conflict;
-use crate::image::records::Records;
+use crate::image::records::RecordResolver;
 use crate::kafka::codes::MirrorState;
 use crate::record::{
     self, ClearElrRecord, MirrorTopicStateChangeRecord, PartitionChangeRecord, RemoveTopicRecord, TopicRecord,
@@ -23,7 +23,7 @@ pub struct Topic {
     name: Arc<str>,
     id: Uuid,
     record: RecordRef,
-    mirror: Option<RecordRef>,
+    mirror_record: Option<RecordRef>,
     partitions: Vec<Partition>,
 }
 
@@ -44,8 +44,8 @@ impl Topic {
     }
 
     /// The MirrorTopicStateChangeRecord that put the topic in a cluster mirror; `None` if it is not mirrored.
-    pub(crate) fn mirror(&self) -> Option<RecordRef> {
-        self.mirror
+    pub(crate) fn mirror_record(&self) -> Option<RecordRef> {
+        self.mirror_record
     }
 
     /// Its partitions in ascending id order.
@@ -80,12 +80,14 @@ fn duplicate_id_conflict(before: &Topic, name: &str, handle: RecordRef) -> Confl
         format!("topic {name} takes the id {id} of {old}, without the {partitions} that one had")
     };
     let conflict = Conflict::new(Code::DuplicateTopicId, handle, message)
-        .against(before.record, format!("topic {old}, with {partitions}"))
-        .applied();
+        .conflicts_with(before.record, format!("topic {old}, with {partitions}"))
+        .mark_applied();
     if same {
         return conflict;
     }
-    conflict.kafka("applies it silently, and the old name still points to the old topic").controller_continues()
+    conflict
+        .kafka_behavior("applies it silently, and the old name still points to the old topic")
+        .controller_continues()
 }
 
 /// All topics, by id and by name (`TopicsImage`).
@@ -101,7 +103,7 @@ pub struct Topics {
     sorted: Arc<OnceLock<Vec<Slot>>>,
     partition_counts: PartitionCounts,
     /// The topic that partitions were last added to: in a snapshot they follow their topic.
-    filling: Option<(Uuid, Slot)>,
+    growing_topic: Option<(Uuid, Slot)>,
 }
 
 // foldhash: ids and names are hashed millions of times, and SipHash takes a tenth of the time to open a log.
@@ -243,28 +245,28 @@ impl Topics {
     }
 
     fn slot(&self, id: Uuid) -> Option<Slot> {
-        match self.filling {
+        match self.growing_topic {
             Some((filling, slot)) if filling == id => Some(slot),
             _ => self.by_id.get(&id).copied(),
         }
     }
 
     /// Switches the growing topic and frees the previous one's spare capacity.
-    fn set_filling(&mut self, next: Option<(Uuid, Slot)>) {
-        if self.filling == next {
+    fn set_growing_topic(&mut self, next: Option<(Uuid, Slot)>) {
+        if self.growing_topic == next {
             return;
         }
-        if let Some((_, slot)) = self.filling
+        if let Some((_, slot)) = self.growing_topic
             && let Some(topic) = self.topics.get_mut(slot).and_then(Arc::get_mut)
         {
             topic.partitions.shrink_to_fit();
         }
-        self.filling = next;
+        self.growing_topic = next;
     }
 
     /// Frees spare capacity. Call it after everything has been read.
     pub(crate) fn shrink_to_fit(&mut self) {
-        self.set_filling(None);
+        self.set_growing_topic(None);
         self.topics.slots.shrink_to_fit();
         shrink(&mut self.by_id);
         shrink(&mut self.by_name);
@@ -277,10 +279,11 @@ impl Topics {
         let name: Arc<str> = record.name.to_str().into();
         let before = self.take(id);
         self.invalidate_order();
-        let topic = Arc::new(Topic { name: name.clone(), id, record: handle, mirror: None, partitions: Vec::new() });
+        let topic =
+            Arc::new(Topic { name: name.clone(), id, record: handle, mirror_record: None, partitions: Vec::new() });
         let slot = self.topics.put(topic.clone());
         Arc::make_mut(&mut self.by_id).insert(id, slot);
-        self.set_filling(Some((id, slot)));
+        self.set_growing_topic(Some((id, slot)));
         let holder = Arc::make_mut(&mut self.by_name).insert(name.clone(), slot);
         let duplicate = holder
             .filter(|&holder| holder != slot)
@@ -296,9 +299,9 @@ impl Topics {
                     handle,
                     format!("topic {name} is created with id {id}, but already exists with id {}", other.id),
                 )
-                .values(format!("id {}", other.id), format!("id {id}"))
-                .against(other.record, format!("topic {name} with id {}", other.id))
-                .applied()
+                .expected_found(format!("id {}", other.id), format!("id {id}"))
+                .conflicts_with(other.record, format!("topic {name} with id {}", other.id))
+                .mark_applied()
             });
         let duplicate_id = before.as_ref().map(|before| duplicate_id_conflict(before, &name, handle));
         let after = Some(topic);
@@ -312,8 +315,8 @@ impl Topics {
             return None;
         }
         let slot = Arc::make_mut(&mut self.by_id).remove(&id)?;
-        if self.filling.is_some_and(|(filling, _)| filling == id) {
-            self.filling = None;
+        if self.growing_topic.is_some_and(|(filling, _)| filling == id) {
+            self.growing_topic = None;
         }
         let topic = self.topics.take(slot)?;
         self.invalidate_order();
@@ -330,7 +333,7 @@ impl Topics {
 
     /// Sets all partitions (in ascending id order) of an empty topic and adds their counts. Returns the partitions if
     /// the topic is missing, shared or not empty.
-    pub(crate) fn fill(
+    pub(crate) fn fill_empty_topic(
         &mut self,
         id: Uuid,
         partitions: Vec<Partition>,
@@ -352,11 +355,11 @@ impl Topics {
         // Kafka: TopicDelta.apply fails for a topic without a name, and all that was read with it is lost.
         let unknown = || {
             let what = format!("partition {}", partition.id());
-            unknown_topic(partition.last(), &what, id)
-                .kafka("the controller stops at this record; brokers lose its whole batch")
+            unknown_topic(partition.last_record(), &what, id)
+                .kafka_behavior("the controller stops at this record; brokers lose its whole batch")
         };
         let slot = self.slot(id).ok_or_else(unknown)?;
-        self.set_filling(Some((id, slot)));
+        self.set_growing_topic(Some((id, slot)));
         let topic = self.topics.get_mut(slot).ok_or_else(unknown)?;
         let topic = Arc::make_mut(topic);
         let before = match topic.index(partition.id()) {
@@ -375,7 +378,7 @@ impl Topics {
         &mut self,
         handle: RecordRef,
         record: &PartitionChangeRecord<'_>,
-        records: Records<'_>,
+        records: RecordResolver<'_>,
     ) -> Result<Change, Conflict> {
         let topic = self.slot(record.topic_id).and_then(|slot| self.topics.get_mut(slot)).map(Arc::make_mut);
         let partition = partition_to_change(topic, handle, record)?;
@@ -386,7 +389,7 @@ impl Topics {
         Ok(Change::Partition { topic: record.topic_id, before: Some(before), after: partition.clone() })
     }
 
-    /// Creates the `n`th queue entry for [`Self::change_partitions`] from a decodable change. No topic may be created
+    /// Creates the `n`th queue entry for [`Self::apply_deferred_changes`] from a decodable change. No topic may be created
     /// or removed until it is applied.
     #[inline]
     pub(crate) fn defer_change(&self, n: usize, topic: Uuid, partition: i32, handle: RecordRef) -> DeferredChange {
@@ -401,10 +404,10 @@ impl Topics {
     /// Applies changes grouped by topic, preserving their order within each topic. Applying them one by one would be
     /// several times slower, because topics, partitions and records are far apart in memory. Returns the notable ones
     /// in log order.
-    pub(crate) fn change_partitions(
+    pub(crate) fn apply_deferred_changes(
         &mut self,
         deferred: &mut [DeferredChange],
-        records: Records<'_>,
+        records: RecordResolver<'_>,
     ) -> Vec<NotableChange> {
         let (counts, mut notable) = apply_deferred(&mut self.topics.slots, 0, deferred, records);
         self.partition_counts.merge(counts);
@@ -423,18 +426,20 @@ impl Topics {
         let state = MirrorState(record.desired_state);
         if record.mirror_name.is_none() && state.0 != -1 {
             let message = format!("topic {} leaves its mirror, but still has a desired mirror state", Quoted(&name));
-            return Err(Conflict::new(Code::InvalidValue, handle, message).values("-1", state.readable().to_string()));
+            return Err(
+                Conflict::new(Code::InvalidValue, handle, message).expected_found("-1", state.readable().to_string())
+            );
         }
         let topic = self.by_name.get(&*name).and_then(|&slot| self.topics.get_mut(slot)).ok_or_else(|| {
             let message = format!("the mirror of topic {} is set, but there is no such topic", Quoted(&name));
             Conflict::new(Code::UnknownTopic, handle, message)
         })?;
         let after = record.mirror_name.is_some().then_some(handle);
-        if topic.mirror.is_none() && after.is_none() {
+        if topic.mirror_record.is_none() && after.is_none() {
             return Ok(Change::None);
         }
         let topic = Arc::make_mut(topic);
-        let before = std::mem::replace(&mut topic.mirror, after);
+        let before = std::mem::replace(&mut topic.mirror_record, after);
         Ok(Change::Mirror { topic: topic.id, before, after })
     }
 
@@ -475,7 +480,7 @@ fn apply_deferred(
     slots: &mut [Option<Arc<Topic>>],
     first: usize,
     deferred: &mut [DeferredChange],
-    records: Records<'_>,
+    records: RecordResolver<'_>,
 ) -> (PartitionCounts, Vec<(u32, NotableChange)>) {
     /// This many records fit in one core's cache.
     const MAX_SEQUENTIAL: usize = 1 << 10;
@@ -501,7 +506,7 @@ fn apply_deferred(
     // Follow each kind of pointer in a short loop of its own, so that the cache misses overlap.
     let topic = |change: &DeferredChange| slots.get((change.topic as usize).checked_sub(first)?)?.as_ref();
     let partitions: Vec<_> = deferred.iter().filter_map(|c| topic(c)?.partitions.get(c.partition as usize)).collect();
-    let created: Vec<_> = partitions.into_iter().map(|p| (p.created(), p.has_preferred_leader())).collect();
+    let created: Vec<_> = partitions.into_iter().map(|p| (p.creation_record(), p.has_preferred_leader())).collect();
     let needed = created.into_iter().filter_map(|(handle, is_preferred)| (!is_preferred).then_some(handle));
     records.prefetch::<48>(needed.chain(deferred.iter().map(|change| change.handle)));
     let (mut counts, mut notable) = (PartitionCounts::default(), Vec::new());
@@ -546,7 +551,7 @@ fn partition_to_change<'t>(
     topic.index(id).ok().and_then(|index| topic.partitions.get_mut(index)).ok_or_else(|| {
         let message = format!("change of partition {id} of topic {}, which has no such partition", Quoted(&topic.name));
         Conflict::new(Code::UnknownPartition, handle, message)
-            .against(topic.record, format!("the topic, with {}", counted(count, "partition", "partitions")))
+            .conflicts_with(topic.record, format!("the topic, with {}", counted(count, "partition", "partitions")))
     })
 }
 
@@ -561,12 +566,12 @@ fn unknown_topic(handle: RecordRef, what: &str, id: Uuid) -> Conflict {
     Conflict::new(Code::UnknownTopic, handle, format!("{what} of topic id {id}, which does not exist"))
 }
 
-impl Records<'_> {
+impl RecordResolver<'_> {
     /// Prefetches the records of each topic's first partitions, for callers about to read them all.
     pub(crate) fn prefetch_partitions<'t>(self, topics: impl IntoIterator<Item = &'t Topic>) {
         let partitions: Vec<_> = topics.into_iter().map(Topic::partitions).collect();
         let mut created = Vec::with_capacity(partitions.len() * 64);
-        partitions.iter().for_each(|all| created.extend(all.iter().take(64).map(Partition::created)));
+        partitions.iter().for_each(|all| created.extend(all.iter().take(64).map(Partition::creation_record)));
         self.prefetch::<120>(created.into_iter());
     }
 }

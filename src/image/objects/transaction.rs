@@ -8,9 +8,9 @@ pub struct Transaction {
     /// The name from the BeginTransactionRecord.
     pub name: Option<String>,
     /// The BeginTransactionRecord.
-    pub begin: RecordRef,
+    pub begin_record: RecordRef,
     /// The number of records, excluding the begin and end records.
-    pub records: usize,
+    pub record_count: usize,
     /// How it ended.
     pub end: TransactionEnd,
 }

@@ -29,9 +29,9 @@ pub(crate) struct ReplayResult {
     /// The first offset in the files, if earlier records are missing.
     history_start: Option<Offset>,
     /// The level of metadata.version last read, in a transaction or not.
-    pub(super) level: Option<i16>,
+    pub(super) metadata_version: Option<i16>,
     /// Whether a record that may set that level was not understood.
-    pub(super) level_may_be_missed: bool,
+    pub(super) may_have_missed_level: bool,
     /// The (type, version, level) combinations already reported as too new for the level.
     pub(super) reported_versions: BTreeSet<(i16, i16, i16)>,
     /// Decides whether a decoded record is applied.
@@ -47,8 +47,8 @@ impl ReplayResult {
             log_tally: Tally::default(),
             unapplied: UnappliedRecords::default(),
             history_start: history_start(log),
-            level: None,
-            level_may_be_missed: may_hide_level(log),
+            metadata_version: None,
+            may_have_missed_level: may_hide_level(log),
             reported_versions: BTreeSet::new(),
             filter,
         }
@@ -56,7 +56,7 @@ impl ReplayResult {
 
     /// Whether every record that could set metadata.version has been read.
     pub(super) fn is_level_certain(&self) -> bool {
-        self.history_start.is_none() && !self.level_may_be_missed
+        self.history_start.is_none() && !self.may_have_missed_level
     }
 }
 
@@ -68,13 +68,13 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
 
     /// Reports a record that cannot be applied, or is applied with a warning.
     pub(crate) fn report_conflict(&mut self, conflict: Conflict) {
-        let history_start = self.result.history_start.filter(|_| conflict.may_lack_history());
+        let history_start = self.result.history_start.filter(|_| conflict.may_be_missing_history());
         let (handle, applied) = (conflict.record(), conflict.is_applied());
         let mut defect = conflict.into_defect(self.log);
         if let Some(start) = history_start {
             if self.log.dir().is_none() {
                 // The node itself has the files that are missing here.
-                (defect.kafka, defect.rest_loads) = (None, None);
+                (defect.kafka_behavior, defect.loads_without_record) = (None, None);
             }
             defect.severity = defect.severity.min(Severity::Warning);
             defect.summary.push_str(&format!("; it may be older than offset {start}, and that history is missing"));
@@ -88,7 +88,7 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
 /// records too.
 fn may_hide_level(log: &Log) -> bool {
     let mut all = log.defects().stored().iter();
-    all.any(|defect| defect.code != Code::OffsetGap && log.hides_records(defect))
+    all.any(|defect| defect.code != Code::OffsetGap && log.may_hide_records(defect))
 }
 
 /// The first offset in the files, if earlier records are missing.

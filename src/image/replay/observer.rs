@@ -50,10 +50,10 @@ pub enum EventFilter {
     /// Everything, record by record.
     All,
     /// Everything but partitions that are created with their topic, which are nearly all of a snapshot.
-    Changes,
-    /// Like `Changes`, but routine partition changes may be left out. Unclean elections and epochs that do not rise are
+    SkipNewPartitions,
+    /// Like `SkipNewPartitions`, but routine partition changes may be left out. Unclean elections and epochs that do not rise are
     /// always reported, in order among the changes of topics but possibly after later changes of other objects.
-    Notable,
+    SkipRoutineChanges,
 }
 
 /// Ignores all events.
@@ -62,7 +62,7 @@ pub(crate) struct NoObserver;
 
 impl Observer for NoObserver {
     fn event_filter(&self) -> EventFilter {
-        EventFilter::Notable
+        EventFilter::SkipRoutineChanges
     }
 }
 
@@ -71,7 +71,7 @@ pub(crate) struct SequentialObserver;
 
 impl Observer for SequentialObserver {
     fn event_filter(&self) -> EventFilter {
-        EventFilter::Changes
+        EventFilter::SkipNewPartitions
     }
 }
 

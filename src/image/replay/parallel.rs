@@ -30,9 +30,9 @@ pub(crate) enum ReplayItem<'a> {
 #[derive(Debug)]
 pub(crate) struct RecordRun {
     pub(crate) version: i16,
-    pub(crate) first: RecordRef,
+    pub(crate) first_record: RecordRef,
     /// The offset of the last one.
-    pub(crate) last: Offset,
+    pub(crate) last_offset: Offset,
     pub(crate) tally: TypeTally,
     pub(crate) records: RunRecords,
 }
@@ -52,14 +52,24 @@ const CHUNK_BYTES: u64 = 1 << 20;
 const MAX_CHUNKS_AHEAD: usize = 2;
 
 /// Passes every item in `batches` to `consume`, in order. Groups partition changes into runs only if `changes` is set.
-pub(crate) fn read<'a>(log: &'a Log, batches: Range<usize>, changes: bool, consume: &mut impl FnMut(ReplayItem<'a>)) {
+pub(crate) fn read<'a>(
+    log: &'a Log,
+    batches: Range<usize>,
+    groups_changes: bool,
+    consume: &mut impl FnMut(ReplayItem<'a>),
+) {
     match split_chunks(log, batches.clone(), CHUNK_BYTES).as_slice() {
-        [] | [_] => read_sequential(log, batches, changes, consume),
-        chunks => read_chunks(log, chunks, changes, consume),
+        [] | [_] => read_sequential(log, batches, groups_changes, consume),
+        chunks => read_chunks(log, chunks, groups_changes, consume),
     }
 }
 
-fn read_chunks<'a>(log: &'a Log, chunks: &[Range<usize>], changes: bool, consume: &mut impl FnMut(ReplayItem<'a>)) {
+fn read_chunks<'a>(
+    log: &'a Log,
+    chunks: &[Range<usize>],
+    groups_changes: bool,
+    consume: &mut impl FnMut(ReplayItem<'a>),
+) {
     let threads = std::thread::available_parallelism().map_or(1, NonZeroUsize::get).min(chunks.len());
     std::thread::scope(|scope| {
         // Chunks are assigned to threads round-robin.
@@ -69,7 +79,7 @@ fn read_chunks<'a>(log: &'a Log, chunks: &[Range<usize>], changes: bool, consume
             let work = move || {
                 for chunk in own {
                     let mut items = Vec::new();
-                    read_sequential(log, chunk, changes, &mut |item| items.push(item));
+                    read_sequential(log, chunk, groups_changes, &mut |item| items.push(item));
                     if send.send(items).is_err() {
                         return;
                     }
@@ -83,7 +93,7 @@ fn read_chunks<'a>(log: &'a Log, chunks: &[Range<usize>], changes: bool, consume
         for (chunk, from) in chunks.iter().zip(received.iter().cycle()) {
             match from.recv() {
                 Ok(items) => items.into_iter().for_each(&mut *consume),
-                Err(_) => read_sequential(log, chunk.clone(), changes, consume),
+                Err(_) => read_sequential(log, chunk.clone(), groups_changes, consume),
             }
         }
     });
@@ -115,18 +125,18 @@ fn split_chunks(log: &Log, batches: Range<usize>, min_bytes: u64) -> Vec<Range<u
 pub(crate) fn read_sequential<'a>(
     log: &'a Log,
     batches: Range<usize>,
-    changes: bool,
+    groups_changes: bool,
     consume: &mut impl FnMut(ReplayItem<'a>),
 ) {
     for batch in batches.filter_map(|index| log.batch(index)) {
         if batch.in_snapshot() || log.includes_offset(batch.header().base_offset) {
-            read_batch(log, batch, changes, consume);
+            read_batch(log, batch, groups_changes, consume);
         }
     }
 }
 
 /// Hands every item of one batch to `consume`.
-fn read_batch<'a>(log: &'a Log, batch: Batch<'a>, changes: bool, consume: &mut impl FnMut(ReplayItem<'a>)) {
+fn read_batch<'a>(log: &'a Log, batch: Batch<'a>, groups_changes: bool, consume: &mut impl FnMut(ReplayItem<'a>)) {
     consume(ReplayItem::Batch(batch));
     if !batch.is_applicable() {
         return;
@@ -135,7 +145,7 @@ fn read_batch<'a>(log: &'a Log, batch: Batch<'a>, changes: bool, consume: &mut i
     // Topics in a cluster often have the same number of partitions.
     let mut expected_partitions = 0;
     loop {
-        if let Some(run) = RecordRun::read(&batch, &mut records, changes, &mut expected_partitions) {
+        if let Some(run) = RecordRun::read(&batch, &mut records, groups_changes, &mut expected_partitions) {
             consume(ReplayItem::RecordRun(run));
             continue;
         }
@@ -155,12 +165,12 @@ impl RecordRun {
     fn read(
         batch: &Batch<'_>,
         records: &mut Records<'_>,
-        changes: bool,
+        groups_changes: bool,
         expected_partitions: &mut usize,
     ) -> Option<Self> {
         let (log, in_snapshot) = (batch.log(), batch.in_snapshot());
         let applies = |offset| in_snapshot || (offset >= log.apply_from() && log.includes_offset(offset));
-        let first = records.peek_typical().filter(|first| !batch.header().is_control() && applies(first.offset()))?;
+        let first = records.peek_fast().filter(|first| !batch.header().is_control() && applies(first.offset()))?;
         let Frame { api_key, version, .. } = Frame::parse(first.value()?).ok()?;
         if !log.has_only_built_in_schemas() && !log.schemas().uses_builtin_layout(api_key, version) {
             return None;
@@ -170,7 +180,7 @@ impl RecordRun {
             PartitionRecord::API_KEY => {
                 let (mut topic, mut all, mut counts) = (None, Vec::new(), PartitionCounts::default());
                 all.reserve_exact(*expected_partitions);
-                while let Some(record) = records.peek_typical()
+                while let Some(record) = records.peek_fast()
                     && applies(record.offset())
                     && let Some((record_version, read)) = record::read_partition(record.value().unwrap_or_default())
                     && record_version == version
@@ -188,9 +198,9 @@ impl RecordRun {
                 all.shrink_to_fit();
                 RunRecords::Partitions(topic?, all, counts)
             }
-            PartitionChangeRecord::API_KEY if changes && !in_snapshot => {
+            PartitionChangeRecord::API_KEY if groups_changes && !in_snapshot => {
                 let mut all = Vec::new();
-                while let Some(record) = records.peek_typical()
+                while let Some(record) = records.peek_fast()
                     && applies(record.offset())
                     && let Some((record_version, read)) =
                         record::read_partition_change(record.value().unwrap_or_default())
@@ -205,7 +215,13 @@ impl RecordRun {
             }
             _ => return None,
         };
-        (tally.records > 0).then_some(Self { version, first: first.reference(), last, tally, records: run_records })
+        (tally.records > 0).then_some(Self {
+            version,
+            first_record: first.reference(),
+            last_offset: last,
+            tally,
+            records: run_records,
+        })
     }
 }
 

@@ -28,7 +28,7 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
         self.observer.record();
         match kind {
             Some(kind) => self.tally(batch).add(control, kind, TypeTally { records: 1, bytes }),
-            None => self.tally(batch).unframed.add(bytes),
+            None => self.tally(batch).unknown_type.add(bytes),
         }
     }
 
@@ -64,7 +64,7 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
     }
 
     fn read_run(&mut self, batch: &Batch<'_>, run: RecordRun, replay: &mut Replay) {
-        let RecordRun { version, first, last, tally, records } = run;
+        let RecordRun { version, first_record: first, last_offset: last, tally, records } = run;
         match records {
             RunRecords::Changes(changes) => {
                 self.check_version(first, PartitionChangeRecord::API_KEY, version, replay);
@@ -119,12 +119,12 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
                 };
                 let message = format!("control record of type {kind}, {reason}");
                 let defect = Defect::new(Code::BadControlRecord, self.record_location(record), message);
-                self.result.defects.push(defect.kafka("its Raft reader stops here"));
+                self.result.defects.push(defect.kafka_behavior("its Raft reader stops here"));
             }
             Err(error) => {
                 let defect = Defect::new(Code::BadControlRecord, self.record_location(record), error.to_string())
                     .lost(lost_record(record, in_snapshot))
-                    .kafka("its Raft reader stops here");
+                    .kafka_behavior("its Raft reader stops here");
                 self.report(defect, replay);
             }
         }
@@ -151,7 +151,7 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
                 if let MetadataRecord::FeatureLevel(level) = &parsed.record
                     && level.name.bytes() == METADATA_VERSION.as_bytes()
                 {
-                    self.result.level = Some(level.feature_level);
+                    self.result.metadata_version = Some(level.feature_level);
                 }
                 if let Some(frame) = frame {
                     self.check_version(handle, frame.api_key, frame.version, replay);
@@ -173,12 +173,12 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
                 }
             }
             None => {
-                self.result.unapplied.add(handle, &decoded, self.result.level);
-                self.result.level_may_be_missed |= kind.is_none_or(|key| key == FeatureLevelRecord::API_KEY);
+                self.result.unapplied.add(handle, &decoded, self.result.metadata_version);
+                self.result.may_have_missed_level |= kind.is_none_or(|key| key == FeatureLevelRecord::API_KEY);
             }
         }
         if let Some(mut defect) = decoded.defect(|| self.record_location(record)) {
-            if decoded.is_lost() {
+            if decoded.is_effect_lost() {
                 defect = defect.lost(lost_record(record, in_snapshot));
                 self.observer.undecodable(handle, &defect);
             }
@@ -191,25 +191,28 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
 
     /// Reports a record version that the level does not write, once for each type, version and level.
     fn check_version(&mut self, handle: RecordRef, api_key: i16, version: i16, replay: &mut Replay) {
-        if levels::is_draft(api_key, version)
+        if levels::is_draft_record(api_key, version)
             && version <= highest_version(api_key)
             && self.result.reported_versions.insert((api_key, version, i16::MAX))
         {
             let message =
                 format!("{} of version {version}, a draft that no release up to 4.4 reads", type_name(api_key));
-            let mut defect = Defect::new(Code::DraftVersion, record_location(self.log, handle), message).kafka(
-                "a controller of these releases stops at this record, and so does a broker that cannot decode it",
-            );
-            defect.rest_loads = Some(true);
+            let mut defect = Defect::new(Code::DraftVersion, record_location(self.log, handle), message)
+                .kafka_behavior(
+                    "a controller of these releases stops at this record, and so does a broker that cannot decode it",
+                );
+            defect.loads_without_record = Some(true);
             self.report(defect, replay);
         }
-        let Some(level) = self.result.level else {
+        let Some(level) = self.result.metadata_version else {
             return;
         };
-        if levels::writes(level, api_key, version) || !self.result.reported_versions.insert((api_key, version, level)) {
+        if levels::level_writes_record(level, api_key, version)
+            || !self.result.reported_versions.insert((api_key, version, level))
+        {
             return;
         }
-        let Some(first) = levels::first_to_write(api_key, version) else {
+        let Some(first) = levels::first_level_writing(api_key, version) else {
             return;
         };
         let (name, current, first_name, first_level) = (type_name(api_key), LevelText(level), first.name, first.level);
@@ -218,8 +221,8 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
              levels below {first_level} ({first_name}) do not write it"
         );
         let defect = Defect::new(Code::VersionAheadOfLevel, record_location(self.log, handle), message)
-            .values(format!("metadata.version {} or later", first.level), level.to_string())
-            .kafka("a release that only knows the finalized level cannot read the record");
+            .expected_found(format!("metadata.version {} or later", first.level), level.to_string())
+            .kafka_behavior("a release that only knows the finalized level cannot read the record");
         self.report(if version == 0 { defect.severity(Severity::Info) } else { defect }, replay);
     }
 

@@ -46,7 +46,7 @@ impl State {
     }
 
     fn read_with(log: Arc<Log>, observer: impl Observer, filter: fn(&ParsedRecord<'_>) -> bool) -> Self {
-        let mut pass = Pass::with_filter(&log, observer, filter);
+        let mut pass = ReplayPass::with_filter(&log, observer, filter);
         pass.read_all();
         pass.finish()
     }
@@ -104,7 +104,7 @@ impl State {
 }
 
 /// One pass over a log.
-pub(crate) struct Pass<'a, O> {
+pub(crate) struct ReplayPass<'a, O> {
     log: &'a Log,
     context: ReplayContext<'a, O>,
     replay: Replay,
@@ -128,9 +128,9 @@ impl PausedPass {
     }
 
     /// Resumes on the same log, or on a longer version of it.
-    pub(crate) fn resume<O: Observer>(mut self, log: &Arc<Log>, observer: O) -> Pass<'_, O> {
+    pub(crate) fn resume<O: Observer>(mut self, log: &Arc<Log>, observer: O) -> ReplayPass<'_, O> {
         self.replay.switch_log(Arc::clone(log));
-        Pass { log, context: ReplayContext::new(log, self.result, observer), replay: self.replay }
+        ReplayPass { log, context: ReplayContext::new(log, self.result, observer), replay: self.replay }
     }
 
     pub(crate) fn replay(&self) -> &Replay {
@@ -138,7 +138,7 @@ impl PausedPass {
     }
 }
 
-impl<'a, O: Observer> Pass<'a, O> {
+impl<'a, O: Observer> ReplayPass<'a, O> {
     /// Creates a pass positioned before the first record.
     pub(crate) fn new(log: &'a Arc<Log>, observer: O) -> Self {
         Self::with_filter(log, observer, |_| true)
@@ -181,8 +181,8 @@ impl<'a, O: Observer> Pass<'a, O> {
         match events {
             // Decoding ahead costs memory, while this observer itself may need very little.
             EventFilter::All => parallel::read_sequential(self.log, batches, false, &mut consume),
-            EventFilter::Changes => parallel::read(self.log, batches, false, &mut consume),
-            EventFilter::Notable => parallel::read(self.log, batches, true, &mut consume),
+            EventFilter::SkipNewPartitions => parallel::read(self.log, batches, false, &mut consume),
+            EventFilter::SkipRoutineChanges => parallel::read(self.log, batches, true, &mut consume),
         }
         replay.flush_deferred(context);
     }
@@ -265,8 +265,8 @@ fn snapshot_provenance(log: &Log) -> Option<Provenance> {
     let file = log.snapshot()?;
     Some(Provenance {
         // A renamed snapshot does not say where it ends, but its header still has the time.
-        offset: file.kind().end().map_or(Provenance::EMPTY.offset, |end| end.plus(-1)),
+        offset: file.kind().snapshot_end().map_or(Provenance::EMPTY.offset, |end| end.plus(-1)),
         epoch: file.kind().epoch()?,
-        time: file.header_time().unwrap_or_default(),
+        time: file.last_contained_time().unwrap_or_default(),
     })
 }

@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 pub struct Tally {
     metadata: BTreeMap<i16, TypeTally>,
     control: BTreeMap<i16, TypeTally>,
-    frequent: [TypeTally; Self::FREQUENT],
-    pub(crate) unframed: TypeTally,
+    low_api_keys: [TypeTally; Self::LOW_API_KEY_LIMIT],
+    pub(crate) unknown_type: TypeTally,
     batches: u64,
 }
 
@@ -45,7 +45,7 @@ impl TypeTally {
 
 impl Tally {
     /// apiKeys below this are counted in an array.
-    const FREQUENT: usize = 32;
+    const LOW_API_KEY_LIMIT: usize = 32;
 
     pub(crate) fn add_batch(&mut self) {
         self.batches += 1;
@@ -53,7 +53,7 @@ impl Tally {
 
     /// Metadata records by apiKey.
     pub fn metadata(&self) -> impl Iterator<Item = (i16, TypeTally)> {
-        let frequent = self.frequent.iter().zip(0i16..).map(|(&tally, key)| (key, tally));
+        let frequent = self.low_api_keys.iter().zip(0i16..).map(|(&tally, key)| (key, tally));
         frequent.filter(|(_, tally)| tally.records > 0).chain(self.metadata.iter().map(|(&key, &tally)| (key, tally)))
     }
 
@@ -63,8 +63,8 @@ impl Tally {
     }
 
     /// Records whose type is unreadable.
-    pub(crate) fn unframed(&self) -> TypeTally {
-        self.unframed
+    pub(crate) fn unknown_type(&self) -> TypeTally {
+        self.unknown_type
     }
 
     /// The number of batches.
@@ -74,7 +74,7 @@ impl Tally {
 
     /// The number of records of all types.
     pub fn records(&self) -> u64 {
-        self.unframed.records + self.metadata().chain(self.control()).map(|(_, tally)| tally.records).sum::<u64>()
+        self.unknown_type.records + self.metadata().chain(self.control()).map(|(_, tally)| tally.records).sum::<u64>()
     }
 
     /// Counts records of one type.
@@ -82,7 +82,7 @@ impl Tally {
         if control {
             return self.control.entry(key).or_default().merge(records);
         }
-        match usize::try_from(key).ok().and_then(|key| self.frequent.get_mut(key)) {
+        match usize::try_from(key).ok().and_then(|key| self.low_api_keys.get_mut(key)) {
             Some(tally) => tally.merge(records),
             None => self.metadata.entry(key).or_default().merge(records),
         }

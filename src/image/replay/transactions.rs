@@ -12,7 +12,7 @@ use crate::image::objects::partition::Partition;
 use crate::image::objects::partition_counts::PartitionCounts;
 use crate::image::objects::topics::DeferredChange;
 use crate::image::objects::transaction::{Transaction, TransactionEnd};
-use crate::image::records::Records;
+use crate::image::records::RecordResolver;
 use crate::image::{Image, Provenance};
 use crate::log::Log;
 use crate::record::{ControlRecord, MetadataRecord, MetadataRecord as R};
@@ -25,8 +25,8 @@ pub(crate) struct Replay {
     image: Image,
     /// Deferred partition changes. Always empty between reads.
     deferred: Vec<DeferredChange>,
-    open: Option<OpenTransaction>,
-    closed: Vec<Transaction>,
+    open_transaction: Option<OpenTransaction>,
+    closed_transactions: Vec<Transaction>,
     aborted_in_batch: Option<usize>,
 }
 
@@ -40,7 +40,13 @@ struct OpenTransaction {
 impl Replay {
     /// Starts a replay on top of `image`.
     pub(crate) fn new(image: Image) -> Self {
-        Self { image, deferred: Vec::new(), open: None, closed: Vec::new(), aborted_in_batch: None }
+        Self {
+            image,
+            deferred: Vec::new(),
+            open_transaction: None,
+            closed_transactions: Vec::new(),
+            aborted_in_batch: None,
+        }
     }
 
     /// Switches the image to a log that contains all of the current one at the same positions.
@@ -56,19 +62,19 @@ impl Replay {
     /// The image, and all transactions in the order they began, an open one last.
     pub(crate) fn finish(mut self) -> (Image, Vec<Transaction>) {
         self.image.topics.shrink_to_fit();
-        if let Some(open) = self.open.take() {
-            self.closed.push(open.to_transaction(TransactionEnd::Open));
+        if let Some(open) = self.open_transaction.take() {
+            self.closed_transactions.push(open.to_transaction(TransactionEnd::Open));
         }
-        (self.image, self.closed)
+        (self.image, self.closed_transactions)
     }
 
     pub(crate) fn in_transaction(&self) -> bool {
-        self.open.is_some()
+        self.open_transaction.is_some()
     }
 
     /// The records of the transaction that is open, in order.
-    pub(crate) fn pending(&self) -> &[RecordRef] {
-        self.open.as_ref().map_or(&[], |open| &open.pending_records)
+    pub(crate) fn pending_records(&self) -> &[RecordRef] {
+        self.open_transaction.as_ref().map_or(&[], |open| &open.pending_records)
     }
 
     /// Signals the start of a batch.
@@ -78,7 +84,7 @@ impl Replay {
 
     /// Updates the image's provenance, unless a transaction is open.
     pub(crate) fn set_provenance(&mut self, provenance: Provenance) {
-        if self.open.is_none() {
+        if self.open_transaction.is_none() {
             self.image.provenance = provenance;
         }
     }
@@ -95,39 +101,39 @@ impl Replay {
         }
         match record {
             R::BeginTransaction(begin) => {
-                if let Some(open) = &self.open {
+                if let Some(open) = &self.open_transaction {
                     context.report_conflict(
                         Conflict::new(Code::BadTransaction, handle, "a transaction begins while another is still open")
-                            .against(open.begin, "start of the open transaction")
-                            .kafka("a controller stops here; brokers skip this record"),
+                            .conflicts_with(open.begin, "start of the open transaction")
+                            .kafka_behavior("a controller stops here; brokers skip this record"),
                     );
                     return;
                 }
                 let name = begin.name.value().map(|name| name.to_str().into_owned());
-                self.open = Some(OpenTransaction { begin: handle, name, pending_records: Vec::new() });
+                self.open_transaction = Some(OpenTransaction { begin: handle, name, pending_records: Vec::new() });
             }
-            R::EndTransaction(_) => match self.open.take() {
+            R::EndTransaction(_) => match self.open_transaction.take() {
                 Some(open) => {
                     for &pending in &open.pending_records {
-                        if let Some(record) = Records::from_log(&self.image.log.clone()).read(pending) {
+                        if let Some(record) = RecordResolver::from_log(&self.image.log.clone()).read(pending) {
                             self.apply(pending, &record, context);
                         }
                     }
                     let end = TransactionEnd::Committed(handle);
-                    self.closed.push(open.to_transaction(end));
+                    self.closed_transactions.push(open.to_transaction(end));
                 }
                 None => context.report_conflict(no_open_transaction(handle, "ends")),
             },
-            R::AbortTransaction(abort) => match self.open.take() {
+            R::AbortTransaction(abort) => match self.open_transaction.take() {
                 Some(open) => {
                     if !open.pending_records.is_empty() {
-                        self.aborted_in_batch = Some(self.closed.len());
+                        self.aborted_in_batch = Some(self.closed_transactions.len());
                     }
                     let reason = abort.reason.value().map(|text| text.to_str().into_owned());
                     let end = TransactionEnd::Aborted { record: handle, reason };
                     let transaction = open.to_transaction(end);
                     context.observer.aborted(&transaction, &open.pending_records);
-                    self.closed.push(transaction);
+                    self.closed_transactions.push(transaction);
                 }
                 None => context.report_conflict(no_open_transaction(handle, "is aborted")),
             },
@@ -135,7 +141,7 @@ impl Replay {
                 if let Some(aborted) = self.aborted_in_batch.take() {
                     self.report_records_after_abort(handle, aborted, context);
                 }
-                match &mut self.open {
+                match &mut self.open_transaction {
                     Some(open) => open.pending_records.push(handle),
                     None => self.apply(handle, record, context),
                 }
@@ -156,7 +162,7 @@ impl Replay {
         {
             self.report_records_after_abort(*first, aborted, context);
         }
-        if let Some(open) = &mut self.open {
+        if let Some(open) = &mut self.open_transaction {
             return open.pending_records.extend(changes.into_iter().map(|(.., handle)| handle));
         }
         for (topic, partition, handle) in changes {
@@ -174,7 +180,7 @@ impl Replay {
             return;
         }
         let Image { log, topics, .. } = &mut self.image;
-        for notable in topics.change_partitions(&mut self.deferred, Records::from_log(log)) {
+        for notable in topics.apply_deferred_changes(&mut self.deferred, RecordResolver::from_log(log)) {
             match notable {
                 Ok((handle, change)) => context.observer.change(handle, &change),
                 Err(conflict) => context.report_conflict(conflict),
@@ -192,10 +198,12 @@ impl Replay {
         context: &mut ReplayContext<'_, impl Observer>,
     ) -> Vec<Partition> {
         self.flush_deferred(context);
-        if self.open.is_some() || self.aborted_in_batch.is_some() {
+        if self.open_transaction.is_some() || self.aborted_in_batch.is_some() {
             return partitions;
         }
-        self.image.topics.fill(topic, partitions, counts, |filled| context.observer.new_partitions(topic, filled))
+        self.image
+            .topics
+            .fill_empty_topic(topic, partitions, counts, |filled| context.observer.new_partitions(topic, filled))
     }
 
     /// Processes one decoded and validated partition, from the log or from a snapshot (which has no transactions).
@@ -206,12 +214,12 @@ impl Replay {
         partition: Partition,
         context: &mut ReplayContext<'_, impl Observer>,
     ) {
-        let handle = partition.created();
+        let handle = partition.creation_record();
         if !in_snapshot {
             if let Some(aborted) = self.aborted_in_batch.take() {
                 self.report_records_after_abort(handle, aborted, context);
             }
-            if let Some(open) = &mut self.open {
+            if let Some(open) = &mut self.open_transaction {
                 return open.pending_records.push(handle);
             }
         }
@@ -256,9 +264,11 @@ impl Replay {
                 // Kafka: KRaftVersion.fromFeatureLevel.
                 if !(0..=1).contains(&level) {
                     let message = format!("kraft.version {level}, which no release up to 4.4 supports");
-                    let conflict =
-                        Conflict::new(Code::UnsupportedLevel, handle, message).values("0 or 1", level.to_string());
-                    context.report_conflict(conflict.kafka("refuses to start: unknown KRaft feature level").applied());
+                    let conflict = Conflict::new(Code::UnsupportedLevel, handle, message)
+                        .expected_found("0 or 1", level.to_string());
+                    context.report_conflict(
+                        conflict.kafka_behavior("refuses to start: unknown KRaft feature level").mark_applied(),
+                    );
                 }
                 quorum.set_kraft_version(handle, level)
             }
@@ -268,8 +278,8 @@ impl Replay {
                 if retained < voters.voters.len() {
                     let message =
                         format!("a set of {} voters, of which the first {retained} are kept here", voters.voters.len());
-                    let conflict = Conflict::new(Code::InvalidValue, handle, message).applied();
-                    context.report_conflict(conflict.kafka("has no such limit").controller_continues());
+                    let conflict = Conflict::new(Code::InvalidValue, handle, message).mark_applied();
+                    context.report_conflict(conflict.kafka_behavior("has no such limit").controller_continues());
                 }
                 change
             }
@@ -325,14 +335,14 @@ impl Replay {
         aborted: usize,
         context: &mut ReplayContext<'_, impl Observer>,
     ) {
-        let transaction = &self.closed[aborted];
-        let count = transaction.records;
+        let transaction = &self.closed_transactions[aborted];
+        let count = transaction.record_count;
         let message = format!("records follow an abort in one batch; its {count} aborted records are not applied here");
         context.report_conflict(
             Conflict::new(Code::AbortedTransactionReturns, handle, message)
-                .against(transaction.begin, "start of the aborted transaction")
-                .kafka("controllers revert the aborted records; brokers apply them")
-                .applied()
+                .conflicts_with(transaction.begin_record, "start of the aborted transaction")
+                .kafka_behavior("controllers revert the aborted records; brokers apply them")
+                .mark_applied()
                 .controller_continues(),
         );
     }
@@ -340,7 +350,7 @@ impl Replay {
 
 impl OpenTransaction {
     fn to_transaction(&self, end: TransactionEnd) -> Transaction {
-        Transaction { name: self.name.clone(), begin: self.begin, records: self.pending_records.len(), end }
+        Transaction { name: self.name.clone(), begin_record: self.begin, record_count: self.pending_records.len(), end }
     }
 }
 

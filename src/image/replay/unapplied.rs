@@ -9,11 +9,11 @@ use crate::source::RecordRef;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct UnappliedRecords {
     /// How many there are.
-    pub records: u64,
+    pub count: u64,
     /// The first `MAX_HANDLES` such records.
-    pub first: Vec<RecordRef>,
+    pub first_records: Vec<RecordRef>,
     /// The metadata.version at which the last of them was written.
-    pub level: Option<i16>,
+    pub metadata_version: Option<i16>,
 }
 
 impl UnappliedRecords {
@@ -23,24 +23,24 @@ impl UnappliedRecords {
     pub(crate) fn add(&mut self, handle: RecordRef, record: &DecodedRecord<'_>, level: Option<i16>) {
         let is_newer = match record {
             DecodedRecord::Incompatible(..) => true,
-            DecodedRecord::SuppliedOnly(decoded) => describe_retired_type(decoded.frame.api_key).is_none(),
+            DecodedRecord::SuppliedOnlyType(decoded) => describe_retired_type(decoded.frame.api_key).is_none(),
             DecodedRecord::Undecodable(error) => match error {
                 ParseError::UnknownVersion(_) => true,
                 ParseError::UnknownType(frame) => describe_retired_type(frame.api_key).is_none(),
-                ParseError::Frame(_) | ParseError::Body(..) | ParseError::Leftover(..) => false,
+                ParseError::Frame(_) | ParseError::MalformedBody(..) | ParseError::TrailingBytes(..) => false,
             },
             DecodedRecord::Typed(_)
-            | DecodedRecord::ByName(..)
-            | DecodedRecord::Assumed(..)
-            | DecodedRecord::Leftover(_) => false,
+            | DecodedRecord::SuppliedSchema(..)
+            | DecodedRecord::AssumedCompatible(..)
+            | DecodedRecord::TrailingBytes(_) => false,
         };
         if !is_newer {
             return;
         }
-        self.records += 1;
-        self.level = level;
-        if self.first.len() < Self::MAX_HANDLES {
-            self.first.push(handle);
+        self.count += 1;
+        self.metadata_version = level;
+        if self.first_records.len() < Self::MAX_HANDLES {
+            self.first_records.push(handle);
         }
     }
 }

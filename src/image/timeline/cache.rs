@@ -21,9 +21,9 @@ pub(super) struct ReplayCache {
     /// The starting point: the snapshot's last offset, or the offset before the log's first record.
     base: Offset,
     /// The first available offset; `None` if unknown.
-    first: Option<Offset>,
+    first_offset: Option<Offset>,
     /// The last offset before any missing records; `None` for the end of the log.
-    last: Option<Offset>,
+    last_offset: Option<Offset>,
     cached: Vec<CachedPass>,
 }
 
@@ -39,7 +39,7 @@ impl ReplayCache {
     pub(super) fn new(log: Arc<Log>, requested: Option<Offset>) -> Self {
         let (base, first) = match log.snapshot() {
             Some(file) => {
-                let base = file.kind().end().map(|end| end.plus(-1));
+                let base = file.kind().snapshot_end().map(|end| end.plus(-1));
                 (base.unwrap_or(Offset(-1)), base)
             }
             None => {
@@ -52,7 +52,7 @@ impl ReplayCache {
             let mut around = ranges.iter().filter(|r| r.first <= requested && requested <= r.last);
             around.next().map_or(requested, |range| range.last)
         });
-        Self { log, base, first, last, cached: Vec::new() }
+        Self { log, base, first_offset: first, last_offset: last, cached: Vec::new() }
     }
 
     pub(super) fn log(&self) -> &Arc<Log> {
@@ -60,13 +60,13 @@ impl ReplayCache {
     }
 
     /// Switches to a longer version of the log.
-    pub(super) fn grow(&mut self, log: Arc<Log>) {
+    pub(super) fn extend_log(&mut self, log: Arc<Log>) {
         self.log = log;
     }
 
     /// Whether the state at `offset` is available from this cache.
     pub(super) fn contains(&self, offset: Offset) -> bool {
-        self.first.is_none_or(|first| first <= offset) && self.last.is_none_or(|last| offset <= last)
+        self.first_offset.is_none_or(|first| first <= offset) && self.last_offset.is_none_or(|last| offset <= last)
     }
 
     /// Returns the state at `until` or at the end, with the changes after `since`; `None` if `progress` cancels.
@@ -85,8 +85,8 @@ impl ReplayCache {
         let before = before.filter(|batch| batch.is_applicable() && !batch.in_snapshot());
         let before = before.flat_map(|batch| batch.records().filter_map(Result::ok));
         let collector = ChangeCollector {
-            skip: before.filter(|record| record.offset() <= since).count(),
-            seen: 0,
+            records_to_skip: before.filter(|record| record.offset() <= since).count(),
+            records_seen: 0,
             changes: ChangeList::default(),
         };
         let cut = match until {
@@ -160,23 +160,23 @@ impl ReplayCache {
 
 /// Collects changes, ignoring the first `skip` records.
 struct ChangeCollector {
-    skip: usize,
-    seen: usize,
+    records_to_skip: usize,
+    records_seen: usize,
     changes: ChangeList,
 }
 
 impl Observer for ChangeCollector {
     fn record(&mut self) {
-        self.seen += 1;
+        self.records_seen += 1;
     }
 
     fn change(&mut self, handle: RecordRef, change: &Change) {
-        if self.seen <= self.skip || matches!(change, Change::None) {
+        if self.records_seen <= self.records_to_skip || matches!(change, Change::None) {
             return;
         }
         self.changes.total += 1;
-        if self.changes.first.len() < ChangeList::MAX_CHANGES {
-            self.changes.first.push((handle, change.clone()));
+        if self.changes.first_changes.len() < ChangeList::MAX_CHANGES {
+            self.changes.first_changes.push((handle, change.clone()));
         }
     }
 }

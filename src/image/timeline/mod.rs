@@ -31,7 +31,7 @@ pub struct Timeline {
     /// The last moment that [`poll`](Self::poll) reported.
     last_reported: Option<Offset>,
     /// A truncation that is not reported yet, because the read after it was cancelled.
-    diverged: Option<Divergence>,
+    pending_divergence: Option<Divergence>,
 }
 
 /// How many caches are kept open: each holds an image of its own.
@@ -54,7 +54,7 @@ pub struct TimelinePoint {
 #[derive(Clone, Debug, Default)]
 pub struct ChangeList {
     /// The first [`ChangeList::MAX_CHANGES`] changes in order, each with its record.
-    pub first: Vec<(RecordRef, Change)>,
+    pub first_changes: Vec<(RecordRef, Change)>,
     /// How many changes there were.
     pub total: usize,
 }
@@ -79,7 +79,7 @@ impl Timeline {
             available_ranges: OnceLock::new(),
             follower: None,
             last_reported: None,
-            diverged: None,
+            pending_divergence: None,
         };
         let log = timeline.open_at(at)?;
         if timeline.options.follow {
@@ -133,7 +133,7 @@ impl Timeline {
 
     /// The log with its `*.deleted` files, if it has any.
     fn with_deleted_files(&self) -> Option<Log> {
-        self.log().filter(|log| log.has_unread_deleted_files())?.reopen(None, BaseSnapshot::History).ok()
+        self.log().filter(|log| log.has_unread_deleted_files())?.reopen(None, BaseSnapshot::EarliestWithDeleted).ok()
     }
 
     /// The last moment.
@@ -209,11 +209,16 @@ impl Timeline {
         progress: &dyn Progress,
     ) -> Result<Option<TimelinePoint>> {
         let start = self.log().map_or(offset, |log| steps::stride_start(log, offset, stride));
-        self.state_since(offset, start.plus(-1), progress)
+        self.state_with_changes_since(offset, start.plus(-1), progress)
     }
 
     /// Like [`state_at`](Self::state_at), but collects all changes after `since`.
-    fn state_since(&mut self, offset: Offset, since: Offset, progress: &dyn Progress) -> Result<Option<TimelinePoint>> {
+    fn state_with_changes_since(
+        &mut self,
+        offset: Offset,
+        since: Offset,
+        progress: &dyn Progress,
+    ) -> Result<Option<TimelinePoint>> {
         let known = self.caches.iter().rposition(|s| s.contains(offset));
         let index = match known {
             Some(index) => index,
@@ -266,25 +271,25 @@ impl Timeline {
             None => {}
             Some(log::LogUpdate::Appended(log)) => {
                 self.available_ranges = OnceLock::new();
-                cache.grow(Arc::new(log));
+                cache.extend_log(Arc::new(log));
             }
             Some(log::LogUpdate::Reopened(log, divergence)) => {
                 self.available_ranges = OnceLock::new();
                 self.caches.clear();
                 self.add_cache(log, None);
-                self.last_reported = Some(divergence.offset.plus(-1));
-                self.diverged = Some(divergence);
+                self.last_reported = Some(divergence.diverges_at.plus(-1));
+                self.pending_divergence = Some(divergence);
             }
         }
         let (last, last_reported) = (self.last_offset(), self.last_reported);
-        let (Some(last), true) = (last, last != last_reported || self.diverged.is_some()) else {
+        let (Some(last), true) = (last, last != last_reported || self.pending_divergence.is_some()) else {
             return Ok(None);
         };
         let since = last_reported.filter(|last_reported| *last_reported < last).unwrap_or(last.plus(-1));
-        let point = self.state_since(last, since, progress)?;
+        let point = self.state_with_changes_since(last, since, progress)?;
         if point.is_some() {
             self.last_reported = Some(last);
         }
-        Ok(point.map(|point| (point, self.diverged.take())))
+        Ok(point.map(|point| (point, self.pending_divergence.take())))
     }
 }

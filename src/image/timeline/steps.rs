@@ -57,7 +57,7 @@ fn find_next_record(
     forward: bool,
     progress: &dyn Progress,
 ) -> Option<Option<Offset>> {
-    let first = log.segments().first().map(|file| file.batches().start);
+    let first = log.segments().first().map(|file| file.batch_range().start);
     let first = first.unwrap_or(log.batch_count());
     let (beyond, _) = log.split_batches_at(from);
     let find_stop = |batch: Batch<'_>| match stride {

@@ -141,7 +141,7 @@ const PER_LISTENER_KEYS: &[&str] = &[
 /// Returns why a broker of the newest release ignores a per-broker or cluster-wide dynamic config, or `None` if it
 /// accepts it. Unknown keys accept any value.
 pub(crate) fn ignore_reason(key: &str, value: &str, is_cluster_wide: bool) -> Option<String> {
-    let exact_definition = config(Scope::Broker, key).filter(|definition| definition.is_current());
+    let exact_definition = config(Scope::Broker, key).filter(|definition| definition.is_in_latest_release());
     let has_listener_prefix = key.starts_with("listener.name.");
     let is_per_broker = PER_BROKER_KEYS.binary_search(&key).is_ok();
     if exact_definition.is_some() && !is_per_broker && CLUSTER_WIDE_KEYS.binary_search(&key).is_err() {

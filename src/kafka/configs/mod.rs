@@ -108,8 +108,9 @@ const SAMPLED_RELEASES: [Release; 8] = [
 impl Config {
     /// Whether a release has this config. Releases between sampled ones are inferred from their neighbors, and later
     /// ones are treated like the newest.
-    pub(crate) fn in_release(&self, release: Release) -> bool {
-        let within = |first: Release, last: Release| first <= release && (release <= last || self.is_current());
+    pub(crate) fn exists_in_release(&self, release: Release) -> bool {
+        let within =
+            |first: Release, last: Release| first <= release && (release <= last || self.is_in_latest_release());
         matches!((self.first.parse(), self.last.parse()), (Ok(a), Ok(b)) if within(a, b))
     }
 
@@ -117,7 +118,7 @@ impl Config {
     pub(crate) fn is_removed_in(&self, release: Release) -> bool {
         // Between two sampled releases, it is unknown which one dropped it.
         let sampled = SAMPLED_RELEASES.iter().rfind(|sampled| **sampled <= release);
-        !self.is_current()
+        !self.is_in_latest_release()
             && sampled.is_some_and(|sampled| self.last.parse().is_ok_and(|last: Release| last < *sampled))
     }
 
@@ -154,7 +155,7 @@ impl Config {
     }
 
     /// Whether the newest sampled release has this config.
-    pub fn is_current(&self) -> bool {
+    pub fn is_in_latest_release(&self) -> bool {
         self.last >= LATEST_RELEASE
     }
 }
@@ -254,7 +255,7 @@ pub(crate) fn topic_synonyms(broker_name: &str) -> impl Iterator<Item = &'static
 pub(crate) fn survives_replay(resource: ConfigResourceType, name: &str) -> bool {
     match Scope::from_resource_type(resource) {
         Some(Scope::Broker) => true,
-        Some(scope) => config(scope, name).is_some_and(Config::is_current),
+        Some(scope) => config(scope, name).is_some_and(Config::is_in_latest_release),
         // Only releases that know the type write it, and their checker is not out yet.
         None => resource == ConfigResourceType::CLUSTER_MIRROR,
     }
@@ -264,7 +265,7 @@ pub(crate) fn survives_replay(resource: ConfigResourceType, name: &str) -> bool 
 pub(crate) fn survives_replay_in(release: Release, resource: ConfigResourceType, name: &str) -> bool {
     match Scope::from_resource_type(resource) {
         Some(Scope::Broker) => true,
-        Some(scope) => config(scope, name).is_some_and(|config| config.in_release(release)),
+        Some(scope) => config(scope, name).is_some_and(|config| config.exists_in_release(release)),
         None => false,
     }
 }
@@ -322,18 +323,18 @@ mod tests {
         for pair in all().windows(2) {
             assert_ne!((pair[0].scope, pair[0].name), (pair[1].scope, pair[1].name));
         }
-        assert!(all().iter().all(|c| c.in_release(c.first.parse().unwrap())));
+        assert!(all().iter().all(|c| c.exists_in_release(c.first.parse().unwrap())));
         let removed = config(Scope::Topic, "message.format.version").unwrap();
-        assert!(removed.in_release(Release::new(3, 9)) && !removed.in_release(Release::new(4, 0)));
+        assert!(removed.exists_in_release(Release::new(3, 9)) && !removed.exists_in_release(Release::new(4, 0)));
         let new = config(Scope::Broker, "mirror.num.replica.fetchers").unwrap();
-        assert!(!new.in_release(Release::new(4, 4)) && new.in_release(Release::new(4, 5)));
-        assert!(config(Scope::Broker, "log.dirs").unwrap().in_release(Release::new(4, 5)));
+        assert!(!new.exists_in_release(Release::new(4, 4)) && new.exists_in_release(Release::new(4, 5)));
+        assert!(config(Scope::Broker, "log.dirs").unwrap().exists_in_release(Release::new(4, 5)));
     }
 
     // Brokers of 4.4.0 report 229 keys: those that have a validator.
     #[test]
     fn broker_configs_with_a_validator() {
-        let broker = all().iter().filter(|c| c.scope == Scope::Broker && c.in_release(Release::new(4, 4)));
+        let broker = all().iter().filter(|c| c.scope == Scope::Broker && c.exists_in_release(Release::new(4, 4)));
         assert_eq!(broker.filter(|c| c.validator).count(), 229);
     }
 

@@ -112,7 +112,7 @@ static BROKER_VALIDATORS: LazyLock<BTreeMap<&str, BTreeMap<Release, Validator>>>
 /// Returns why a broker of the newest release rejects a topic config value, or `None` if it accepts it. Unknown keys
 /// accept any value.
 pub(crate) fn topic_value_error(key: &str, value: &str) -> Option<String> {
-    let definition = config(Scope::Topic, key).filter(|definition| definition.is_current())?;
+    let definition = config(Scope::Topic, key).filter(|definition| definition.is_in_latest_release())?;
     if key == "segment.bytes"
         && value.trim().parse().is_ok_and(|bytes| (OLD_MIN_SEGMENT_BYTES..MIN_SEGMENT_BYTES).contains(&bytes))
     {
@@ -127,7 +127,7 @@ pub(crate) fn topic_value_error(key: &str, value: &str) -> Option<String> {
 /// Only the type, range and allowed words are checked, and not how configs depend on each other.
 pub(crate) fn static_value_error(definition: &Config, value: &str, release: Release) -> Option<String> {
     // Kafka: a ConfigProvider replaces variables before the value is parsed.
-    if !definition.in_release(release) || value.contains("${") {
+    if !definition.exists_in_release(release) || value.contains("${") {
         return None;
     }
     check(definition, value, &Validator::for_broker(definition.name, Some(release)))
@@ -245,7 +245,8 @@ mod tests {
         for entry in &entries {
             let definition = config(Scope::Broker, entry["name"].as_str().unwrap()).unwrap();
             let mut tried = 0;
-            for release in super::super::SAMPLED_RELEASES.into_iter().filter(|release| definition.in_release(*release))
+            for release in
+                super::super::SAMPLED_RELEASES.into_iter().filter(|release| definition.exists_in_release(*release))
             {
                 let mut ranges = entry["accepts"].as_object().unwrap().iter();
                 let found = ranges.rfind(|(since, _)| since.parse::<Release>().unwrap() <= release);
@@ -275,7 +276,7 @@ mod tests {
 
     #[test]
     fn defaults_are_valid_and_validators_are_known() {
-        for config in all().iter().filter(|c| c.scope == Scope::Topic && c.is_current()) {
+        for config in all().iter().filter(|c| c.scope == Scope::Topic && c.is_in_latest_release()) {
             let name = config.name;
             if let Some(default) = config.default_value() {
                 assert_eq!(topic_value_error(name, default), None, "{name}");

@@ -7,13 +7,13 @@ use crate::record::dynamic::{Struct, Value};
 use crate::record::schema::Type;
 
 /// Whether to redact field `index` of `data`.
-pub(crate) fn hides_field(data: &Struct<'_>, index: usize) -> bool {
+pub(crate) fn should_redact_field(data: &Struct<'_>, index: usize) -> bool {
     is_hidden(data, index, secrets::is_secret_config)
 }
 
 /// Whether a masked bundle leaves out field `index` of `data`.
-pub(crate) fn masks_field(data: &Struct<'_>, index: usize) -> bool {
-    is_hidden(data, index, secrets::masks_config)
+pub(crate) fn should_mask_field(data: &Struct<'_>, index: usize) -> bool {
+    is_hidden(data, index, secrets::should_mask_config)
 }
 
 fn is_hidden(data: &Struct<'_>, index: usize, hides_config: fn(ConfigResourceType, &str, &str) -> bool) -> bool {

@@ -7,7 +7,7 @@ mod fields;
 mod names;
 mod values;
 
-pub(crate) use fields::{field_value, hides_field, masks_field};
+pub(crate) use fields::{field_value, should_mask_field, should_redact_field};
 
 use super::codes::ConfigResourceType;
 use super::configs::{self, Scope, Type};
@@ -23,14 +23,14 @@ pub(crate) const REDACTED: &str = "[redacted]";
 pub(crate) const MASK_BYTE: u8 = 0x7f;
 
 /// Whether a value is what a masked bundle has in place of a secret.
-pub(crate) fn is_mask(value: impl AsRef<[u8]>) -> bool {
+pub(crate) fn is_masked_value(value: impl AsRef<[u8]>) -> bool {
     let value = value.as_ref();
     value == REDACTED.as_bytes() || !value.is_empty() && value.iter().all(|byte| *byte == MASK_BYTE)
 }
 
 /// Whether a masked bundle leaves out a config value. Nobody reads a bundle before passing it on, so this includes any
 /// text under a broker key that Kafka does not define.
-pub(crate) fn masks_config(resource: ConfigResourceType, key: &str, value: &str) -> bool {
+pub(crate) fn should_mask_config(resource: ConfigResourceType, key: &str, value: &str) -> bool {
     /// Kafka's authorizer and drafts define these, outside the broker's own list.
     const OTHER_KEYS: [&str; 2] = ["super.users", "client.configs.policy.class.name"];
     let is_known = configs::definition(resource, key).is_some() || OTHER_KEYS.contains(&key);
@@ -49,7 +49,7 @@ pub(crate) fn masks_config(resource: ConfigResourceType, key: &str, value: &str)
 /// Under any key, a value is secret if it contains a password in a URL or option, an Authorization header, or something
 /// that looks like a key or token.
 pub(crate) fn is_secret_config(resource: ConfigResourceType, key: &str, value: &str) -> bool {
-    is_secret_key(resource, key) || values::has_secret(value) || is_mask(value)
+    is_secret_key(resource, key) || values::has_secret(value) || is_masked_value(value)
 }
 
 /// Whether the value of a static config of a broker (RegisterBrokerRecord, StaticConfigs) is secret.

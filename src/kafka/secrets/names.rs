@@ -29,17 +29,17 @@ pub(super) fn is_sensitive(name: &str) -> bool {
     let joined = joined.to_lowercase();
     name.contains(char::REPLACEMENT_CHARACTER)
         || SENSITIVE_SUBSTRINGS.iter().any(|token| joined.contains(token))
-        || tokens(name).any(|token| SENSITIVE_TOKENS.iter().any(|sensitive| token.eq_ignore_ascii_case(sensitive)))
+        || split_name(name).any(|token| SENSITIVE_TOKENS.iter().any(|sensitive| token.eq_ignore_ascii_case(sensitive)))
 }
 
 /// Whether the last of several words is "key": `tls.key`, `accountKey`, not `monkey` or `key`.
 pub(super) fn ends_in_key(name: &str) -> bool {
-    let mut last = tokens(name).filter(|token| !token.is_empty());
+    let mut last = split_name(name).filter(|token| !token.is_empty());
     last.next().is_some() && last.last().is_some_and(|token| token.eq_ignore_ascii_case("key"))
 }
 
 /// The words of a name: `db.userPass` has three.
-fn tokens(name: &str) -> impl Iterator<Item = &str> {
+fn split_name(name: &str) -> impl Iterator<Item = &str> {
     name.split(|c: char| !c.is_alphanumeric()).flat_map(|part| {
         let mut rest = part;
         std::iter::from_fn(move || {

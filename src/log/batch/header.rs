@@ -15,9 +15,9 @@ pub(crate) const HEADER_SIZE: usize = 61;
 /// The first byte that the CRC of magic 2 covers.
 pub(crate) const CRC_START: usize = 21;
 /// The minimum value of the size field for any magic.
-pub(crate) const MIN_SIZE: i32 = 14;
+pub(crate) const MIN_BATCH_SIZE: i32 = 14;
 /// The minimum value of the size field for magic 2.
-pub(crate) const MIN_SIZE_V2: i32 = 49;
+pub(crate) const MIN_BATCH_SIZE_V2: i32 = 49;
 
 /// The attribute of a batch whose records were changed for a masked bundle. Kafka uses only the lower byte.
 pub(crate) const MASKED_ATTRIBUTE: i16 = 0x4000;
@@ -246,7 +246,7 @@ pub(crate) fn total_length(size: i32) -> u32 {
 }
 
 /// Parses the base offset, size and magic, which every format has at the same positions.
-pub(crate) fn parse_prefix(bytes: &[u8]) -> Option<(Offset, i32, i8)> {
+pub(crate) fn parse_offset_size_magic(bytes: &[u8]) -> Option<(Offset, i32, i8)> {
     let mut cursor = Cursor::new(bytes);
     Some((Offset(cursor.i64().ok()?), cursor.i32().ok()?, *bytes.get(MAGIC_POSITION)? as i8))
 }

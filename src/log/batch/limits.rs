@@ -26,7 +26,7 @@ pub(crate) struct DecompressionLimits {
     rejected_count: u32,
 }
 
-/// The compressed bytes that [`LogOptions::max_expanded`] covers: 1 MiB.
+/// The compressed bytes that [`LogOptions::decompression_budget`] covers: 1 MiB.
 const BYTES_IN_INITIAL_BUDGET: u64 = 1 << 20;
 /// Budget added per further compressed byte. Metadata compresses about tenfold, and a 100-byte record costs about 700.
 const BUDGET_PER_BYTE: u64 = 128;
@@ -47,8 +47,8 @@ const MAX_RATIO_AFTER_REJECTIONS: u64 = 64;
 impl DecompressionLimits {
     pub(crate) fn new(storage: &Files, options: &LogOptions) -> Self {
         Self {
-            max_batch_bytes: options.max_batch,
-            lease: Arc::new(storage.lease(options.max_expanded)),
+            max_batch_bytes: options.max_batch_bytes,
+            lease: Arc::new(storage.lease_budget(options.decompression_budget)),
             is_budget_fixed: storage.archive().is_some(),
             is_file_compressed: false,
             compressed_bytes_seen: 0,

@@ -9,15 +9,15 @@ use twox_hash::XxHash32;
 
 const MAGIC: u32 = 0x184d_2204;
 /// Mask for the format version in the descriptor's first byte. The version must be 1.
-const VERSION: u8 = 0b1100_0000;
+const VERSION_MASK: u8 = 0b1100_0000;
 const VERSION_1: u8 = 0b0100_0000;
-const INDEPENDENT: u8 = 0b0010_0000;
+const INDEPENDENT_BLOCKS: u8 = 0b0010_0000;
 const BLOCK_CHECKSUM: u8 = 0b0001_0000;
 const CONTENT_SIZE: u8 = 0b0000_1000;
 /// The reserved bit and the dictionary flag, which Kafka does not support either.
 const RESERVED: u8 = 0b0000_0011;
 /// Set in a block's length if the block is uncompressed.
-const STORED: u32 = 1 << 31;
+const UNCOMPRESSED_BLOCK: u32 = 1 << 31;
 /// Maximum output per input byte, reached by a byte that extends a match length.
 const MAX_EXPANSION_RATIO: usize = 255;
 
@@ -47,10 +47,10 @@ impl<'a> Lz4FrameReader<'a> {
         }
         let start = cursor.position();
         let (flags, size) = (read_u8(&mut cursor)?, read_u8(&mut cursor)?);
-        if flags & VERSION != VERSION_1 || flags & RESERVED != 0 {
+        if flags & VERSION_MASK != VERSION_1 || flags & RESERVED != 0 {
             return Err(invalid_data(format!("an LZ4 frame with the flags {flags:#04x}")));
         }
-        if flags & INDEPENDENT == 0 {
+        if flags & INDEPENDENT_BLOCKS == 0 {
             return Err(invalid_data("dependent LZ4 blocks, which Kafka does not support"));
         }
         let max_block_size = match size {
@@ -80,8 +80,8 @@ impl<'a> Lz4FrameReader<'a> {
     /// Replaces the current block with the next one.
     fn next_block(&mut self) -> io::Result<()> {
         let length = read_u32_le(&mut self.input)?;
-        let is_stored = length & STORED != 0;
-        let length = (length & !STORED) as usize;
+        let is_stored = length & UNCOMPRESSED_BLOCK != 0;
+        let length = (length & !UNCOMPRESSED_BLOCK) as usize;
         self.block_position = 0;
         if length == 0 {
             self.block.clear();

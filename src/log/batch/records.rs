@@ -113,18 +113,18 @@ pub struct RecordError {
 #[non_exhaustive]
 pub enum RecordErrorKind {
     /// A record length that cannot be read, is negative, or goes beyond the batch.
-    Length(CursorError),
+    BadLength(CursorError),
     /// A record whose fields cannot be parsed within its length.
-    Frame(CursorError),
+    BadFrame(CursorError),
     /// Bytes inside a record's length that belong to no field.
-    FrameLeftover(u64),
+    BytesAfterFields(u64),
     /// Fewer records than the header declares.
     TooFew {
         /// The count in the header.
         declared: i32,
     },
     /// Bytes after the last declared record.
-    Leftover(u64),
+    BytesAfterRecords(u64),
     /// A record count below zero.
     NegativeCount(i32),
     /// Records that were not decompressed; the log has a defect that says why.
@@ -135,9 +135,9 @@ impl fmt::Display for RecordError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let index = self.index;
         match self.kind {
-            RecordErrorKind::Length(error) => write!(f, "length of record {index}: {error}"),
-            RecordErrorKind::Frame(error) => write!(f, "record {index}, byte {}: {error}", error.position),
-            RecordErrorKind::FrameLeftover(n) => {
+            RecordErrorKind::BadLength(error) => write!(f, "length of record {index}: {error}"),
+            RecordErrorKind::BadFrame(error) => write!(f, "record {index}, byte {}: {error}", error.position),
+            RecordErrorKind::BytesAfterFields(n) => {
                 let n = counted(n, "byte", "bytes");
                 write!(f, "record {index} has {n} beyond its last field")
             }
@@ -145,7 +145,7 @@ impl fmt::Display for RecordError {
                 let declared = counted(declared, "record", "records");
                 write!(f, "{declared} announced, {index} found")
             }
-            RecordErrorKind::Leftover(n) => {
+            RecordErrorKind::BytesAfterRecords(n) => {
                 let (n, all) = (counted(n, "byte", "bytes"), counted(index, "announced record", "announced records"));
                 write!(f, "{n} after the last of {all}")
             }
@@ -174,7 +174,7 @@ fn short_varint(bytes: &[u8]) -> Option<(u32, &[u8])> {
 /// Fast path for the value of a typical metadata record. It runs millions of times, so it touches only the start of the
 /// frame; the rest was validated when the handle was created.
 #[inline]
-pub(crate) fn typical_value(bytes: &[u8], position: usize) -> Option<&[u8]> {
+pub(crate) fn read_value_fast(bytes: &[u8], position: usize) -> Option<&[u8]> {
     let (body_size, rest) = short_varint(bytes.get(position..)?)?;
     let [_, 0, rest @ ..] = rest.get(..body_size as usize)? else {
         return None;
@@ -220,7 +220,7 @@ impl RecordParser {
         position: usize,
         index: u32,
     ) -> Result<(Record<'a>, usize), RecordError> {
-        match self.read_typical(bytes, position) {
+        match self.read_fast(bytes, position) {
             Some(found) => Ok(found),
             None => self.read_general(bytes, position, index),
         }
@@ -230,7 +230,7 @@ impl RecordParser {
     /// [`Self::read_general`] handles everything else, including errors.
     // Always inlined: callers use only a few fields of each of millions of records.
     #[inline(always)]
-    fn read_typical<'a>(&self, bytes: &'a [u8], position: usize) -> Option<(Record<'a>, usize)> {
+    fn read_fast<'a>(&self, bytes: &'a [u8], position: usize) -> Option<(Record<'a>, usize)> {
         let start = bytes.get(position..)?;
         let (body_size, rest) = short_varint(start)?;
         let body = rest.get(..body_size as usize)?;
@@ -270,20 +270,20 @@ impl RecordParser {
         let start = Position(position as u64);
         let error = |kind, length| RecordError { position: start, index, length, kind };
         let mut cursor = Cursor::at(bytes, position);
-        let size = cursor.varint().map_err(|cause| error(RecordErrorKind::Length(cause), None))?;
+        let size = cursor.varint().map_err(|cause| error(RecordErrorKind::BadLength(cause), None))?;
         let body = usize::try_from(size)
             .map_err(|_| cursor.error(CursorErrorKind::BadLength(i64::from(size))))
             .and_then(|n| cursor.take(n))
-            .map_err(|cause| error(RecordErrorKind::Length(cause), None))?;
+            .map_err(|cause| error(RecordErrorKind::BadLength(cause), None))?;
         let end = cursor.position();
         let length = u32::try_from(end.saturating_sub(position)).unwrap_or(u32::MAX);
         // Keep positions relative to the whole buffer.
         let mut cursor = Cursor::at(bytes.get(..end).unwrap_or_default(), end.saturating_sub(body.len()));
         self.read_body(&mut cursor, start, length)
-            .map_err(|cause| error(RecordErrorKind::Frame(cause), Some(length)))
+            .map_err(|cause| error(RecordErrorKind::BadFrame(cause), Some(length)))
             .and_then(|record| match cursor.remaining() {
                 0 => Ok((record, end)),
-                n => Err(error(RecordErrorKind::FrameLeftover(n as u64), Some(length))),
+                n => Err(error(RecordErrorKind::BytesAfterFields(n as u64), Some(length))),
             })
     }
 
@@ -339,18 +339,18 @@ pub struct Records<'a> {
     index: u32,
     count: i32,
     is_done: bool,
-    is_unavailable: bool,
+    is_undecodable: bool,
 }
 
 impl<'a> Records<'a> {
     /// The records in `bytes` from `position` to their end.
     pub(crate) fn new(parser: RecordParser, bytes: &'a [u8], position: usize, count: i32) -> Self {
-        Self { parser, bytes, position, index: 0, count, is_done: false, is_unavailable: false }
+        Self { parser, bytes, position, index: 0, count, is_done: false, is_undecodable: false }
     }
 
     /// Yields one error and no records.
-    pub(crate) fn unavailable(parser: RecordParser, position: usize) -> Self {
-        Self { parser, bytes: &[], position, index: 0, count: 0, is_done: false, is_unavailable: true }
+    pub(crate) fn undecodable(parser: RecordParser, position: usize) -> Self {
+        Self { parser, bytes: &[], position, index: 0, count: 0, is_done: false, is_undecodable: true }
     }
 
     /// Resumes at record number `index`, which starts at position `position`.
@@ -370,14 +370,14 @@ impl<'a> Records<'a> {
 
     /// Peeks at the next record if it is a typical metadata record.
     #[inline(always)]
-    pub(crate) fn peek_typical(&self) -> Option<Record<'a>> {
+    pub(crate) fn peek_fast(&self) -> Option<Record<'a>> {
         if self.is_done || i64::from(self.index) >= i64::from(self.count) {
             return None;
         }
-        Some(self.parser.read_typical(self.bytes, self.position)?.0)
+        Some(self.parser.read_fast(self.bytes, self.position)?.0)
     }
 
-    /// Moves past the record that [`Self::peek_typical`] gave.
+    /// Moves past the record that [`Self::peek_fast`] gave.
     #[inline(always)]
     pub(crate) fn skip_record(&mut self, record: &Record<'_>) {
         self.index = self.index.saturating_add(1);
@@ -388,14 +388,14 @@ impl<'a> Records<'a> {
     fn finish(&mut self) -> Option<RecordError> {
         self.is_done = true;
         let remaining = self.bytes.len().saturating_sub(self.position) as u64;
-        let kind = if self.is_unavailable {
+        let kind = if self.is_undecodable {
             RecordErrorKind::NotDecompressed
         } else if self.count < 0 {
             RecordErrorKind::NegativeCount(self.count)
         } else if i64::from(self.index) < i64::from(self.count) {
             RecordErrorKind::TooFew { declared: self.count }
         } else if remaining > 0 {
-            RecordErrorKind::Leftover(remaining)
+            RecordErrorKind::BytesAfterRecords(remaining)
         } else {
             return None;
         };
@@ -408,7 +408,7 @@ impl<'a> Iterator for Records<'a> {
 
     #[inline(always)]
     fn next(&mut self) -> Option<Self::Item> {
-        if let Some(record) = self.peek_typical() {
+        if let Some(record) = self.peek_fast() {
             self.skip_record(&record);
             return Some(Ok(record));
         }

@@ -1,7 +1,8 @@
 //! Splits a file into batches and a tail by following the batch lengths, and checks the CRCs.
 
 use super::header::{
-    BatchHeader, Codec, HEADER_SIZE, MIN_SIZE, MIN_SIZE_V2, has_valid_crc, parse_prefix, total_length,
+    BatchHeader, Codec, HEADER_SIZE, MIN_BATCH_SIZE, MIN_BATCH_SIZE_V2, has_valid_crc, parse_offset_size_magic,
+    total_length,
 };
 use super::limits::DecompressionLimits;
 use super::records::{RecordParser, Records};
@@ -38,7 +39,7 @@ pub(crate) struct ScannedFile {
     pub(crate) size: u64,
     pub(crate) entries: Vec<BatchEntry>,
     /// Where the tail begins.
-    pub(crate) scanned_to: Position,
+    pub(crate) tail_start: Position,
     pub(crate) tail: Tail,
     /// The first intact batches in the tail, once it has been searched.
     pub(crate) salvageable: Vec<SalvageableBatch>,
@@ -47,7 +48,7 @@ pub(crate) struct ScannedFile {
     /// The defects of single batches.
     pub(crate) defects: Defects,
     /// The timestamp in its snapshot header, if it has one.
-    pub(crate) header_time: Option<Timestamp>,
+    pub(crate) last_contained_time: Option<Timestamp>,
     /// Whether its last batch ends with a snapshot footer. A tail does not invalidate it.
     pub(crate) has_footer: bool,
 }
@@ -66,21 +67,21 @@ impl ScannedFile {
         let bytes = source.bytes(buffer);
         let mut file = Self {
             path: path.into(),
-            kind: FileKind::Segment { base: Offset(0) },
+            kind: FileKind::Segment { base_offset: Offset(0) },
             source: Arc::clone(source),
             buffer,
             size: bytes.len() as u64,
             entries: Vec::new(),
-            scanned_to: from,
+            tail_start: from,
             tail: Tail::None,
             salvageable: Vec::new(),
             salvageable_count: 0,
             defects: Defects::default(),
-            header_time: None,
+            last_contained_time: None,
             has_footer: false,
         };
         file.tail = loop {
-            let rest = slice(bytes, file.scanned_to.0, file.size);
+            let rest = slice(bytes, file.tail_start.0, file.size);
             let (header, batch) = match next_batch(rest, buffer, file.entries.last().or(previous)) {
                 Ok(found) => found,
                 Err(tail) => break tail,
@@ -89,11 +90,11 @@ impl ScannedFile {
                 file.report_over_budget(header.base_offset, rest.len() as u64);
                 break Tail::None;
             }
-            file.scanned_to = file.add_batch(&header, batch, file.scanned_to, 0, limits);
+            file.tail_start = file.add_batch(&header, batch, file.tail_start, 0, limits);
         };
         let base = file.entries.first().map_or(Offset(0), |first| first.base_offset);
-        file.kind = FileKind::from_name(&file_name(path)).unwrap_or(FileKind::Segment { base });
-        file.header_time = file.find_header_time();
+        file.kind = FileKind::from_name(&file_name(path)).unwrap_or(FileKind::Segment { base_offset: base });
+        file.last_contained_time = file.find_header_time();
         file.has_footer = file.ends_with_footer();
         file
     }
@@ -125,11 +126,11 @@ impl ScannedFile {
         let is_valid = computed == header.crc;
         entry.flags |= flags | if is_valid { BatchEntry::VALID_CRC } else { 0 };
         if magic != 2 {
-            entry.flags |= BatchEntry::OTHER_MAGIC;
+            entry.flags |= BatchEntry::UNSUPPORTED_MAGIC;
             let defect =
                 defect(Code::UnsupportedMagic, format!("a batch of magic {magic}; metadata logs have 2"), batch);
             let kafka = if is_valid { "its Raft reader stops here" } else { KAFKA_TRUNCATES };
-            self.defects.push(defect.values(2, magic).kafka(kafka));
+            self.defects.push(defect.expected_found(2, magic).kafka_behavior(kafka));
         } else if !is_valid {
             let subject = if first == last {
                 format!("with offset {first}")
@@ -140,7 +141,7 @@ impl ScannedFile {
                 format!("at offset {first}")
             };
             let defect = defect(Code::CrcMismatch, format!("the batch {subject} is damaged: its CRC is wrong"), batch);
-            self.defects.push(defect.values(computed, header.crc).kafka(KAFKA_TRUNCATES));
+            self.defects.push(defect.expected_found(computed, header.crc).kafka_behavior(KAFKA_TRUNCATES));
         }
         if magic == 2 && header.codec() != Codec::None {
             let records = batch.get(HEADER_SIZE..).unwrap_or_default();
@@ -156,21 +157,21 @@ impl ScannedFile {
                     let kafka = if is_our_limit { "has no such limit" } else { "its Raft reader stops at this batch" };
                     // A bad CRC is already reported.
                     if is_valid {
-                        self.defects.push(defect(code, message, records).kafka(kafka));
+                        self.defects.push(defect(code, message, records).kafka_behavior(kafka));
                     }
                 }
             }
         }
         self.entries.push(entry);
-        entry.end()
+        entry.end_position()
     }
 
     fn report_over_budget(&mut self, offset: Offset, bytes: u64) {
         let message = format!(
             "the last {bytes} bytes are not read: the archive exceeds the memory limit; unpack it and open the directory"
         );
-        let defect = Defect::new(Code::BatchTooLarge, Location::new(&self.path, self.scanned_to, offset), message);
-        self.defects.push(defect.lost(DataLoss::from_bytes(bytes)).kafka("has no such limit"));
+        let defect = Defect::new(Code::BatchTooLarge, Location::new(&self.path, self.tail_start, offset), message);
+        self.defects.push(defect.lost(DataLoss::from_bytes(bytes)).kafka_behavior("has no such limit"));
     }
 
     fn find_header_time(&self) -> Option<Timestamp> {
@@ -192,7 +193,7 @@ impl ScannedFile {
     }
 
     pub(crate) fn tail_bytes(&self) -> &[u8] {
-        slice(self.bytes(), self.scanned_to.0, self.size)
+        slice(self.bytes(), self.tail_start.0, self.size)
     }
 
     pub(crate) fn records(&self, entry: &BatchEntry) -> Option<Records<'_>> {
@@ -200,23 +201,23 @@ impl ScannedFile {
     }
 
     /// The batches that the trust mode allows to apply.
-    pub(crate) fn applicable(&self) -> impl DoubleEndedIterator<Item = &BatchEntry> {
+    pub(crate) fn applicable_entries(&self) -> impl DoubleEndedIterator<Item = &BatchEntry> {
         self.entries.iter().filter(|entry| entry.is_applicable())
     }
 
     /// The headers of the applicable batches of several files.
-    pub(crate) fn headers(files: &[Self]) -> impl DoubleEndedIterator<Item = BatchHeader> {
-        files.iter().flat_map(|file| file.applicable().filter_map(|entry| entry.header(file.bytes())))
+    pub(crate) fn applicable_headers(files: &[Self]) -> impl DoubleEndedIterator<Item = BatchHeader> {
+        files.iter().flat_map(|file| file.applicable_entries().filter_map(|entry| entry.header(file.bytes())))
     }
 
     /// Whether it has a metadata batch that may be applied.
-    pub(crate) fn has_data(&self) -> bool {
-        self.applicable().any(|entry| !entry.has_flag(BatchEntry::CONTROL))
+    pub(crate) fn has_data_batches(&self) -> bool {
+        self.applicable_entries().any(|entry| !entry.has_flag(BatchEntry::CONTROL))
     }
 
     /// Whether all its bytes are readable batches.
     pub(crate) fn is_intact(&self) -> bool {
-        self.tail == Tail::None && self.entries.iter().all(BatchEntry::is_readable)
+        self.tail == Tail::None && self.entries.iter().all(BatchEntry::is_readable_by_kafka)
     }
 
     /// The location of the file as a whole.
@@ -235,12 +236,12 @@ fn next_batch<'a>(
     buffer: BufferId,
     previous: Option<&BatchEntry>,
 ) -> Result<(BatchHeader, &'a [u8]), Tail> {
-    let prefix = parse_prefix(rest);
-    if prefix.is_none_or(|(_, size, _)| size < MIN_SIZE) && rest.iter().all(|byte| *byte == 0) {
+    let prefix = parse_offset_size_magic(rest);
+    if prefix.is_none_or(|(_, size, _)| size < MIN_BATCH_SIZE) && rest.iter().all(|byte| *byte == 0) {
         return Err(if rest.is_empty() { Tail::None } else { Tail::Zeros });
     }
     let (offset, size, magic) = prefix.ok_or(Tail::Truncated)?;
-    if size < MIN_SIZE || (magic >= 2 && size < MIN_SIZE_V2) {
+    if size < MIN_BATCH_SIZE || (magic >= 2 && size < MIN_BATCH_SIZE_V2) {
         return Err(Tail::Garbage(format!("batch size {size}")));
     }
     let length = total_length(size);
@@ -265,8 +266,8 @@ fn next_batch<'a>(
 
 fn is_batch_or_end(bytes: &[u8]) -> bool {
     let is_plausible =
-        |(offset, size, magic): (Offset, i32, i8)| offset.0 >= 0 && size >= MIN_SIZE && (0..=2).contains(&magic);
-    bytes.is_empty() || parse_prefix(bytes).is_some_and(is_plausible)
+        |(offset, size, magic): (Offset, i32, i8)| offset.0 >= 0 && size >= MIN_BATCH_SIZE && (0..=2).contains(&magic);
+    bytes.is_empty() || parse_offset_size_magic(bytes).is_some_and(is_plausible)
 }
 
 /// The header and records of the uncompressed batch at the start of `bytes`, regardless of its declared length.
@@ -303,11 +304,11 @@ fn measure_records(batch: &[u8], buffer: BufferId) -> (u64, u64) {
 ///
 /// A partial last batch is held back; bytes that cannot be a batch are damage and are not. A complete last batch with a
 /// bad CRC may still be in flight, so it is held back once, which `pending_bad_crc` tracks.
-pub(crate) fn ready_length(bytes: &[u8], from: Position, pending_bad_crc: &mut Option<Position>) -> usize {
+pub(crate) fn scannable_length(bytes: &[u8], from: Position, pending_bad_crc: &mut Option<Position>) -> usize {
     let mut rest = bytes;
     let ready = |rest: &[u8]| bytes.len().saturating_sub(rest.len());
-    while let Some((offset, size, magic)) = parse_prefix(rest) {
-        if offset.0 < 0 || size < MIN_SIZE_V2 || magic != 2 {
+    while let Some((offset, size, magic)) = parse_offset_size_magic(rest) {
+        if offset.0 < 0 || size < MIN_BATCH_SIZE_V2 || magic != 2 {
             if rest.iter().all(|byte| *byte == 0) {
                 break;
             }

@@ -15,7 +15,7 @@ use std::sync::Arc;
 pub(crate) struct BatchEntry {
     pub(crate) base_offset: Offset,
     pub(crate) position: Position,
-    pub(crate) file: u32,
+    pub(crate) file_index: u32,
     pub(crate) length: u32,
     pub(crate) last_offset_delta: i32,
     pub(crate) epoch: Epoch,
@@ -33,7 +33,7 @@ impl BatchEntry {
     /// Compressed, and could not be decompressed.
     pub(crate) const UNDECODABLE: u8 = 8;
     /// A magic other than 2.
-    pub(crate) const OTHER_MAGIC: u8 = 16;
+    pub(crate) const UNSUPPORTED_MAGIC: u8 = 16;
     /// The trust mode allows its records to be applied.
     pub(crate) const APPLICABLE: u8 = 32;
     /// Salvaged from the tail, not reached through trusted lengths.
@@ -45,7 +45,7 @@ impl BatchEntry {
     pub(crate) fn new(header: &BatchHeader, record_buffer: BufferId, position: Position) -> Self {
         let &BatchHeader { base_offset, length, last_offset_delta, epoch, .. } = header;
         let flags = if header.is_control() { Self::CONTROL } else { 0 };
-        Self { base_offset, position, file: 0, length, last_offset_delta, epoch, record_buffer, flags }
+        Self { base_offset, position, file_index: 0, length, last_offset_delta, epoch, record_buffer, flags }
     }
 
     /// Whether any of these flags is set.
@@ -54,11 +54,11 @@ impl BatchEntry {
     }
 
     pub(crate) fn is_trusted(&self) -> bool {
-        self.has_flag(Self::VALID_CRC) && !self.has_flag(Self::OTHER_MAGIC)
+        self.has_flag(Self::VALID_CRC) && !self.has_flag(Self::UNSUPPORTED_MAGIC)
     }
 
     /// Whether Kafka's Raft reader accepts it. Other magics and bad compression pass recovery, but stop the reader.
-    pub(crate) fn is_readable(&self) -> bool {
+    pub(crate) fn is_readable_by_kafka(&self) -> bool {
         self.is_trusted() && !self.has_flag(Self::UNDECODABLE)
     }
 
@@ -75,12 +75,12 @@ impl BatchEntry {
         self.last_offset().plus(1)
     }
 
-    pub(crate) fn end(&self) -> Position {
+    pub(crate) fn end_position(&self) -> Position {
         Position(self.position.0.saturating_add(u64::from(self.length)))
     }
 
     pub(crate) fn header(&self, file: &[u8]) -> Option<BatchHeader> {
-        BatchHeader::parse_any_magic(slice(file, self.position.0, self.end().0)).ok()
+        BatchHeader::parse_any_magic(slice(file, self.position.0, self.end_position().0)).ok()
     }
 
     /// Returns the record buffer up to the end of the batch, and the position of the first record.
@@ -90,7 +90,7 @@ impl BatchEntry {
             return (bytes, 0);
         }
         let start = self.position.0.saturating_add(HEADER_SIZE as u64);
-        (slice(bytes, 0, self.end().0), usize::try_from(start).unwrap_or(usize::MAX))
+        (slice(bytes, 0, self.end_position().0), usize::try_from(start).unwrap_or(usize::MAX))
     }
 
     /// Iterates over the records of the batch that has this header.
@@ -98,7 +98,7 @@ impl BatchEntry {
         let parser = RecordParser::new(header, self.record_buffer);
         let (bytes, start) = self.record_bytes(source);
         if self.has_flag(Self::UNDECODABLE) || header.magic < 2 {
-            return Records::unavailable(parser, start);
+            return Records::undecodable(parser, start);
         }
         Records::new(parser, bytes, start, header.count)
     }
@@ -146,7 +146,7 @@ impl<'a> Batch<'a> {
 
     /// Its bytes as they are in the file.
     pub fn bytes(&self) -> &'a [u8] {
-        slice(self.log.source.bytes(self.file.buffer), self.entry.position.0, self.entry.end().0)
+        slice(self.log.source.bytes(self.file.buffer), self.entry.position.0, self.entry.end_position().0)
     }
 
     /// Recomputes the CRC.
@@ -165,7 +165,7 @@ impl<'a> Batch<'a> {
     }
 
     /// Whether its records may be applied: by default when it is trusted, see
-    /// [`Trust`](crate::log::Trust).
+    /// [`TrustMode`](crate::log::TrustMode).
     pub fn is_applicable(&self) -> bool {
         self.entry.is_applicable()
     }
@@ -219,9 +219,9 @@ impl<'a> Batch<'a> {
         let position = if self.is_decompressed() { self.entry.position } else { record.reference().position() };
         let (offset, epoch, time) = if in_snapshot {
             (
-                kind.end().map_or(Offset(-1), |end| end.plus(-1)),
+                kind.snapshot_end().map_or(Offset(-1), |end| end.plus(-1)),
                 kind.epoch().unwrap_or(self.header.epoch),
-                self.file.header_time.unwrap_or(record.timestamp()),
+                self.file.last_contained_time.unwrap_or(record.timestamp()),
             )
         } else {
             (record.offset(), self.header.epoch, record.timestamp())

@@ -37,7 +37,7 @@ struct ContinuityChecker<'a> {
     /// The inferred offset ranges of untrusted batches, by file and position.
     inferred_ranges: BTreeMap<(&'a Path, Position), (Offset, Offset)>,
     /// Files whose first batch has a wrong base offset.
-    misnumbered: BTreeSet<&'a Path>,
+    misnumbered_files: BTreeSet<&'a Path>,
 }
 
 /// A batch at an unexpected offset.
@@ -69,9 +69,10 @@ pub(crate) fn check_continuity<'a>(
             checker.check_batch((file, entry), defects);
         }
         let has_no_gap = checker.pending_gap.is_none();
-        let is_contiguous = has_no_gap && checker.next_offset.is_some() && checker.next_offset == file.kind.base();
+        let is_contiguous =
+            has_no_gap && checker.next_offset.is_some() && checker.next_offset == file.kind.base_offset();
         if has_no_gap && file.entries.is_empty() {
-            checker.next_offset = checker.next_offset.or(file.kind.base());
+            checker.next_offset = checker.next_offset.or(file.kind.base_offset());
         }
         let is_last = index + 1 == files.len();
         match tail_defect(file, is_last, checker.next_offset) {
@@ -94,9 +95,9 @@ pub(crate) fn check_continuity<'a>(
         defects.push(defect);
     }
     if !checker.inferred_ranges.is_empty() {
-        defects.edit(|defect| checker.correct_lost_range(defect));
+        defects.update_each(|defect| checker.correct_lost_range(defect));
     }
-    checker.misnumbered
+    checker.misnumbered_files
 }
 
 /// What Kafka does with a batch that is before its segment's base offset or too far past it.
@@ -143,14 +144,14 @@ impl<'a> ContinuityChecker<'a> {
         }
         self.next_offset = Some(entry.base_offset);
         if before.position == Position(0) {
-            self.misnumbered.insert(&file.path);
+            self.misnumbered_files.insert(&file.path);
         }
         let found = before.base_offset;
         let summary = format!("the batch has base offset {found}, but its neighbors imply {expected_offset}");
-        let defect =
-            Defect::new(Code::MisnumberedBatch, file.batch_location(before), summary).values(expected_offset, found);
+        let defect = Defect::new(Code::MisnumberedBatch, file.batch_location(before), summary)
+            .expected_found(expected_offset, found);
         defects.push(if file.kind.can_hold_offset(before.last_offset()) {
-            defect.kafka("opens the log without an error, and reads these records at the wrong offsets")
+            defect.kafka_behavior("opens the log without an error, and reads these records at the wrong offsets")
         } else {
             defect.startup_effect(StartupEffect::Refuses, REFUSES_DISTANT_OFFSET)
         });
@@ -187,7 +188,7 @@ impl<'a> ContinuityChecker<'a> {
         let Some(next) = self.next_offset else {
             // Only the file name gives an expected offset, and a name mismatch is reported separately.
             let is_first = entry.position == Position(0) && self.pending_gap.is_none();
-            let expected_offset = file.kind.base().filter(|named| is_first && *named != base)?;
+            let expected_offset = file.kind.base_offset().filter(|named| is_first && *named != base)?;
             return Some(MisplacedBatch { batch, expected_offset, defect: None });
         };
         if let Some(gap) = &mut self.pending_gap {
@@ -210,19 +211,19 @@ impl<'a> ContinuityChecker<'a> {
                 let action = if fits_segment { "opens the log without an error" } else { "begins a new segment here" };
                 Defect::new(Code::OffsetGap, file.batch_location(entry), missing)
                     .lost(DataLoss::from_offsets(next..base))
-                    .kafka(format!("{action} and continues after the missing records"))
+                    .kafka_behavior(format!("{action} and continues after the missing records"))
             }
             Ordering::Less => {
                 let message = format!("the batch begins at offset {base}, but {next} was expected");
                 let defect = Defect::new(Code::OffsetOverlap, file.batch_location(entry), message);
                 if fits_segment {
-                    defect.kafka("opens the log without an error and reads these offsets again")
+                    defect.kafka_behavior("opens the log without an error and reads these offsets again")
                 } else {
                     defect.startup_effect(StartupEffect::Refuses, REFUSES_DISTANT_OFFSET)
                 }
             }
         };
-        Some(MisplacedBatch { batch, expected_offset: next, defect: Some(defect.values(next, base)) })
+        Some(MisplacedBatch { batch, expected_offset: next, defect: Some(defect.expected_found(next, base)) })
     }
 
     /// Reports a decreasing epoch. If it rose for just one batch, that batch is blamed.
@@ -247,14 +248,14 @@ impl<'a> ContinuityChecker<'a> {
                 let message = format!("a batch of epoch {last} between others of epoch {epoch}");
                 let kafka_behavior = format!("opens the log without an error, and treats {last} as its last epoch");
                 Defect::new(Code::EpochDecreases, file.batch_location(outlier), message)
-                    .values(epoch, last)
-                    .kafka(kafka_behavior)
+                    .expected_found(epoch, last)
+                    .kafka_behavior(kafka_behavior)
             }
             None => {
                 let message = format!("epoch {epoch} after epoch {last}");
                 Defect::new(Code::EpochDecreases, file.batch_location(entry), message)
-                    .values(format!("at least {last}"), epoch)
-                    .kafka("opens the log without an error")
+                    .expected_found(format!("at least {last}"), epoch)
+                    .kafka_behavior("opens the log without an error")
             }
         };
         defects.push(defect);

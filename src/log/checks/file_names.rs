@@ -40,9 +40,9 @@ fn check_file_name(storage: &Files, path: &Path) -> Option<Defect> {
     let Some(correct_name) = correct_name else {
         let message = format!("{name} is not named after its offset, as Kafka requires");
         let segment = name.ends_with(".log").then(|| identify_misnamed_segment(storage, path)).flatten();
-        let defect = Defect::new(Code::MisnamedFile, Location::file(path), message).kafka("refuses to start");
+        let defect = Defect::new(Code::MisnamedFile, Location::file(path), message).kafka_behavior("refuses to start");
         return Some(match segment {
-            Some((_, correct_name)) => defect.misnamed(path, &correct_name),
+            Some((_, correct_name)) => defect.suggest_rename(path, &correct_name),
             None => defect,
         });
     };
@@ -51,8 +51,8 @@ fn check_file_name(storage: &Files, path: &Path) -> Option<Defect> {
         let message = format!("{name} should be named {correct_name}, so Kafka does not find it");
         Defect::new(Code::MisnamedFile, Location::file(path), message)
             .severity(Severity::Warning)
-            .kafka("starts without its records")
-            .misnamed(path, &correct_name)
+            .kafka_behavior("starts without its records")
+            .suggest_rename(path, &correct_name)
     })
 }
 
@@ -90,7 +90,11 @@ fn check_dir_name(storage: &Files, dir: &Path) -> Option<Defect> {
     }
     let message = format!("the metadata directory is named {}, but Kafka looks for {METADATA_DIR}", name.display());
     let kafka = "refuses to start as a broker, and as a controller begins an empty log";
-    Some(Defect::new(Code::MisnamedFile, Location::file(dir), message).kafka(kafka).misnamed(dir, METADATA_DIR))
+    Some(
+        Defect::new(Code::MisnamedFile, Location::file(dir), message)
+            .kafka_behavior(kafka)
+            .suggest_rename(dir, METADATA_DIR),
+    )
 }
 
 /// Reports `.swap` segments that Kafka will swap in at start.
@@ -134,6 +138,6 @@ pub(crate) fn check_missing_meta_properties(storage: &Files, dir: &Path) -> Opti
     let message = format!("the log directory has no meta.properties, but it has {found}");
     Some(
         Defect::new(Code::NoIdentity, Location::file(log_dir.join("meta.properties")), message)
-            .kafka("refuses to start"),
+            .kafka_behavior("refuses to start"),
     )
 }

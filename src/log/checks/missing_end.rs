@@ -21,11 +21,14 @@ fn find_latest<'a>(paths: &'a [PathBuf], extensions: &[&str]) -> Option<(Offset,
 /// Reports evidence that the log once extended further. `paths` are the files of its directory.
 pub(crate) fn check_log_end(log: &Log, paths: &[PathBuf]) -> Option<Defect> {
     let (dir, segments, side_files) = (log.dir()?, log.segments(), log.side_files());
-    let bases = || segments.iter().filter_map(|file| file.kind.base());
+    let bases = || segments.iter().filter_map(|file| file.kind.base_offset());
     let batch_ends =
-        segments.iter().filter_map(|file| Some(log.entries.range(file.batches()).next_back()?.next_offset()));
-    let end =
-        bases().chain(batch_ends).chain(log.snapshot().and_then(|file| file.kind.end())).max().unwrap_or_default();
+        segments.iter().filter_map(|file| Some(log.batch_entries.range(file.batch_range()).next_back()?.next_offset()));
+    let end = bases()
+        .chain(batch_ends)
+        .chain(log.snapshot().and_then(|file| file.kind.snapshot_end()))
+        .max()
+        .unwrap_or_default();
     let is_log_missing = end == Offset(0);
     let (missing, kafka) = if is_log_missing {
         let kafka = "silently starts an empty cluster, and treats all topic partitions as strays";
@@ -63,13 +66,13 @@ pub(crate) fn check_log_end(log: &Log, paths: &[PathBuf]) -> Option<Defect> {
         _ => return None,
     };
 
-    let mut defect = Defect::new(Code::MissingEnd, Location::file(file), message).kafka(kafka);
+    let mut defect = Defect::new(Code::MissingEnd, Location::file(file), message).kafka_behavior(kafka);
     defect.lost = former_end.map(|(former_end, _)| DataLoss::from_offsets(end..former_end));
     if defect.lost.is_none() && !is_log_missing {
         defect.severity = Severity::Warning;
     }
     Some(match find_misnamed_continuation(log.storage(), paths, end) {
-        Some((path, correct_name)) => defect.misnamed(path, &correct_name),
+        Some((path, correct_name)) => defect.suggest_rename(path, &correct_name),
         None => defect,
     })
 }

@@ -10,7 +10,7 @@ impl Log {
     /// Checks the frames of all records.
     pub fn check_records(&self) -> Defects {
         // Such batches cannot be fully parsed, and are already reported.
-        let reported = BatchEntry::OTHER_MAGIC | BatchEntry::UNDECODABLE | BatchEntry::TRUNCATED;
+        let reported = BatchEntry::UNSUPPORTED_MAGIC | BatchEntry::UNDECODABLE | BatchEntry::TRUNCATED;
         let mut defects = Defects::default();
         for batch in self.batches().filter(|batch| !batch.entry.has_flag(reported)) {
             for (index, record) in (0..).zip(batch.records()) {
@@ -32,30 +32,32 @@ impl Batch<'_> {
         (self.header.count == 0 && self.bytes().len() == HEADER_SIZE).then(|| {
             Defect::new(Code::RecordCountMismatch, self.location(), "a batch without records")
                 .lost(DataLoss { records: Some(0), ..DataLoss::default() })
-                .kafka("its Raft reader stops at this batch")
+                .kafka_behavior("its Raft reader stops at this batch")
         })
     }
 
     /// Converts an error of [`Batch::records`] to a defect.
     pub(crate) fn record_error_defect(&self, error: &RecordError) -> Defect {
-        use RecordErrorKind::{Frame, FrameLeftover, Leftover, Length, NegativeCount, NotDecompressed, TooFew};
+        use RecordErrorKind::{
+            BadFrame, BadLength, BytesAfterFields, BytesAfterRecords, NegativeCount, NotDecompressed, TooFew,
+        };
         let unread = u64::try_from(i64::from(self.header.count) - i64::from(error.index)).ok();
         let (length, index) = (error.length.map(u64::from), error.index);
         let (code, index, records, bytes) = match error.kind {
-            Length(_) => (Code::BadRecordFrame, index, unread, length),
-            Frame(_) | FrameLeftover(_) => (Code::BadRecordFrame, index, Some(1), length),
+            BadLength(_) => (Code::BadRecordFrame, index, unread, length),
+            BadFrame(_) | BytesAfterFields(_) => (Code::BadRecordFrame, index, Some(1), length),
             TooFew { .. } | NegativeCount(_) => (Code::RecordCountMismatch, index, unread, length),
-            Leftover(bytes) => (Code::RecordCountMismatch, 0, None, Some(bytes)),
+            BytesAfterRecords(bytes) => (Code::RecordCountMismatch, 0, None, Some(bytes)),
             NotDecompressed => (Code::BadCompression, index, unread, length),
         };
         let position = if self.is_decompressed() { self.position() } else { error.position };
         let location = Location::new(&self.file.path, position, self.header.base_offset.plus(index.into()));
         let defect = Defect::new(code, location, format!("in the batch at byte {}: {error}", self.position()));
         // Kafka: RecordsIterator reads the declared number of records, and requires at least one.
-        if matches!(error.kind, Leftover(_)) && error.index > 0 {
-            return defect.kafka("reads only the declared number of records");
+        if matches!(error.kind, BytesAfterRecords(_)) && error.index > 0 {
+            return defect.kafka_behavior("reads only the declared number of records");
         }
-        defect.lost(DataLoss { records, offsets: None, bytes }).kafka("its Raft reader stops at this batch")
+        defect.lost(DataLoss { records, offsets: None, bytes }).kafka_behavior("its Raft reader stops at this batch")
     }
 
     /// Checks the offset delta and form of the batch's `index`th record.
@@ -64,7 +66,8 @@ impl Batch<'_> {
         if i64::from(delta) != index {
             let message = format!("record {index} of the batch has offset delta {delta}");
             let defect = Defect::new(Code::BadRecordFrame, self.record_location(record), message);
-            defects.push(defect.values(index, delta).kafka("counts the records and ignores the delta"));
+            defects
+                .push(defect.expected_found(index, delta).kafka_behavior("counts the records and ignores the delta"));
         }
         // Kafka: RecordsIterator. The decoder reports a data record without a value.
         let form = match (self.header.is_control(), record.key(), record.value()) {
@@ -77,7 +80,7 @@ impl Batch<'_> {
         };
         let defect =
             Defect::new(Code::UnexpectedRecordForm, self.record_location(record), format!("a record with {form}"));
-        defects.push(defect.kafka("its Raft reader stops here"));
+        defects.push(defect.kafka_behavior("its Raft reader stops here"));
     }
 
     /// Checks that the header's offset range matches its record count. They differ only in compacted topics.
@@ -86,7 +89,11 @@ impl Batch<'_> {
         if span != i64::from(count) {
             let message = format!("{count} records declared for {span} offsets");
             let defect = Defect::new(Code::RecordCountMismatch, self.location(), message);
-            defects.push(defect.values(span, count).kafka("opens the log without an error, and uses the header"));
+            defects.push(
+                defect
+                    .expected_found(span, count)
+                    .kafka_behavior("opens the log without an error, and uses the header"),
+            );
         }
     }
 }

@@ -11,18 +11,18 @@ use crate::log::file::{file_name, segment_name};
 pub(crate) fn check_segments(segments: &[ScannedFile], defects: &mut Defects) {
     let misnumbered = check_continuity(None, segments, defects);
     for file in segments.iter().filter(|file| !misnumbered.contains(&*file.path)) {
-        let named = file.kind.base().zip(file.entries.first());
+        let named = file.kind.base_offset().zip(file.entries.first());
         let Some((base, first)) = named.filter(|(base, first)| first.base_offset != *base) else { continue };
         let message = format!("the segment is named {base} but begins at offset {}", first.base_offset);
-        let defect =
-            Defect::new(Code::NameMismatch, file.batch_location(first), message).values(base, first.base_offset);
+        let defect = Defect::new(Code::NameMismatch, file.batch_location(first), message)
+            .expected_found(base, first.base_offset);
         defects.push(if file.kind.can_hold_offset(first.last_offset()) {
-            defect.kafka("opens the log without an error, and uses the name")
+            defect.kafka_behavior("opens the log without an error, and uses the name")
         } else {
             // Kafka: LogLoader.splitOverflowedSegment, which metadata logs do not allow.
-            let is_taken = segments.iter().any(|other| other.kind.base() == Some(first.base_offset));
+            let is_taken = segments.iter().any(|other| other.kind.base_offset() == Some(first.base_offset));
             let defect = defect.startup_effect(StartupEffect::Refuses, REFUSES_DISTANT_OFFSET);
-            if is_taken { defect } else { defect.misnamed(&file.path, &segment_name(first.base_offset)) }
+            if is_taken { defect } else { defect.suggest_rename(&file.path, &segment_name(first.base_offset)) }
         });
     }
 }
@@ -32,7 +32,7 @@ pub(crate) fn check_segments(segments: &[ScannedFile], defects: &mut Defects) {
 pub(crate) fn check_empty_last_segment(snapshot_end: Option<Offset>, segments: &[ScannedFile]) -> Option<Defect> {
     let file = segments.last().filter(|file| file.entries.is_empty())?;
     let (last_file, last) = segments.iter().rev().find_map(|file| Some((file, file.entries.last()?)))?;
-    let (name, base, end) = (file_name(&file.path), file.kind.base()?, last.next_offset());
+    let (name, base, end) = (file_name(&file.path), file.kind.base_offset()?, last.next_offset());
     let known_end = snapshot_end.map_or(end, |snapshot_end| snapshot_end.max(end));
     if base > known_end {
         let message = format!(
@@ -53,7 +53,7 @@ pub(crate) fn check_empty_last_segment(snapshot_end: Option<Offset>, segments: &
         );
         Defect::new(Code::OffsetOverlap, file.location(), message)
             .conflicts_with(last_file.batch_location(last), "last batch of the log")
-            .kafka(format!("reuses the offsets from {base} for new records"))
+            .kafka_behavior(format!("reuses the offsets from {base} for new records"))
     })
 }
 
@@ -61,7 +61,7 @@ pub(crate) fn check_empty_last_segment(snapshot_end: Option<Offset>, segments: &
 /// only have been left out.
 pub(crate) fn check_log_start(first: &ScannedFile, snapshot_end: Option<Offset>, is_full_dir: bool) -> Option<Defect> {
     let from = snapshot_end.unwrap_or_default();
-    let start = first.kind.base().filter(|start| *start > from)?;
+    let start = first.kind.base_offset().filter(|start| *start > from)?;
     let defect = |code, message: String| {
         Defect::new(code, Location::new(&first.path, Position(0), start), message)
             .lost(DataLoss::from_offsets(from..start))
@@ -69,10 +69,10 @@ pub(crate) fn check_log_start(first: &ScannedFile, snapshot_end: Option<Offset>,
     Some(if from > Offset(0) {
         let message = format!("offsets {from} to {} are missing between the snapshot and the log", start.plus(-1));
         defect(Code::StateBeforeUnknown, message)
-            .kafka("ignores this snapshot and refuses to start: no snapshot covers the log's start")
+            .kafka_behavior("ignores this snapshot and refuses to start: no snapshot covers the log's start")
     } else if is_full_dir {
         let message = format!("state before offset {start} is unknown: no snapshot covers the log's start");
-        defect(Code::StateBeforeUnknown, message).kafka("refuses to start")
+        defect(Code::StateBeforeUnknown, message).kafka_behavior("refuses to start")
     } else {
         defect(Code::HistoryMissing, format!("history before offset {start} is missing: this is one segment of a log"))
     })

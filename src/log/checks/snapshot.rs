@@ -7,7 +7,7 @@ use crate::base::ids::{Epoch, Offset, Position};
 use crate::base::problem::{Circumstance, Code, DataLoss, Defect, Defects, Severity, StartupEffect};
 use crate::base::text::Rfc3339;
 use crate::log::FileKind;
-use crate::log::batch::header::{MAGIC_POSITION, MIN_SIZE};
+use crate::log::batch::header::{MAGIC_POSITION, MIN_BATCH_SIZE};
 use crate::log::batch::scan::{ScannedFile, Tail};
 use crate::log::batch::table::BatchEntry;
 use std::cmp::Ordering;
@@ -17,10 +17,10 @@ use std::path::Path;
 /// Reports defects within a snapshot.
 pub(crate) fn check_snapshot(file: &ScannedFile, defects: &mut Defects) {
     // A missing or untrusted first batch is reported separately.
-    if file.header_time.is_none() && file.entries.first().is_some_and(BatchEntry::is_trusted) {
+    if file.last_contained_time.is_none() && file.entries.first().is_some_and(BatchEntry::is_trusted) {
         let (location, message) =
             (file.location().with_position(Position(0)), "the snapshot does not begin with its header");
-        defects.push(Defect::new(Code::NoHeader, location, message).kafka(describe_kafka_loading(file)));
+        defects.push(Defect::new(Code::NoHeader, location, message).kafka_behavior(describe_kafka_loading(file)));
     }
     // The footer is the last record, so it also counts as missing when the tail is unreadable.
     if !file.has_footer {
@@ -29,15 +29,16 @@ pub(crate) fn check_snapshot(file: &ScannedFile, defects: &mut Defects) {
     check_snapshot_name(file, defects);
     let mut in_batches = Defects::default();
     check_continuity(None, std::slice::from_ref(file), &mut in_batches);
-    in_batches.edit(|defect| adjust_for_snapshot(defect, reads_as_eof(file.tail_bytes())));
+    in_batches.update_each(|defect| adjust_for_snapshot(defect, reads_as_eof(file.tail_bytes())));
     // Kafka: a snapshot of a non-empty log always contains at least the metadata.version.
-    let covers_records = file.kind.end() > Some(Offset(0));
-    if file.has_footer && covers_records && file.entries.iter().all(BatchEntry::is_trusted) && !file.has_data() {
+    let covers_records = file.kind.snapshot_end() > Some(Offset(0));
+    if file.has_footer && covers_records && file.entries.iter().all(BatchEntry::is_trusted) && !file.has_data_batches()
+    {
         // This replaces the missing-offsets defect, which has the same cause.
         let gap = in_batches.stored().iter().find(|defect| defect.code == Code::OffsetGap);
         let message = "the snapshot has a header and a footer, but no data between them";
-        let defect =
-            Defect::new(Code::EmptySnapshot, file.location(), message).kafka("silently loads it as an empty state");
+        let defect = Defect::new(Code::EmptySnapshot, file.location(), message)
+            .kafka_behavior("silently loads it as an empty state");
         return defects.push(Defect { lost: gap.and_then(|gap| gap.lost.clone()), ..defect });
     }
     defects.extend(in_batches);
@@ -51,8 +52,9 @@ pub(crate) fn no_footer_defect(file: &ScannedFile, ending: &str) -> Defect {
         Tail::Truncated if file.entries.is_empty() => "ends inside its first batch",
         _ => "has no footer",
     };
-    let location = file.location().with_position(file.scanned_to);
-    Defect::new(Code::NoFooter, location, format!("the snapshot {state}{ending}")).kafka(describe_kafka_loading(file))
+    let location = file.location().with_position(file.tail_start);
+    Defect::new(Code::NoFooter, location, format!("the snapshot {state}{ending}"))
+        .kafka_behavior(describe_kafka_loading(file))
 }
 
 /// Describes how Kafka handles a snapshot without a proper header or footer.
@@ -63,7 +65,7 @@ fn describe_kafka_loading(file: &ScannedFile) -> &'static str {
     match file.tail {
         Tail::Zeros | Tail::Garbage(_) if !reads_as_eof(file.tail_bytes()) => "stops when it loads the snapshot",
         _ if file.entries.is_empty() => "stops when it loads the snapshot: its header is missing",
-        _ if file.header_time.is_none() => "stops when it loads the snapshot",
+        _ if file.last_contained_time.is_none() => "stops when it loads the snapshot",
         _ => "loads what is there, and reports no error",
     }
 }
@@ -74,7 +76,9 @@ fn describe_kafka_loading(file: &ScannedFile) -> &'static str {
 fn reads_as_eof(tail: &[u8]) -> bool {
     let mut cursor = Cursor::at(tail, 8);
     let Ok(size) = cursor.i32() else { return true };
-    tail.get(MAGIC_POSITION).is_none_or(|magic| *magic <= 2) && size >= MIN_SIZE && size as usize > cursor.remaining()
+    tail.get(MAGIC_POSITION).is_none_or(|magic| *magic <= 2)
+        && size >= MIN_BATCH_SIZE
+        && size as usize > cursor.remaining()
 }
 
 /// Checks that the batches start at offset 0 and have the epoch in the file name.
@@ -85,8 +89,8 @@ fn check_snapshot_name(file: &ScannedFile, defects: &mut Defects) {
         let message = format!("the snapshot's first batch has offset {base} instead of 0");
         defects.push(
             Defect::new(Code::SnapshotMismatch, file.batch_location(first), message)
-                .values(0, base)
-                .kafka("does not look at offsets in a snapshot"),
+                .expected_found(0, base)
+                .kafka_behavior("does not look at offsets in a snapshot"),
         );
     }
     let (FileKind::Snapshot { .. } | FileKind::Bootstrap, Some(named_epoch)) = (file.kind, file.kind.epoch()) else {
@@ -103,8 +107,8 @@ fn check_snapshot_name(file: &ScannedFile, defects: &mut Defects) {
         }
         defects.push(
             Defect::new(Code::SnapshotMismatch, file.batch_location(first), message)
-                .values(named_epoch, epoch)
-                .kafka("uses only the file name"),
+                .expected_found(named_epoch, epoch)
+                .kafka_behavior("uses only the file name"),
         );
     }
 }
@@ -125,19 +129,19 @@ fn adjust_for_snapshot(defect: &mut Defect, tail_reads_as_eof: bool) {
         }
         _ => return,
     };
-    defect.kafka = Some(kafka_behavior.to_owned());
+    defect.kafka_behavior = Some(kafka_behavior.to_owned());
     // A snapshot that ends early loses state.
     defect.severity = Severity::Error;
 }
 
 /// Checks that the log continues from the snapshot, and returns the first log offset to apply.
 pub(crate) fn check_against_log(snapshot: &ScannedFile, segments: &[ScannedFile], defects: &mut Defects) -> Offset {
-    let (end, epoch) = (snapshot.kind.end().unwrap_or_default(), snapshot.kind.epoch().unwrap_or(Epoch(-1)));
-    let batches = || segments.iter().flat_map(|file| file.applicable().map(move |entry| (file, entry)));
+    let (end, epoch) = (snapshot.kind.snapshot_end().unwrap_or_default(), snapshot.kind.epoch().unwrap_or(Epoch(-1)));
+    let batches = || segments.iter().flat_map(|file| file.applicable_entries().map(move |entry| (file, entry)));
     let Some((last_file, last)) = batches().next_back() else { return end };
     let conflict = |defect: Defect| defect.conflicts_with(last_file.batch_location(last), "last batch of the log");
     // Kafka: the newest segment determines the log end, even if it is empty.
-    let named_end = segments.last().filter(|file| file.entries.is_empty()).and_then(|file| file.kind.base());
+    let named_end = segments.last().filter(|file| file.entries.is_empty()).and_then(|file| file.kind.base_offset());
     let log_end = last.next_offset().max(named_end.unwrap_or_default());
     // Kafka: LeaderEpochFileCache keeps the latest epoch, even if a batch of an earlier one follows.
     let log_epoch = batches().map(|(_, entry)| entry.epoch).fold(last.epoch, Epoch::max);
@@ -167,7 +171,7 @@ pub(crate) fn check_against_log(snapshot: &ScannedFile, segments: &[ScannedFile]
         let (first, last) = (entry.base_offset, entry.last_offset());
         let message = format!("the snapshot ends at {end}, inside the batch of offsets {first} to {last}");
         let defect = Defect::new(Code::SnapshotInsideBatch, file.batch_location(entry), message);
-        defects.push(defect.kafka("replays whole batches, so it applies the first records twice"));
+        defects.push(defect.kafka_behavior("replays whole batches, so it applies the first records twice"));
     }
     if let Some(defect) = check_snapshot_time(snapshot, segments) {
         defects.push(conflict(defect));
@@ -178,7 +182,7 @@ pub(crate) fn check_against_log(snapshot: &ScannedFile, segments: &[ScannedFile]
 /// The defect for a snapshot because of which Kafka drops the log. `dropped` runs from its end to that of the log.
 pub(crate) fn snapshot_ahead_defect(path: &Path, message: String, dropped: Range<Offset>) -> Defect {
     let defect = Defect::new(Code::SnapshotAhead, Location::file(path), message)
-        .kafka(format!("drops the whole log at start and begins a new segment at {}", dropped.start));
+        .kafka_behavior(format!("drops the whole log at start and begins a new segment at {}", dropped.start));
     // This is briefly normal on a follower that has just fetched a snapshot.
     if dropped.is_empty() {
         return defect;
@@ -188,10 +192,10 @@ pub(crate) fn snapshot_ahead_defect(path: &Path, message: String, dropped: Range
 
 /// Reports a snapshot that ends past the log but has an older timestamp, which suggests that it was renamed.
 fn check_snapshot_time(snapshot: &ScannedFile, segments: &[ScannedFile]) -> Option<Defect> {
-    let (end, time) = (snapshot.kind.end()?, snapshot.header_time.filter(|time| time.0 > 0)?);
+    let (end, time) = (snapshot.kind.snapshot_end()?, snapshot.last_contained_time.filter(|time| time.0 > 0)?);
     // If the log contains the snapshot's last offset, the batch there is better evidence.
     let mut later =
-        ScannedFile::headers(segments).rev().take_while(|h| h.max_timestamp > time && h.last_offset() < end);
+        ScannedFile::applicable_headers(segments).rev().take_while(|h| h.max_timestamp > time && h.last_offset() < end);
     // Kafka keeps a log of a later epoch, and that mismatch is already reported.
     let last = later.next().filter(|last| Some(last.epoch) <= snapshot.kind.epoch())?;
     let first = later.last().unwrap_or(last);
@@ -206,6 +210,6 @@ fn check_snapshot_time(snapshot: &ScannedFile, segments: &[ScannedFile]) -> Opti
     let defect = Defect::new(Code::SnapshotMismatch, snapshot.location(), summary)
         .severity(Severity::Warning)
         .lost(DataLoss { offsets: Some((first.base_offset, last.last_offset())), ..DataLoss::default() })
-        .kafka("uses the name, and drops the whole log at start");
+        .kafka_behavior("uses the name, and drops the whole log at start");
     Some(defect.circumstance(Circumstance::RenamedSnapshot))
 }

@@ -27,7 +27,7 @@ pub(crate) enum FileContent {
     /// An empty file, such as the segment of a new log.
     Empty,
     /// Batches whose records are not metadata.
-    DataLog,
+    DataTopicLog,
     /// Another recognized file type.
     Other(&'static str),
     Archive(&'static str),
@@ -41,7 +41,7 @@ impl FileContent {
             Self::Segment => "a segment of a metadata log",
             Self::Snapshot => "a metadata checkpoint",
             Self::Empty => "an empty file",
-            Self::DataLog => "the log of a data topic",
+            Self::DataTopicLog => "the log of a data topic",
             Self::Other(what) | Self::Archive(what) => what,
             Self::Unknown => "not a Kafka file",
         }
@@ -57,13 +57,13 @@ pub(crate) fn classify(storage: &Files, file: &ScannedFile) -> FileContent {
     if bytes.is_empty() {
         return FileContent::Empty;
     }
-    if file.header_time.is_some() {
+    if file.last_contained_time.is_some() {
         return FileContent::Snapshot;
     }
     if file.entries.iter().any(BatchEntry::is_trusted) {
         return match has_metadata_records(file) {
-            Some(false) if !file.path.parent().is_some_and(has_metadata_name) => FileContent::DataLog,
-            None if file.path.parent().is_some_and(|dir| is_data_partition(storage, dir)) => FileContent::DataLog,
+            Some(false) if !file.path.parent().is_some_and(has_metadata_name) => FileContent::DataTopicLog,
+            None if file.path.parent().is_some_and(|dir| is_data_partition(storage, dir)) => FileContent::DataTopicLog,
             _ => by_name,
         };
     }

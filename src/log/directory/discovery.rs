@@ -47,7 +47,7 @@ pub(crate) fn contains_metadata(storage: &Files, dir: &Path) -> bool {
     has_metadata_name(dir)
         || first.any(|path| match sniff_content(storage, path) {
             Ok(content) => matches!(content, FileContent::Segment | FileContent::Snapshot),
-            Err(error) => error.denied().is_some(),
+            Err(error) => error.as_permission_denied().is_some(),
         })
 }
 
@@ -57,11 +57,11 @@ pub(crate) struct DiscoveredDirs {
     /// Directories with metadata segments or snapshots.
     pub metadata_dirs: Vec<PathBuf>,
     /// Metadata directories, by their name or their small files, that have neither.
-    pub emptied_dirs: Vec<PathBuf>,
+    pub empty_metadata_dirs: Vec<PathBuf>,
     /// Directories as `log.dirs` names them.
     pub log_dirs: Vec<PathBuf>,
     /// Snapshots outside all of these.
-    pub files: Vec<PathBuf>,
+    pub standalone_snapshots: Vec<PathBuf>,
     /// Files that are named like archives. They were not searched.
     pub archives: Vec<PathBuf>,
     /// Files named `server.properties`.
@@ -74,7 +74,16 @@ pub(crate) struct DiscoveredDirs {
 
 impl DiscoveredDirs {
     fn lists(&mut self) -> [&mut Vec<PathBuf>; 8] {
-        let Self { metadata_dirs, emptied_dirs, log_dirs, files, archives, configs, manifests, unreadable_dirs } = self;
+        let Self {
+            metadata_dirs,
+            empty_metadata_dirs: emptied_dirs,
+            log_dirs,
+            standalone_snapshots: files,
+            archives,
+            configs,
+            manifests,
+            unreadable_dirs,
+        } = self;
         [metadata_dirs, emptied_dirs, log_dirs, files, archives, configs, manifests, unreadable_dirs]
     }
 
@@ -83,8 +92,10 @@ impl DiscoveredDirs {
     }
 
     /// Whether it has metadata or a log directory.
-    pub(crate) fn has_nodes(&self) -> bool {
-        [&self.metadata_dirs, &self.emptied_dirs, &self.log_dirs, &self.files].iter().any(|list| !list.is_empty())
+    pub(crate) fn has_kafka_data(&self) -> bool {
+        [&self.metadata_dirs, &self.empty_metadata_dirs, &self.log_dirs, &self.standalone_snapshots]
+            .iter()
+            .any(|list| !list.is_empty())
     }
 
     /// Records what a directory is, and returns those of its subdirectories that may hold more.
@@ -98,7 +109,7 @@ impl DiscoveredDirs {
         }
         // Kafka: KafkaRaftLog.createLog makes a segment before quorum-state is written.
         if dir.ends_with(METADATA_DIR) || has("quorum-state") {
-            self.emptied_dirs.push(dir.into());
+            self.empty_metadata_dirs.push(dir.into());
             return Vec::new();
         }
         // `rm -rf *` leaves .lock behind.
@@ -137,7 +148,7 @@ impl DiscoveredDirs {
                 && name.ends_with(".checkpoint")
                 && matches!(sniff_content(storage, &entry.path), Ok(FileContent::Snapshot))
             {
-                self.files.push(entry.path);
+                self.standalone_snapshots.push(entry.path);
             } else if !is_log_dir
                 && storage.archive().is_none()
                 && ARCHIVE_SUFFIXES.iter().any(|end| name.ends_with(end))

@@ -36,7 +36,7 @@ impl IgnoredFile {
     /// Updates the reason for a new last offset of the state.
     pub(crate) fn update_reason(&mut self, until: Option<Offset>) {
         if self.reason == Self::REASON_LATER || self.reason == Self::REASON_COVERED {
-            let end = FileKind::from_name(&file_name(&self.path)).and_then(FileKind::end);
+            let end = FileKind::from_name(&file_name(&self.path)).and_then(FileKind::snapshot_end);
             let is_later = until.is_some_and(|until| end > Some(until.plus(1)));
             self.reason = if is_later { Self::REASON_LATER } else { Self::REASON_COVERED }.to_owned();
         }
@@ -77,9 +77,9 @@ impl DirListing {
             (_, "swap" | "cleaned") => "left over from a compaction, which metadata logs never have",
             (Some(FileKind::Bootstrap), _) => "bootstrap records for the first leader, not cluster state",
             // Opening a pipe could block forever.
-            (Some(_), _) if storage.is_irregular(path) => "it is not a regular file",
-            (Some(FileKind::Segment { base }), "log") => return self.segments.push((base, path.into())),
-            (Some(FileKind::Snapshot { end, epoch }), "checkpoint") => {
+            (Some(_), _) if storage.is_non_regular(path) => "it is not a regular file",
+            (Some(FileKind::Segment { base_offset: base }), "log") => return self.segments.push((base, path.into())),
+            (Some(FileKind::Snapshot { snapshot_end: end, epoch }), "checkpoint") => {
                 return self.snapshots.push((epoch, end, path.into()));
             }
             (_, "log" | "checkpoint") => "it is not named like a segment or snapshot; open it directly",

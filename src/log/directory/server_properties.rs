@@ -8,10 +8,10 @@ use std::path::Path;
 use std::sync::Arc;
 
 /// The key of the static voters.
-pub(crate) const STATIC_VOTERS: &str = "controller.quorum.voters";
+pub(crate) const STATIC_VOTERS_KEY: &str = "controller.quorum.voters";
 
 /// What a bundle calls a node's `server.properties` if that was given, and not found beside its log directory.
-pub(crate) const GIVEN_CONFIG: &str = "given-server.properties";
+pub(crate) const SUPPLIED_CONFIG_FILE: &str = "given-server.properties";
 
 /// Far larger than any real file.
 const MAX_FILE_SIZE: u64 = 16 << 20;
@@ -92,11 +92,11 @@ impl ServerProperties {
     /// # Errors
     /// When the value is not a valid voter list.
     pub(crate) fn static_voters(&self) -> Result<Vec<i32>> {
-        let Some(text) = self.get(STATIC_VOTERS) else {
+        let Some(text) = self.get(STATIC_VOTERS_KEY) else {
             return Ok(Vec::new());
         };
         parse_voter_ids(text).map_err(|message| {
-            let message = format!("{STATIC_VOTERS}: {message}");
+            let message = format!("{STATIC_VOTERS_KEY}: {message}");
             let error = std::io::Error::new(std::io::ErrorKind::InvalidData, message);
             Error::new(ErrorKind::Io(error), Location::file(&*self.path))
         })

@@ -29,13 +29,13 @@ pub(crate) fn probe_snapshot(storage: &Files, path: &Path) -> Option<Defect> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return None,
         Err(error) => match PermissionDenied::from_io_error(&error, path) {
             // The state does not depend on it.
-            Some(denied) => return Some(Defect::denied(path, &denied).severity(Severity::Info)),
+            Some(denied) => return Some(Defect::permission_denied(path, &denied).severity(Severity::Info)),
             None => (Code::UnreadableFile, None, format!("cannot be read ({error})")),
         },
     };
     let location = Location { position: position.map(Position), ..Location::file(path) };
     let message = format!("the snapshot {message}, and is ignored for a newer one");
-    Some(Defect::new(code, location, message).kafka("loads the newer one"))
+    Some(Defect::new(code, location, message).kafka_behavior("loads the newer one"))
 }
 
 /// Whether the file ends with a snapshot footer that has a valid CRC.
@@ -51,5 +51,5 @@ pub(crate) fn ends_with_footer(storage: &Files, path: &Path) -> io::Result<bool>
 
 /// The timestamp in a snapshot's header.
 pub(crate) fn read_header_time(storage: &Files, path: &Path) -> Option<Timestamp> {
-    ScannedFile::probe(path, storage.head(path, MAX_HEADER_BYTES).ok()?.0, MAX_HEADER_BYTES).header_time
+    ScannedFile::probe(path, storage.head(path, MAX_HEADER_BYTES).ok()?.0, MAX_HEADER_BYTES).last_contained_time
 }

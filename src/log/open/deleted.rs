@@ -11,8 +11,8 @@ use crate::log::batch::scan::ScannedFile;
 use crate::log::batch::table::BatchEntry;
 use crate::log::directory::content::FileContent;
 use crate::log::directory::listing::DirListing;
-use crate::log::salvage::trust::mark_segments;
-use crate::log::{BaseSnapshot, FileKind, IgnoredFile, Log, Trust};
+use crate::log::salvage::trust::mark_applicable_in_log;
+use crate::log::{BaseSnapshot, FileKind, IgnoredFile, Log, TrustMode};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -21,27 +21,27 @@ fn is_deleted(path: &Path) -> bool {
 }
 
 /// Whether `older` is intact, and `next` continues it.
-fn precedes(older: &ScannedFile, next: &ScannedFile) -> bool {
+fn is_intact_predecessor(older: &ScannedFile, next: &ScannedFile) -> bool {
     let (entries, first_of_next) = (&older.entries, next.entries.first());
     let continues = |(a, b): (&BatchEntry, &BatchEntry)| a.next_offset() == b.base_offset && a.epoch <= b.epoch;
     older.is_intact()
-        && entries.first().map(|first| first.base_offset) == older.kind.base()
-        && entries.last().is_some_and(|last| Some(last.next_offset()) == next.kind.base())
+        && entries.first().map(|first| first.base_offset) == older.kind.base_offset()
+        && entries.last().is_some_and(|last| Some(last.next_offset()) == next.kind.base_offset())
         && entries.iter().zip(entries.iter().skip(1).chain(first_of_next)).all(continues)
 }
 
 /// Adds the `*.deleted` segments and the snapshot that let replay begin earlier, if the options ask for that time.
 pub(super) fn add_older_files(loader: &mut LogLoader, listing: &mut DirListing, segments: &mut Vec<ScannedFile>) {
     let options = &loader.log.options;
-    let Some(log_start) = segments.first().and_then(|file| file.kind.base()).filter(|start| start.0 > 0) else {
+    let Some(log_start) = segments.first().and_then(|file| file.kind.base_offset()).filter(|start| start.0 > 0) else {
         return;
     };
     let live_ends = listing.snapshots.iter().map(|(_, end, _)| *end);
     let live_start = live_ends.filter(|end| *end >= log_start).min().unwrap_or(Offset(i64::MAX));
     let is_earlier = |last: Option<Offset>| last.is_none_or(|last| last.plus(1) < live_start);
-    let is_wanted = options.base == BaseSnapshot::History
-        || options.at.is_some_and(|at| is_earlier(at.last_offset_in(ScannedFile::headers(segments).rev())));
-    if !is_wanted || options.follow || options.trust != Trust::Checked {
+    let is_wanted = options.base == BaseSnapshot::EarliestWithDeleted
+        || options.at.is_some_and(|at| is_earlier(at.last_offset_in(ScannedFile::applicable_headers(segments).rev())));
+    if !is_wanted || options.follow || options.trust != TrustMode::VerifiedOnly {
         return;
     }
     let with_kind = |file: &IgnoredFile| {
@@ -50,23 +50,26 @@ pub(super) fn add_older_files(loader: &mut LogLoader, listing: &mut DirListing, 
     };
     // The listing is sorted by name, so these are newest first.
     let mut deleted: Vec<_> = loader.log.ignored_files.iter().rev().filter_map(with_kind).collect();
-    deleted.retain(|(_, path)| !loader.log.storage.is_irregular(path));
+    deleted.retain(|(_, path)| !loader.log.storage.is_non_regular(path));
 
     let live_count = segments.len();
-    for (_, path) in deleted.iter().filter(|(kind, _)| matches!(kind, FileKind::Segment { base } if *base < log_start))
+    for (_, path) in
+        deleted.iter().filter(|(kind, _)| matches!(kind, FileKind::Segment { base_offset: base } if *base < log_start))
     {
         match loader.read(path, false) {
-            Ok((FileContent::Segment, older)) if segments.first().is_some_and(|next| precedes(&older, next)) => {
+            Ok((FileContent::Segment, older))
+                if segments.first().is_some_and(|next| is_intact_predecessor(&older, next)) =>
+            {
                 segments.insert(0, older);
             }
             _ => break,
         }
     }
     let added = segments.len() - live_count;
-    mark_segments(&mut segments[..added], None, Trust::Checked);
-    let start = segments.first().and_then(|file| file.kind.base()).unwrap_or(log_start);
+    mark_applicable_in_log(&mut segments[..added], None, TrustMode::VerifiedOnly);
+    let start = segments.first().and_then(|file| file.kind.base_offset()).unwrap_or(log_start);
     let oldest_snapshot = deleted.iter().rev().filter(|_| start.0 > 0).find_map(|(kind, path)| {
-        let FileKind::Snapshot { end, epoch } = *kind else { return None };
+        let FileKind::Snapshot { snapshot_end: end, epoch } = *kind else { return None };
         let (content, file) = (start..live_start).contains(&end).then(|| loader.read(path, false).ok())??;
         let is_usable = content == FileContent::Snapshot && file.has_footer && file.is_intact();
         (is_usable && log_reaches_snapshot(segments, start, &file)).then(|| (epoch, end, path.to_path_buf()))
@@ -87,7 +90,7 @@ impl Log {
         self.ignored_files.iter().any(|file| is_deleted(&file.path))
     }
 
-    /// Whether [`BaseSnapshot::History`] may begin earlier than this log does.
+    /// Whether [`BaseSnapshot::EarliestWithDeleted`] may begin earlier than this log does.
     pub(crate) fn has_older_history(&self) -> bool {
         !self.has_earliest_base() || (self.apply_from.0 > 0 && self.has_unread_deleted_files())
     }

@@ -6,7 +6,7 @@ use crate::log::IgnoredFile;
 use crate::log::directory::content::{BZIP2, FileContent, XZ, ZIP, sniff_content};
 use crate::log::directory::discovery::contains_metadata;
 use crate::log::file::METADATA_DIR;
-use crate::source::{Archive, Files, TOPIC_DATA};
+use crate::source::{Archive, Files, TOPIC_DATA_REASON};
 use std::path::{Path, PathBuf};
 
 /// The error for a file or directory that holds something else.
@@ -20,8 +20,8 @@ pub(super) fn no_usable_files(storage: &Files, dir: &Path, rejected: &[IgnoredFi
     let Some(first) = rejected.first() else {
         return Error::new(ErrorKind::NoMetadata, Location::file(dir));
     };
-    if rejected.iter().all(|file| file.reason == TOPIC_DATA) {
-        return not_metadata(storage, dir, FileContent::DataLog);
+    if rejected.iter().all(|file| file.reason == TOPIC_DATA_REASON) {
+        return not_metadata(storage, dir, FileContent::DataTopicLog);
     }
     let hint = if !first.is_snapshot() && matches!(sniff_content(storage, &first.path), Ok(FileContent::Snapshot)) {
         format!("it has the name of a segment: open {} by itself", first.path.display())
@@ -60,7 +60,7 @@ fn open_hint(storage: &Files, path: &Path, content: FileContent) -> String {
         let tool = match format {
             XZ => "xz",
             BZIP2 => "bzip2",
-            ZIP if storage.archive().is_some_and(Archive::is_single_stream) => {
+            ZIP if storage.archive().is_some_and(Archive::is_piped_file) => {
                 return "a zip cannot be read from a pipe: save it to a file first".into();
             }
             _ => return "unpack it and open the metadata directory in it".into(),

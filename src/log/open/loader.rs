@@ -5,7 +5,7 @@ use crate::base::ids::{Epoch, Offset, Position};
 use crate::base::problem::{Circumstance, Code, DataLoss, Defect, StartupEffect};
 use crate::log::batch::chunked_list::ChunkedList;
 use crate::log::batch::limits::DecompressionLimits;
-use crate::log::batch::scan::{ScannedFile, ready_length};
+use crate::log::batch::scan::{ScannedFile, scannable_length};
 use crate::log::batch::table::BatchEntry;
 use crate::log::checks::continuity::REFUSES_DISTANT_OFFSET;
 use crate::log::checks::file_names::check_missing_meta_properties;
@@ -14,10 +14,10 @@ use crate::log::checks::snapshot::{check_against_log, check_snapshot};
 use crate::log::directory::content::{FileContent, classify};
 use crate::log::directory::side_files::{SideFiles, enclosing_metadata_dir, is_data_partition};
 use crate::log::file::file_name;
-use crate::log::salvage::tail::search_tail;
-use crate::log::salvage::trust::mark_file;
-use crate::log::{BufferOwner, FileKind, IgnoredFile, Log, LogFile, LogOptions, Trust};
-use crate::source::{BufferId, Files, GrowingFile, OVER_LIMIT, Source, TOPIC_DATA};
+use crate::log::salvage::tail::salvage_tail;
+use crate::log::salvage::trust::mark_applicable_in_file;
+use crate::log::{BufferOwner, FileKind, IgnoredFile, Log, LogFile, LogOptions, TrustMode};
+use crate::source::{BufferId, Files, GrowingFile, OVER_LIMIT_REASON, Source, TOPIC_DATA_REASON};
 use std::io;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
@@ -29,7 +29,7 @@ pub(super) struct LogLoader {
 }
 
 /// The result of reading a file of a directory.
-pub(super) enum Loaded {
+pub(super) enum LoadOutcome {
     File(Box<ScannedFile>),
     /// It has the name of a segment but no batch, so Kafka truncates the log there.
     InvalidSegment,
@@ -47,8 +47,8 @@ impl LogLoader {
             source: Arc::default(),
             _lease: Arc::clone(&limits.lease),
             files: Vec::new(),
-            entries: ChunkedList::new(),
-            owners: ChunkedList::new(),
+            batch_entries: ChunkedList::new(),
+            buffer_owners: ChunkedList::new(),
             ignored_files: Vec::new(),
             apply_from: Offset(0),
             until: None,
@@ -70,7 +70,7 @@ impl LogLoader {
         let Self { log, limits } = self;
         limits.is_file_compressed = log.storage.is_compressed(path);
         if !limits.charge_file() {
-            return Err(Error::io(io::Error::other(OVER_LIMIT), path));
+            return Err(Error::io(io::Error::other(OVER_LIMIT_REASON), path));
         }
         let buffer = if is_growing {
             open_growing(&log.source, path)?
@@ -84,12 +84,17 @@ impl LogLoader {
             file.kind =
                 FileKind::UnnamedSnapshot { epoch: file.entries.first().map_or(Epoch(-1), |first| first.epoch) };
         }
-        search_tail(&mut file, log.options.trust == Trust::Untrusted, limits);
+        salvage_tail(&mut file, log.options.trust == TrustMode::AllReadable, limits);
         Ok((content, file))
     }
 
     /// Reads a segment or snapshot of a directory. One that is unreadable or has other content is ignored and reported.
-    pub(super) fn read_expected(&mut self, path: &Path, expected: FileContent, is_growing: bool) -> Result<Loaded> {
+    pub(super) fn read_expected(
+        &mut self,
+        path: &Path,
+        expected: FileContent,
+        is_growing: bool,
+    ) -> Result<LoadOutcome> {
         let what = if expected == FileContent::Snapshot { "checkpoint" } else { "segment" };
         let defect = |message| Defect::new(Code::UnreadableFile, Location::file(path), format!("the {what} {message}"));
         let (content, file) = match self.read(path, is_growing) {
@@ -97,29 +102,29 @@ impl LogLoader {
             // Do not retry for a dangling symlink: it would be listed again.
             Err(error) if error.is_not_found() && self.log.storage.is_deleted(path) => return Err(error),
             // Skipping the file would give a plausible but wrong state.
-            Err(error) if error.denied().is_some() => return Err(error),
+            Err(error) if error.as_permission_denied().is_some() => return Err(error),
             Err(error) => {
                 let reason = error.kind().to_string();
-                let is_our_limit = reason == OVER_LIMIT;
+                let is_our_limit = reason == OVER_LIMIT_REASON;
                 let kafka = if is_our_limit {
                     "has no such limit"
                 } else {
                     "refuses to start when it cannot read the file either"
                 };
-                self.log.defects.push(defect(format!("cannot be read: {reason}")).kafka(kafka));
+                self.log.defects.push(defect(format!("cannot be read: {reason}")).kafka_behavior(kafka));
                 self.ignore(path, &reason);
-                return Ok(Loaded::Ignored);
+                return Ok(LoadOutcome::Ignored);
             }
         };
         let is_empty = content == FileContent::Empty;
-        if content == FileContent::DataLog
+        if content == FileContent::DataTopicLog
             || is_empty && path.parent().is_some_and(|dir| is_data_partition(&self.log.storage, dir))
         {
-            self.ignore(path, TOPIC_DATA);
-            return Ok(Loaded::Ignored);
+            self.ignore(path, TOPIC_DATA_REASON);
+            return Ok(LoadOutcome::Ignored);
         }
         if content == expected || is_empty {
-            return Ok(Loaded::File(Box::new(file)));
+            return Ok(LoadOutcome::File(Box::new(file)));
         }
         let reason = format!("it is {}", content.description());
         let defect = defect(format!("is not valid: {reason}")).lost(DataLoss::from_bytes(file.size));
@@ -127,10 +132,10 @@ impl LogLoader {
         let fits_name = || FileKind::from_name(&file_name(path)).is_none_or(|kind| kind.can_hold_offset(Offset(0)));
         let defect = match content {
             _ if expected == FileContent::Snapshot => {
-                defect.kafka("stops when it loads the snapshot, or reads it as an empty state")
+                defect.kafka_behavior("stops when it loads the snapshot, or reads it as an empty state")
             }
             FileContent::Snapshot if fits_name() => {
-                defect.kafka("opens it, and reads its records as the first offsets of the log")
+                defect.kafka_behavior("opens it, and reads its records as the first offsets of the log")
             }
             FileContent::Snapshot => defect.startup_effect(StartupEffect::Refuses, REFUSES_DISTANT_OFFSET),
             _ => defect.startup_effect(
@@ -138,8 +143,11 @@ impl LogLoader {
                 "truncates the whole segment at start and deletes all later segments",
             ),
         };
-        let loaded =
-            if defect.effect == Some(StartupEffect::Truncates) { Loaded::InvalidSegment } else { Loaded::Ignored };
+        let loaded = if defect.effect == Some(StartupEffect::Truncates) {
+            LoadOutcome::InvalidSegment
+        } else {
+            LoadOutcome::Ignored
+        };
         self.log.defects.push(defect);
         self.ignore(path, &reason);
         Ok(loaded)
@@ -154,7 +162,7 @@ impl LogLoader {
         let deleted = self.log.ignored_files.iter().filter_map(|ignored| {
             let name = ignored.path.file_name()?.to_str()?;
             let kind = FileKind::from_name(name.strip_suffix(".deleted")?).filter(|kind| !kind.is_bootstrap())?;
-            Some((kind.epoch(), kind.end().filter(|end| *end >= start)?, name))
+            Some((kind.epoch(), kind.snapshot_end().filter(|end| *end >= start)?, name))
         });
         deleted.max().map(|(.., name)| name)
     }
@@ -166,15 +174,18 @@ impl LogLoader {
         };
         if self.log.options.at.is_some() {
             // Records missing before a historical state do not prevent Kafka from starting.
-            return Defect { kafka: None, ..defect.circumstance(Circumstance::EarlierState) };
+            return Defect { kafka_behavior: None, ..defect.circumstance(Circumstance::HistoricalStateOnly) };
         }
         defect.circumstance =
             self.find_deleted_snapshot(start).map(|name| Circumstance::DeletedSnapshot(name.to_owned()));
         // Kafka: KafkaRaftLog.createLog checks only names; the contents are read later.
-        let mut ends =
-            self.log.ignored_files.iter().filter_map(|file| FileKind::from_finished_snapshot_path(&file.path)?.end());
+        let mut ends = self
+            .log
+            .ignored_files
+            .iter()
+            .filter_map(|file| FileKind::from_finished_snapshot_path(&file.path)?.snapshot_end());
         if ends.any(|end| end >= start) {
-            return defect.kafka("checks only file names, and loads what is there of the newest snapshot");
+            return defect.kafka_behavior("checks only file names, and loads what is there of the newest snapshot");
         }
         defect
     }
@@ -182,11 +193,11 @@ impl LogLoader {
     /// Checks the files against each other, and builds the log.
     pub(super) fn finish(mut self, mut snapshot: Option<ScannedFile>, mut segments: Vec<ScannedFile>) -> Result<Log> {
         if let Some(file) = &mut snapshot {
-            mark_file(file, self.log.options.trust, false);
+            mark_applicable_in_file(file, self.log.options.trust, false);
             check_snapshot(file, &mut self.log.defects);
         }
         check_segments(&segments, &mut self.log.defects);
-        let snapshot_end = snapshot.as_ref().and_then(|file| file.kind.end());
+        let snapshot_end = snapshot.as_ref().and_then(|file| file.kind.snapshot_end());
         if let Some(defect) = check_empty_last_segment(snapshot_end, &segments) {
             // A zero tail in the same file would be a duplicate report.
             self.log
@@ -203,7 +214,7 @@ impl LogLoader {
         let mut log = self.log;
         log.apply_from = match &snapshot {
             Some(snapshot) => check_against_log(snapshot, &segments, &mut log.defects),
-            None => segments.first().and_then(|first| first.kind.base()).unwrap_or_default(),
+            None => segments.first().and_then(|first| first.kind.base_offset()).unwrap_or_default(),
         };
         exclude_unreachable_batches(&mut segments, log.apply_from);
         if let Some(moment) = log.options.at {
@@ -226,7 +237,7 @@ impl LogLoader {
 /// Excludes batches that claim offsets past the snapshot but are in segments that it covers.
 // Kafka: reading starts at the segment whose name covers the first offset after the snapshot.
 fn exclude_unreachable_batches(segments: &mut [ScannedFile], apply_from: Offset) {
-    let covered = segments.iter().skip(1).take_while(|next| next.kind.base() <= Some(apply_from)).count();
+    let covered = segments.iter().skip(1).take_while(|next| next.kind.base_offset() <= Some(apply_from)).count();
     let entries = segments[..covered].iter_mut().flat_map(|file| &mut file.entries);
     entries.filter(|entry| entry.next_offset() > apply_from).for_each(|entry| entry.flags &= !BatchEntry::APPLICABLE);
 }
@@ -235,7 +246,7 @@ fn exclude_unreachable_batches(segments: &mut [ScannedFile], apply_from: Offset)
 pub(crate) fn open_growing(source: &Source, path: &Path) -> Result<BufferId> {
     let read = GrowingFile::open(path).and_then(|mut file| {
         let buffer = file.new_buffer(source)?;
-        file.append_to(source, buffer, |bytes| ready_length(bytes, Position(0), &mut None)).map(|_| buffer)
+        file.append_to(source, buffer, |bytes| scannable_length(bytes, Position(0), &mut None)).map(|_| buffer)
     });
     read.map_err(|error| Error::io(error, path))
 }
@@ -246,23 +257,43 @@ impl Log {
         let mut entries = Vec::with_capacity(files.iter().map(|file| file.entries.len()).sum());
         let mut owners = Vec::new();
         // Each file's table is dropped once it is merged: tiny batches make for large tables.
-        for ScannedFile { path, kind, size, buffer, scanned_to, header_time, has_footer, entries: added, .. } in files {
-            let start = self.entries.len() + entries.len();
+        for ScannedFile {
+            path,
+            kind,
+            size,
+            buffer,
+            tail_start: scanned_to,
+            last_contained_time: header_time,
+            has_footer,
+            entries: added,
+            ..
+        } in files
+        {
+            let start = self.batch_entries.len() + entries.len();
             let batches = start..start + added.len();
             if let Some(file) = self.files.last_mut().filter(|file| file.buffer == buffer) {
-                (file.size, file.scanned_to, file.batches.end) = (size, scanned_to, batches.end);
+                (file.size, file.tail_start, file.batch_range.end) = (size, scanned_to, batches.end);
             } else {
                 owners.push((buffer, BufferOwner::File(self.files.len())));
-                self.files.push(LogFile { path, kind, size, buffer, batches, scanned_to, header_time, has_footer });
+                self.files.push(LogFile {
+                    path,
+                    kind,
+                    size,
+                    buffer,
+                    batch_range: batches,
+                    tail_start: scanned_to,
+                    last_contained_time: header_time,
+                    has_footer,
+                });
             }
             let decompressed = added.iter().zip(start..).filter(|(entry, _)| entry.has_flag(BatchEntry::DECOMPRESSED));
             owners.extend(decompressed.map(|(entry, index)| (entry.record_buffer, BufferOwner::Batch(index))));
             let file = self.files.len() as u32 - 1;
-            entries.extend(added.into_iter().map(|entry| BatchEntry { file, ..entry }));
+            entries.extend(added.into_iter().map(|entry| BatchEntry { file_index: file, ..entry }));
         }
         // Buffer ids increase, so these sort after all existing ones.
         owners.sort_unstable_by_key(|owner| owner.0);
-        self.entries.append(entries);
-        self.owners.append(owners);
+        self.batch_entries.append(entries);
+        self.buffer_owners.append(owners);
     }
 }

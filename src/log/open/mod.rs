@@ -12,12 +12,12 @@ use super::directory::discovery::{DiscoveredDirs, discover};
 use super::directory::listing::DirListing;
 use super::directory::side_files::{MetaProperties, SideFiles};
 use super::salvage::trust;
-use super::{Log, LogOptions, ScannedFile, Trust};
+use super::{Log, LogOptions, ScannedFile, TrustMode};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Position;
 use crate::base::problem::Severity;
 use crate::source::Files;
-use loader::{Loaded, LogLoader};
+use loader::{LoadOutcome, LogLoader};
 use std::path::Path;
 
 /// How many times to list a directory when files vanish before they can be opened.
@@ -54,7 +54,8 @@ impl Log {
 
 /// Reads one file by itself, with the intact batches that follow damage.
 pub(crate) fn scan_file(storage: &Files, path: &Path, options: &LogOptions) -> Result<(FileContent, ScannedFile)> {
-    LogLoader::new(storage, path, None, &LogOptions { trust: Trust::Untrusted, ..options.clone() }).read(path, false)
+    LogLoader::new(storage, path, None, &LogOptions { trust: TrustMode::AllReadable, ..options.clone() })
+        .read(path, false)
 }
 
 fn open_in(storage: &Files, path: &Path, options: &LogOptions) -> Result<Log> {
@@ -64,7 +65,8 @@ fn open_in(storage: &Files, path: &Path, options: &LogOptions) -> Result<Log> {
     if DirListing::load(storage, path)?.has_log_files() {
         return open_dir(storage, path, path, options);
     }
-    let DiscoveredDirs { metadata_dirs, emptied_dirs, mut log_dirs, unreadable_dirs, .. } = discover(storage, path)?;
+    let DiscoveredDirs { metadata_dirs, empty_metadata_dirs: emptied_dirs, mut log_dirs, unreadable_dirs, .. } =
+        discover(storage, path)?;
     log_dirs.retain(|dir| {
         storage.is_file(&dir.join("bootstrap.checkpoint"))
             || matches!(MetaProperties::load(storage, &dir.join("meta.properties")), Ok(Some(file)) if file.version > 0)
@@ -76,9 +78,10 @@ fn open_in(storage: &Files, path: &Path, options: &LogOptions) -> Result<Log> {
             Some(dir) => Err(Error::io(std::io::ErrorKind::PermissionDenied.into(), dir)),
             None => open_single_archive_member(storage, path, options),
         },
-        ([], [], dirs) | ([], dirs, _) | (dirs, ..) => {
-            Err(Error::new(ErrorKind::SeveralMetadata { dirs: dirs.to_vec(), unreadable_dirs }, Location::file(path)))
-        }
+        ([], [], dirs) | ([], dirs, _) | (dirs, ..) => Err(Error::new(
+            ErrorKind::MultipleMetadataDirs { dirs: dirs.to_vec(), unreadable_dirs },
+            Location::file(path),
+        )),
     }
 }
 
@@ -101,7 +104,7 @@ fn open_file(storage: &Files, path: &Path, options: &LogOptions) -> Result<Log> 
     match loader.read(path, options.follow)? {
         (FileContent::Segment, segment) => {
             let mut segments = vec![segment];
-            loader.log.truncation = trust::mark_segments(&mut segments, None, options.trust);
+            loader.log.truncation = trust::mark_applicable_in_log(&mut segments, None, options.trust);
             loader.finish(None, segments)
         }
         (FileContent::Snapshot, snapshot) => loader.finish(Some(snapshot), Vec::new()),
@@ -129,14 +132,14 @@ fn read_dir(storage: &Files, path: &Path, dir: &Path, options: &LogOptions) -> R
     for (index, (base, path)) in listing.segments.iter().enumerate() {
         let is_growing = options.follow && index + 1 == listing.segments.len();
         match loader.read_expected(path, FileContent::Segment, is_growing)? {
-            Loaded::File(file) => segments.push(*file),
-            Loaded::InvalidSegment if first_invalid.is_none() => {
+            LoadOutcome::File(file) => segments.push(*file),
+            LoadOutcome::InvalidSegment if first_invalid.is_none() => {
                 first_invalid = Some((segments.len(), Location::new(&path.as_path().into(), Position(0), *base)));
             }
             _ => {}
         }
     }
-    loader.log.truncation = trust::mark_segments(&mut segments, first_invalid, options.trust);
+    loader.log.truncation = trust::mark_applicable_in_log(&mut segments, first_invalid, options.trust);
     deleted::add_older_files(&mut loader, &mut listing, &mut segments);
     let snapshot = snapshot_selection::select_snapshot(&mut loader, &listing.snapshots, &segments)?;
     if segments.is_empty() && snapshot.is_none() && listing.has_log_files() {

@@ -3,7 +3,7 @@
 //! The newest complete snapshot is preferred. If it is damaged, an older one plus the log, or the log alone, may give
 //! the same state.
 
-use super::loader::{Loaded, LogLoader};
+use super::loader::{LoadOutcome, LogLoader};
 use crate::base::error::Result;
 use crate::base::ids::{Epoch, Offset};
 use crate::base::problem::StartupEffect;
@@ -13,11 +13,11 @@ use crate::log::checks::snapshot::{check_snapshot, no_footer_defect, snapshot_ah
 use crate::log::directory::content::FileContent;
 use crate::log::directory::snapshot_probe::probe_snapshot;
 use crate::log::file::file_name;
-use crate::log::salvage::trust::mark_file;
-use crate::log::{BaseSnapshot, FileKind, IgnoredFile, LogOptions, Trust};
+use crate::log::salvage::trust::mark_applicable_in_file;
+use crate::log::{BaseSnapshot, FileKind, IgnoredFile, LogOptions, TrustMode};
 use std::path::{Path, PathBuf};
 
-const OLDER: &str = "older than the snapshot that is used";
+const REASON_OLDER: &str = "older than the snapshot that is used";
 
 /// Selects the base snapshot for these segments.
 pub(super) fn select_snapshot(
@@ -26,10 +26,10 @@ pub(super) fn select_snapshot(
     segments: &[ScannedFile],
 ) -> Result<Option<ScannedFile>> {
     let LogOptions { at, base, trust, .. } = loader.log.options;
-    let start = segments.first().and_then(|file| file.kind.base());
-    let has_data = segments.iter().any(ScannedFile::has_data);
-    let last = at.and_then(|at| at.last_offset_in(ScannedFile::headers(segments).rev()));
-    let wants_earliest = matches!(base, BaseSnapshot::Earliest | BaseSnapshot::History) && has_data;
+    let start = segments.first().and_then(|file| file.kind.base_offset());
+    let has_data = segments.iter().any(ScannedFile::has_data_batches);
+    let last = at.and_then(|at| at.last_offset_in(ScannedFile::applicable_headers(segments).rev()));
+    let wants_earliest = matches!(base, BaseSnapshot::Earliest | BaseSnapshot::EarliestWithDeleted) && has_data;
     // For the earliest base, those that cover the log start come first, oldest first.
     let (covering, others): (Vec<_>, Vec<_>) =
         newest_first.iter().partition(|(_, end, _)| wants_earliest && Some(*end) >= start);
@@ -37,7 +37,7 @@ pub(super) fn select_snapshot(
     for &(epoch, end, ref path) in covering.into_iter().rev().chain(others) {
         let has_older_base =
             || start == Some(Offset(0)) || newest_first.iter().any(|other| other.0 < epoch && Some(other.1) >= start);
-        if (FileKind::Snapshot { end, epoch }).is_bootstrap() && has_data {
+        if (FileKind::Snapshot { snapshot_end: end, epoch }).is_bootstrap() && has_data {
             probe_and_ignore(loader, path, "bootstrap snapshot, superseded by the log");
         } else if wants_earliest && start == Some(Offset(0)) {
             loader.ignore(path, "the log covers it");
@@ -47,12 +47,12 @@ pub(super) fn select_snapshot(
             // This may be the newest snapshot, which needs more than a probe. It is checked when it is the base.
             loader.ignore(path, "an earlier snapshot and the log cover it");
         } else if selected.is_some() {
-            probe_and_ignore(loader, path, OLDER);
-        } else if trust == Trust::AsKafka && Some(end) < start {
+            probe_and_ignore(loader, path, REASON_OLDER);
+        } else if trust == TrustMode::AsKafka && Some(end) < start {
             // Kafka: KafkaRaftLog.recoverSnapshots.
             loader.ignore(path, "it ends before the log begins: Kafka deletes it at start");
         } else if last >= Some(end)
-            && let Some(entry) = segments.last().and_then(|file| file.applicable().next_back())
+            && let Some(entry) = segments.last().and_then(|file| file.applicable_entries().next_back())
             && entry.epoch < epoch
             && entry.next_offset() > end
             && has_older_base()
@@ -63,18 +63,18 @@ pub(super) fn select_snapshot(
                 format!("the snapshot has a later epoch than the log, whose offsets {end} to {log_last} are not in it");
             loader.log.defects.push(snapshot_ahead_defect(path, message, end..entry.next_offset()));
             loader.ignore(path, "it has a later epoch than the log, and a later offset of the log was requested");
-        } else if let Loaded::File(file) = loader.read_expected(path, FileContent::Snapshot, false)? {
+        } else if let LoadOutcome::File(file) = loader.read_expected(path, FileContent::Snapshot, false)? {
             match trust {
                 _ if at.is_some_and(|at| !at.includes_snapshot(&file, last)) => {
                     loader.ignore(path, IgnoredFile::REASON_LATER)
                 }
-                Trust::Checked | Trust::Untrusted if !file.has_footer => incomplete.push(*file),
-                Trust::Checked if !file.is_intact() => damaged.push(*file),
+                TrustMode::VerifiedOnly | TrustMode::AllReadable if !file.has_footer => incomplete.push(*file),
+                TrustMode::VerifiedOnly if !file.is_intact() => damaged.push(*file),
                 _ => selected = Some(*file),
             }
         }
     }
-    let selected = choose_around_damage(loader, selected, damaged, segments);
+    let selected = pick_damaged_or_fallback(loader, selected, damaged, segments);
     Ok(fall_back_to_incomplete(loader, selected, incomplete, start))
 }
 
@@ -86,7 +86,7 @@ fn probe_and_ignore(loader: &mut LogLoader, path: &Path, reason: &str) {
 }
 
 /// Chooses between the first damaged snapshot and its fallback: the next intact candidate, or the log alone.
-fn choose_around_damage(
+fn pick_damaged_or_fallback(
     loader: &mut LogLoader,
     mut selected: Option<ScannedFile>,
     mut damaged: Vec<ScannedFile>,
@@ -94,7 +94,7 @@ fn choose_around_damage(
 ) -> Option<ScannedFile> {
     let Some(first) = damaged.first() else { return selected };
     let name = file_name(&first.path);
-    let from = selected.as_ref().and_then(|file| file.kind.end()).unwrap_or_default();
+    let from = selected.as_ref().and_then(|file| file.kind.snapshot_end()).unwrap_or_default();
     let reason = if log_reaches_snapshot(segments, from, first) {
         let source = match &selected {
             Some(intact) => format!("{} and the log after it, which have", file_name(&intact.path)),
@@ -109,12 +109,12 @@ fn choose_around_damage(
              is readable, and another node may have a complete copy"
         ));
         if let Some(intact) = selected.replace(damaged.remove(0)) {
-            loader.ignore(&intact.path, OLDER);
+            loader.ignore(&intact.path, REASON_OLDER);
         }
         "it is damaged"
     };
     for mut file in damaged {
-        mark_file(&mut file, Trust::Checked, false);
+        mark_applicable_in_file(&mut file, TrustMode::VerifiedOnly, false);
         check_snapshot(&file, &mut loader.log.defects);
         loader.ignore(&file.path, reason);
     }
@@ -129,7 +129,7 @@ fn fall_back_to_incomplete(
     mut incomplete: Vec<ScannedFile>,
     start: Option<Offset>,
 ) -> Option<ScannedFile> {
-    let covers = |file: &ScannedFile| file.kind.end() >= start;
+    let covers = |file: &ScannedFile| file.kind.snapshot_end() >= start;
     let is_fallback = |file: &ScannedFile| covers(file) && (start.is_none() || !file.entries.is_empty());
     if start != Some(Offset(0))
         && !selected.as_ref().is_some_and(covers)
@@ -158,7 +158,7 @@ fn fall_back_to_incomplete(
         let mut defect = no_footer_defect(&file, ", so kraftlens ignores it");
         // Kafka: FeaturesImage is written before all others, so the first data batch has the metadata.version.
         let has_data = file.entries.iter().any(|entry| entry.is_trusted() && !entry.has_flag(BatchEntry::CONTROL));
-        if file.header_time.is_some() && !has_data {
+        if file.last_contained_time.is_some() && !has_data {
             let kafka = "loads what is there, and 4.x then stops: it has no metadata.version";
             defect = defect.startup_effect(StartupEffect::FailsLoading, kafka);
         }
@@ -170,12 +170,14 @@ fn fall_back_to_incomplete(
 /// Whether the log is contiguous from `from` to the end of a snapshot, and has the snapshot's epoch there.
 pub(super) fn log_reaches_snapshot(segments: &[ScannedFile], from: Offset, snapshot: &ScannedFile) -> bool {
     // The log cannot replace the bootstrap snapshot.
-    let Some(end) = snapshot.kind.end().filter(|_| !snapshot.kind.is_bootstrap()) else { return false };
+    let Some(end) = snapshot.kind.snapshot_end().filter(|_| !snapshot.kind.is_bootstrap()) else { return false };
     if from >= end {
         return true;
     }
     let mut next = from;
-    for entry in segments.iter().flat_map(ScannedFile::applicable).filter(|e| !e.has_flag(BatchEntry::UNDECODABLE)) {
+    for entry in
+        segments.iter().flat_map(ScannedFile::applicable_entries).filter(|e| !e.has_flag(BatchEntry::UNDECODABLE))
+    {
         if entry.base_offset > next {
             return false;
         }

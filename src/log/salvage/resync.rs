@@ -5,12 +5,12 @@ use super::span_crc::SpanCrc;
 use crate::base::ids::Position;
 
 use crate::log::batch::header::{
-    BatchHeader, CRC_START, Codec, HEADER_SIZE, MAGIC_POSITION, MASKED_ATTRIBUTE, MIN_SIZE_V2, total_length,
+    BatchHeader, CRC_START, Codec, HEADER_SIZE, MAGIC_POSITION, MASKED_ATTRIBUTE, MIN_BATCH_SIZE_V2, total_length,
 };
 
 /// Finds the intact batches of a file from position `from` on. The search resumes after an intact batch, and otherwise
 /// at the next byte. Time is linear for any input: a candidate's CRC has a bounded cost (see [`SpanCrc`]).
-pub(super) fn search(file: &[u8], from: usize) -> impl Iterator<Item = (Position, BatchHeader)> {
+pub(super) fn find_intact_batches(file: &[u8], from: usize) -> impl Iterator<Item = (Position, BatchHeader)> {
     let (mut crcs, mut next) = (SpanCrc::new(file), from);
     let candidates = std::iter::from_fn(move || {
         let position = next_magic(file, next)?;
@@ -40,7 +40,7 @@ fn parse_plausible_header(rest: &[u8]) -> Option<BatchHeader> {
     /// Minimum record size: one byte each for the length, five fields and the header count.
     const MIN_RECORD_SIZE: u64 = 7;
     let header = BatchHeader::parse(rest).ok()?;
-    let min_length = total_length(MIN_SIZE_V2);
+    let min_length = total_length(MIN_BATCH_SIZE_V2);
     let last = i64::from(header.last_offset_delta);
     let body = u64::from(header.length).saturating_sub(HEADER_SIZE as u64);
     let count = u64::try_from(header.count).ok()?;
@@ -81,7 +81,8 @@ mod tests {
         let mut wrong = batch(10);
         wrong[40] ^= 1;
         file.extend(wrong);
-        let found: Vec<_> = search(&file, 0).map(|(position, header)| (position.0, header.base_offset.0)).collect();
+        let found: Vec<_> =
+            find_intact_batches(&file, 0).map(|(position, header)| (position.0, header.base_offset.0)).collect();
         assert_eq!(found, [(100, 7), (150 + truncated.len() as u64, 9)]);
     }
 
@@ -98,7 +99,7 @@ mod tests {
         }
         let position = file.len();
         file.extend(batch(3));
-        let positions: Vec<_> = search(&file, 0).map(|(position, _)| position.0).collect();
+        let positions: Vec<_> = find_intact_batches(&file, 0).map(|(position, _)| position.0).collect();
         assert_eq!(positions, [position as u64]);
     }
 }

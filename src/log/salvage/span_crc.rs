@@ -34,7 +34,7 @@ impl<'a> SpanCrc<'a> {
         let (first_position, last_position) = (first.checked_mul(BLOCK_SIZE)?, last.checked_mul(BLOCK_SIZE)?);
         let head = crc32c(self.bytes.get(range.start..first_position)?);
         let (before, up_to) = (self.prefix(first)?, self.prefix(last)?);
-        let inner = shifted(head ^ before, last.checked_sub(first)?)? ^ up_to;
+        let inner = append_zero_blocks(head ^ before, last.checked_sub(first)?)? ^ up_to;
         Some(crc32c_append(inner, self.bytes.get(last_position..range.end)?))
     }
 
@@ -52,36 +52,36 @@ impl<'a> SpanCrc<'a> {
 /// The reflected polynomial of CRC-32C.
 const POLYNOMIAL: u32 = 0x82f6_3b78;
 /// The polynomial 1, reflected.
-const ONE: u32 = 1 << 31;
+const POLYNOMIAL_ONE: u32 = 1 << 31;
 /// Entries in each of the two power tables. Together they cover 4 GiB.
 const TABLE_SIZE: usize = 1 << 11;
 
 /// What a CRC becomes when this many blocks of zeros follow.
-fn shifted(crc: u32, blocks: usize) -> Option<u32> {
+fn append_zero_blocks(crc: u32, blocks: usize) -> Option<u32> {
     static POWERS: OnceLock<[Vec<u32>; 2]> = OnceLock::new();
     let [low, high] = POWERS.get_or_init(|| {
         // x to the power of the bits of a block, by squaring x.
-        let mut block = ONE >> 1;
+        let mut block = POLYNOMIAL_ONE >> 1;
         for _ in 0..(BLOCK_SIZE * 8).trailing_zeros() {
-            block = product(block, block);
+            block = multiply_polynomials(block, block);
         }
         let powers = |step: u32| {
-            let next = |power: &u32| Some(product(*power, step));
-            std::iter::successors(Some(ONE), next).take(TABLE_SIZE).collect()
+            let next = |power: &u32| Some(multiply_polynomials(*power, step));
+            std::iter::successors(Some(POLYNOMIAL_ONE), next).take(TABLE_SIZE).collect()
         };
         let low: Vec<u32> = powers(block);
-        let many = product(low.last().copied().unwrap_or(ONE), block);
+        let many = multiply_polynomials(low.last().copied().unwrap_or(POLYNOMIAL_ONE), block);
         [low, powers(many)]
     });
-    let crc = product(crc, *low.get(blocks % TABLE_SIZE)?);
+    let crc = multiply_polynomials(crc, *low.get(blocks % TABLE_SIZE)?);
     match blocks / TABLE_SIZE {
         0 => Some(crc),
-        many => Some(product(crc, *high.get(many)?)),
+        many => Some(multiply_polynomials(crc, *high.get(many)?)),
     }
 }
 
 /// Multiplies two polynomials modulo the CRC polynomial.
-fn product(a: u32, mut b: u32) -> u32 {
+fn multiply_polynomials(a: u32, mut b: u32) -> u32 {
     let mut sum = 0;
     for bit in (0..32).rev() {
         if a >> bit & 1 != 0 {

@@ -17,13 +17,13 @@ const MAX_STORED: usize = 1000;
 
 /// Searches the tail for intact batches. With `apply`, they are added to the file's batches, and so are the complete
 /// records of a truncated batch.
-pub(crate) fn search_tail(file: &mut ScannedFile, apply: bool, limits: &mut DecompressionLimits) {
+pub(crate) fn salvage_tail(file: &mut ScannedFile, should_apply: bool, limits: &mut DecompressionLimits) {
     if matches!(file.tail, Tail::None | Tail::Zeros) {
         return;
     }
     let source = Arc::clone(&file.source);
     let bytes = source.bytes(file.buffer);
-    for (position, header) in resync::search(bytes, (file.scanned_to.0 as usize).saturating_add(1)) {
+    for (position, header) in resync::find_intact_batches(bytes, (file.tail_start.0 as usize).saturating_add(1)) {
         // If another batch follows, the one before it is not truncated: its length is wrong.
         if file.tail == Tail::Truncated {
             file.tail =
@@ -31,19 +31,19 @@ pub(crate) fn search_tail(file: &mut ScannedFile, apply: bool, limits: &mut Deco
         }
         file.salvageable_count = file.salvageable_count.saturating_add(1);
         if file.salvageable.len() < MAX_STORED {
-            file.salvageable.push(describe_batch(position, &header, Some(header.crc)));
+            file.salvageable.push(salvageable_batch(position, &header, Some(header.crc)));
         }
-        if apply {
+        if should_apply {
             let batch = slice(bytes, position.0, position.0.saturating_add(header.length.into()));
             file.add_batch(&header, batch, position, BatchEntry::SALVAGED, limits);
         }
     }
     if file.tail == Tail::Truncated
-        && let Some(header) = complete_part(file)
+        && let Some(header) = complete_prefix_header(file)
     {
-        file.salvageable.push(describe_batch(file.scanned_to, &header, None));
-        if apply {
-            let mut entry = BatchEntry::new(&header, file.buffer, file.scanned_to);
+        file.salvageable.push(salvageable_batch(file.tail_start, &header, None));
+        if should_apply {
+            let mut entry = BatchEntry::new(&header, file.buffer, file.tail_start);
             entry.flags |= BatchEntry::SALVAGED | BatchEntry::TRUNCATED;
             file.entries.push(entry);
         }
@@ -51,14 +51,14 @@ pub(crate) fn search_tail(file: &mut ScannedFile, apply: bool, limits: &mut Deco
 }
 
 /// The header of a truncated batch, shortened to its complete records; `None` if it has none.
-fn complete_part(file: &ScannedFile) -> Option<BatchHeader> {
+fn complete_prefix_header(file: &ScannedFile) -> Option<BatchHeader> {
     let (header, records) = uncompressed_records(file.tail_bytes(), file.buffer)?;
     let count = i32::try_from(records.map_while(Result::ok).count()).ok().filter(|count| *count > 0)?;
     let length = u32::try_from(file.tail_bytes().len()).ok()?;
     Some(BatchHeader { length, count, last_offset_delta: count.saturating_sub(1), ..header })
 }
 
-fn describe_batch(position: Position, header: &BatchHeader, crc: Option<u32>) -> SalvageableBatch {
+fn salvageable_batch(position: Position, header: &BatchHeader, crc: Option<u32>) -> SalvageableBatch {
     let (offsets, records) = ((header.base_offset, header.last_offset()), header.count.unsigned_abs().into());
     SalvageableBatch { position, bytes: header.length.into(), offsets, epoch: header.epoch, records, crc }
 }
@@ -66,13 +66,13 @@ fn describe_batch(position: Position, header: &BatchHeader, crc: Option<u32>) ->
 /// Reports the tail of a file. `is_last` means that no segment follows; `expected` is the offset that should come next.
 pub(crate) fn tail_defect(file: &ScannedFile, is_last: bool, expected: Option<Offset>) -> Option<Defect> {
     let bytes = file.tail_bytes().len() as u64;
-    let location = Location { offset: expected, ..file.location().with_position(file.scanned_to) };
+    let location = Location { offset: expected, ..file.location().with_position(file.tail_start) };
     let is_applied = file.entries.last().is_some_and(|entry| entry.has_flag(BatchEntry::SALVAGED));
     let applied = if is_applied { "applied" } else { "not applied" };
     let mut defect = match &file.tail {
         Tail::None => return None,
         // A segment starts with a batch, so the zeros have replaced data.
-        Tail::Zeros if file.scanned_to.0 == 0 => {
+        Tail::Zeros if file.tail_start.0 == 0 => {
             Defect::new(Code::ZeroTail, location, format!("the file contains only zeros ({bytes}): its data is lost"))
                 .severity(Severity::Error)
         }
@@ -85,9 +85,11 @@ pub(crate) fn tail_defect(file: &ScannedFile, is_last: bool, expected: Option<Of
     defect.lost.get_or_insert_default().bytes = Some(bytes);
     let defect = defect.salvageable(file.salvageable.iter().copied());
     Some(if is_last {
-        defect.kafka("truncates the segment here at start")
+        defect.kafka_behavior("truncates the segment here at start")
     } else {
-        defect.kafka("truncates the segment here at start and deletes all later segments").severity(Severity::Error)
+        defect
+            .kafka_behavior("truncates the segment here at start and deletes all later segments")
+            .severity(Severity::Error)
     })
 }
 

@@ -10,13 +10,13 @@ use crate::log::batch::table::BatchEntry;
 
 /// Which parts of a damaged log are applied. The same defects are reported in every mode.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Trust {
+pub enum TrustMode {
     /// Batches with a valid CRC that are reachable from the start of a segment, even after damage.
     #[default]
-    Checked,
+    VerifiedOnly,
     /// Everything readable, including batches with a bad CRC, batches found by searching, and the complete records of a
     /// truncated batch.
-    Untrusted,
+    AllReadable,
     /// What Kafka keeps at startup: it truncates the log at the first bad batch and deletes all later segments.
     // Kafka: LogLoader, LogSegment.recover, KafkaRaftLog.createLog.
     AsKafka,
@@ -44,17 +44,17 @@ impl Truncation {
 
 /// Marks the batches of a file that may be applied. `has_stopped` means that Kafka does not get this far; the result
 /// means that it gets no further.
-pub(crate) fn mark_file(file: &mut ScannedFile, trust: Trust, mut has_stopped: bool) -> bool {
+pub(crate) fn mark_applicable_in_file(file: &mut ScannedFile, trust: TrustMode, mut has_stopped: bool) -> bool {
     for entry in &mut file.entries {
         let is_reached = !entry.has_flag(BatchEntry::SALVAGED);
         // Kafka: RecordsIterator, which checks every CRC, and throws.
-        has_stopped |= !entry.is_readable();
+        has_stopped |= !entry.is_readable_by_kafka();
         let is_applicable = match trust {
-            Trust::Checked => entry.is_trusted() && is_reached,
-            Trust::Untrusted => {
-                entry.is_trusted() || !entry.has_flag(BatchEntry::OTHER_MAGIC | BatchEntry::UNDECODABLE)
+            TrustMode::VerifiedOnly => entry.is_trusted() && is_reached,
+            TrustMode::AllReadable => {
+                entry.is_trusted() || !entry.has_flag(BatchEntry::UNSUPPORTED_MAGIC | BatchEntry::UNDECODABLE)
             }
-            Trust::AsKafka => is_reached && !has_stopped,
+            TrustMode::AsKafka => is_reached && !has_stopped,
         };
         entry.flags = entry.flags & !BatchEntry::APPLICABLE | if is_applicable { BatchEntry::APPLICABLE } else { 0 };
     }
@@ -63,15 +63,15 @@ pub(crate) fn mark_file(file: &mut ScannedFile, trust: Trust, mut has_stopped: b
 
 /// Marks the log batches that may be applied, and returns where Kafka would truncate. `invalid` is the first file that
 /// is named like a segment but is not one, with the number of segments before it.
-pub(crate) fn mark_segments(
+pub(crate) fn mark_applicable_in_log(
     segments: &mut [ScannedFile],
     invalid: Option<(usize, Location)>,
-    trust: Trust,
+    trust: TrustMode,
 ) -> Option<Truncation> {
     let mut has_stopped = false;
     for (index, file) in segments.iter_mut().enumerate() {
         has_stopped |= invalid.as_ref().is_some_and(|(before, _)| *before == index);
-        has_stopped = mark_file(file, trust, has_stopped);
+        has_stopped = mark_applicable_in_file(file, trust, has_stopped);
     }
     let (kept, location) = find_first_damage(segments).into_iter().chain(invalid).min_by_key(|(kept, _)| *kept)?;
     Some(Truncation { location, deleted_segments: segments.len().saturating_sub(kept) })
@@ -92,8 +92,8 @@ fn find_first_damage(segments: &[ScannedFile]) -> Option<(usize, Location)> {
         }
         if file.tail != Tail::None {
             // Before the first batch, only the file name gives the offset.
-            let offset = next_offset.or(file.kind.base().filter(|_| file.scanned_to == Position(0)));
-            return Some((count, Location { offset, ..file.location().with_position(file.scanned_to) }));
+            let offset = next_offset.or(file.kind.base_offset().filter(|_| file.tail_start == Position(0)));
+            return Some((count, Location { offset, ..file.location().with_position(file.tail_start) }));
         }
     }
     None
@@ -103,13 +103,15 @@ impl Log {
     /// Describes how the log was read, if that was unusual.
     pub fn trust_note(&self) -> Option<String> {
         match self.options.trust {
-            Trust::Checked => self.snapshot_note.clone(),
-            Trust::Untrusted => Some(match self.batches().filter(|b| b.is_applicable() && !b.is_trusted()).count() {
-                0 => "untrusted: no damaged batch needed to be applied".to_owned(),
-                1 => "untrusted: 1 batch is applied although it failed its checks".to_owned(),
-                n => format!("untrusted: {n} batches are applied although they failed their checks"),
-            }),
-            Trust::AsKafka => Some(format!("as Kafka starts: {}", self.describe_kafka_startup())),
+            TrustMode::VerifiedOnly => self.snapshot_note.clone(),
+            TrustMode::AllReadable => {
+                Some(match self.batches().filter(|b| b.is_applicable() && !b.is_trusted()).count() {
+                    0 => "untrusted: no damaged batch needed to be applied".to_owned(),
+                    1 => "untrusted: 1 batch is applied although it failed its checks".to_owned(),
+                    n => format!("untrusted: {n} batches are applied although they failed their checks"),
+                })
+            }
+            TrustMode::AsKafka => Some(format!("as Kafka starts: {}", self.describe_kafka_startup())),
         }
     }
 

@@ -25,7 +25,7 @@ fn wrong_base_offset_is_one_defect_without_loss() {
         assert_eq!(defect.location.offset, Some(Offset(offset)));
         assert_eq!(defect.expected.as_deref(), Some("2"));
         assert_eq!(defect.lost, None);
-        assert!(defect.kafka.unwrap().contains(kafka), "{offset}");
+        assert!(defect.kafka_behavior.unwrap().contains(kafka), "{offset}");
     }
 }
 
@@ -50,7 +50,7 @@ fn wrong_epoch_blames_outlier_batch() {
     assert_eq!(defect.code, Code::EpochDecreases);
     assert_eq!(defect.location.offset, Some(Offset(2)));
     assert_eq!(defect.found.as_deref(), Some("5"));
-    assert!(defect.kafka.unwrap().contains("treats 5"));
+    assert!(defect.kafka_behavior.unwrap().contains("treats 5"));
     // An epoch that spans several batches is considered real.
     let two = [batch(1, 5, &[NO_OP]), batch(2, 5, &[NO_OP]), batch(3, 1, &[NO_OP])];
     let falls = only_defect(&open_segment([batch(0, 1, &[NO_OP]), two.concat()].concat()));

@@ -9,16 +9,16 @@ fn newest_complete_snapshot_by_epoch_is_used() {
         .segment(6, segment(6, 2))
         .snapshot(4, 2, snapshot(2).finish())
         .snapshot(8, 1, snapshot(1).finish())
-        .snapshot(10, 2, snapshot(2).unfinished())
+        .snapshot(10, 2, snapshot(2).finish_without_footer())
         .snapshot(6, 2, snapshot(2).finish())
         .put("00000000000000000012-0000000002-123.checkpoint.part", "")
         .put("00000000000000000002-0000000001.checkpoint.deleted", "")
         .put("bootstrap.checkpoint", "")
         .put("state.checkpoint", "")
         .open();
-    let kind = FileKind::Snapshot { end: Offset(6), epoch: Epoch(2) };
+    let kind = FileKind::Snapshot { snapshot_end: Offset(6), epoch: Epoch(2) };
     assert_eq!(log.snapshot().unwrap().kind(), kind);
-    assert_eq!(log.snapshot().unwrap().header_time(), Some(TIME));
+    assert_eq!(log.snapshot().unwrap().last_contained_time(), Some(TIME));
     assert_eq!((log.apply_from(), log.end()), (Offset(6), Some(Offset(12))));
     assert_eq!(log.files().len(), 3);
     let defect = only_defect(&log);
@@ -132,7 +132,7 @@ fn rename_to_existing_segment_is_not_suggested() {
     let foreign = own.segment(6, segment(0, 1)).open();
     let defects = foreign.defects().stored();
     let misnamed = defects.iter().find(|defect| defect.code == Code::NameMismatch);
-    assert_eq!(misnamed.map(|defect| &defect.rename), Some(&None), "{defects:?}");
+    assert_eq!(misnamed.map(|defect| &defect.suggested_rename), Some(&None), "{defects:?}");
 }
 
 #[test]
@@ -141,7 +141,7 @@ fn standalone_snapshots_open() {
         .put("renamed.bin", snapshot(3).finish())
         .put("00000000000000000007-0000000003.checkpoint.deleted", snapshot(3).finish())
         .put("bootstrap.checkpoint", snapshot(0).finish())
-        .snapshot(9, 3, snapshot(3).unfinished());
+        .snapshot(9, 3, snapshot(3).finish_without_footer());
     let open = |name: &str| Log::open(&dir.path().join(name), &LogOptions::default()).unwrap();
     let renamed = open("renamed.bin");
     let kind = FileKind::UnnamedSnapshot { epoch: Epoch(3) };
@@ -279,7 +279,7 @@ fn metadata_dirs_are_discovered_and_listed() {
     assert_eq!(nodes.open().dir(), Some(first.as_path()));
     let second = put("b/renamed");
     match Log::open(nodes.path(), &LogOptions::default()).unwrap_err().kind() {
-        ErrorKind::SeveralMetadata { dirs, .. } => assert_eq!(*dirs, [first, second]),
+        ErrorKind::MultipleMetadataDirs { dirs, .. } => assert_eq!(*dirs, [first, second]),
         other => panic!("{other:?}"),
     }
 }

@@ -202,7 +202,7 @@ fn oversized_batch_is_not_decompressed() {
         .compressed(4, |plain| zstd::encode_all(plain, 1).unwrap())
         .write(&mut bytes);
     let dir = TestDir::new().segment(0, bytes);
-    let options = LogOptions { max_batch: 4999, ..LogOptions::default() };
+    let options = LogOptions { max_batch_bytes: 4999, ..LogOptions::default() };
     let log = Log::open(dir.path(), &options).unwrap();
     assert_eq!(only_defect(&log).code, Code::BatchTooLarge);
     let error = log.batches().last().unwrap().records().next().unwrap().unwrap_err();
@@ -408,7 +408,7 @@ fn malformed_record_is_skipped() {
     let batch = log.batches().next().unwrap();
     let mut records = batch.records();
     let error = records.next().unwrap().unwrap_err();
-    assert_eq!((error.position, error.kind), (Position(61), RecordErrorKind::FrameLeftover(2)));
+    assert_eq!((error.position, error.kind), (Position(61), RecordErrorKind::BytesAfterFields(2)));
     assert_eq!(records.next().unwrap().unwrap().offset(), Offset(1));
     assert!(records.next().is_none());
 }
@@ -444,7 +444,7 @@ fn every_truncation_and_bit_flip_is_reported() {
                 let _ = log.origin(record.reference());
             }
         }
-        (log.files()[0].scanned_to(), all)
+        (log.files()[0].tail_start(), all)
     };
     for cut in 0..intact {
         let (scanned_to, defects) = read(&bytes[..cut]);

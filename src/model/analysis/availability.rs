@@ -18,7 +18,7 @@ pub struct MinIsr<'a> {
     image: &'a Image,
     has_topic_overrides: bool,
     by_leader: HashMap<i32, (i32, ConfigSource), foldhash::fast::RandomState>,
-    fallback: (i32, ConfigSource),
+    cluster_fallback: (i32, ConfigSource),
 }
 
 impl<'a> MinIsr<'a> {
@@ -52,7 +52,7 @@ impl<'a> MinIsr<'a> {
         }
         let fallback = for_leader(-1);
         by_leader.retain(|_, own| *own != fallback);
-        Self { image, has_topic_overrides, by_leader, fallback }
+        Self { image, has_topic_overrides, by_leader, cluster_fallback: fallback }
     }
 
     /// The topic's own override, if any.
@@ -65,7 +65,7 @@ impl<'a> MinIsr<'a> {
     pub fn resolve(&self, topic_override: Option<i32>, leader: i32) -> (i32, ConfigSource) {
         match topic_override {
             Some(value) => (value, ConfigSource::Topic),
-            None => *self.by_leader.get(&leader).unwrap_or(&self.fallback),
+            None => *self.by_leader.get(&leader).unwrap_or(&self.cluster_fallback),
         }
     }
 

@@ -79,13 +79,13 @@ pub(crate) struct KeyComparison {
     pub key: Arc<str>,
     pub agreement: ConfigAgreement,
     /// The static values, the most common first. Brokers whose static configs are all unknown are left out.
-    pub statics: Vec<ValueGroup>,
+    pub static_groups: Vec<ValueGroup>,
     /// The values in force, the most common first.
-    pub effective: Vec<ValueGroup>,
+    pub effective_groups: Vec<ValueGroup>,
     /// The brokers on which a dynamic config is in force, by its source.
-    pub overrides: BTreeMap<ConfigSource, Vec<i32>>,
+    pub dynamic_brokers: BTreeMap<ConfigSource, Vec<i32>>,
     /// A key with the same meaning that takes precedence on all brokers: `log.retention.ms` for `log.retention.hours`.
-    pub overridden_by: Option<&'static str>,
+    pub overriding_synonym: Option<&'static str>,
 }
 
 impl<'a> BrokerConfigs<'a> {
@@ -97,7 +97,7 @@ impl<'a> BrokerConfigs<'a> {
                 let mut settings = BTreeMap::new();
                 for config in configs.iter() {
                     let key = config.name.to_str();
-                    let setting = || Setting::reported(&key, config.value, Some(broker.registration));
+                    let setting = || Setting::from_registration(&key, config.value, Some(broker.registration));
                     settings.entry(Arc::from(&*key)).or_insert_with(setting);
                 }
                 settings
@@ -114,23 +114,24 @@ impl<'a> BrokerConfigs<'a> {
     }
 
     /// The static configs in a broker's registration, by key; `None` if it reported none.
-    pub(crate) fn reported(&self, broker: i32) -> Option<&BTreeMap<Arc<str>, Setting>> {
+    pub(crate) fn reported_configs(&self, broker: i32) -> Option<&BTreeMap<Arc<str>, Setting>> {
         self.brokers.get(&broker)?.reported.as_ref()
     }
 
     /// The `server.properties` given for a broker.
-    pub(crate) fn file(&self, broker: i32) -> Option<&'a Path> {
+    pub(crate) fn properties_path(&self, broker: i32) -> Option<&'a Path> {
         Some(&self.brokers.get(&broker)?.file?.path)
     }
 
     /// The keys that are set for a broker anywhere. If its file was given, these include the keys of all other files.
     pub(crate) fn keys(&self, broker: i32) -> BTreeSet<Arc<str>> {
-        let mut keys: BTreeSet<_> = self.reported(broker).into_iter().flat_map(BTreeMap::keys).cloned().collect();
+        let mut keys: BTreeSet<_> =
+            self.reported_configs(broker).into_iter().flat_map(BTreeMap::keys).cloned().collect();
         for name in [String::new(), broker.to_string()] {
             let resource = Resource { kind: ConfigResourceType::BROKER.0, name: name.into() };
             keys.extend(self.image.configs().get(&resource).into_iter().flat_map(|configs| configs.keys()).cloned());
         }
-        if self.file(broker).is_some() {
+        if self.properties_path(broker).is_some() {
             let files = self.brokers.values().filter_map(|other| other.file);
             keys.extend(files.flat_map(ServerProperties::keys).map(Arc::from));
         }
@@ -141,10 +142,11 @@ impl<'a> BrokerConfigs<'a> {
     /// all, static, Kafka's default. None is in force if the static value is needed but unknown.
     // Kafka: DynamicBrokerConfig.updateCurrentConfig.
     pub(crate) fn layers(&self, broker: i32, key: &str) -> [ConfigLayer; 4] {
-        let dynamic =
-            |source, name: &str| (source, EffectiveConfigs::new(self.image, None).dynamic(source, name, key, 1));
+        let dynamic = |source, name: &str| {
+            (source, EffectiveConfigs::new(self.image, None).dynamic_setting(source, name, key, 1))
+        };
         let own = self.static_setting(broker, key);
-        let has_file = self.file(broker).is_some();
+        let has_file = self.properties_path(broker).is_some();
         let mut layers = [
             dynamic(ConfigSource::Broker, &broker.to_string()),
             dynamic(ConfigSource::ClusterDefault, ""),
@@ -172,7 +174,7 @@ impl<'a> BrokerConfigs<'a> {
     }
 
     fn static_setting(&self, broker: i32, key: &str) -> Option<Setting> {
-        if let Some(reported) = self.reported(broker).and_then(|reported| reported.get(key)) {
+        if let Some(reported) = self.reported_configs(broker).and_then(|reported| reported.get(key)) {
             return Some(reported.clone());
         }
         let value = self.brokers.get(&broker)?.file?.get(key)?;
@@ -186,7 +188,7 @@ impl<'a> BrokerConfigs<'a> {
     }
 
     /// A setting's value as it is compared and shown.
-    pub(crate) fn value(&self, setting: &Setting) -> ConfigValue {
+    pub(crate) fn display_value(&self, setting: &Setting) -> ConfigValue {
         let Some(value) = &setting.value else { return ConfigValue::Null };
         if self.is_secret(setting) {
             return ConfigValue::Secret;
@@ -208,14 +210,14 @@ impl<'a> BrokerConfigs<'a> {
         for &broker in self.brokers.keys() {
             let [own, cluster_default, file, default] = self.layers(broker, &key);
             let static_value = match (&file.setting, &default.setting) {
-                (Some(setting), _) => self.value(setting),
+                (Some(setting), _) => self.display_value(setting),
                 (None, _) if file.source != ConfigSource::File => ConfigValue::Unknown,
-                (None, default) => default.as_ref().map_or(ConfigValue::Null, |default| self.value(default)),
+                (None, default) => default.as_ref().map_or(ConfigValue::Null, |default| self.display_value(default)),
             };
             match [own, cluster_default].into_iter().find(|layer| layer.is_effective).and_then(|layer| layer.setting) {
                 Some(dynamic) => {
                     overrides.entry(dynamic.source).or_default().push(broker);
-                    effective.push((broker, self.value(&dynamic)));
+                    effective.push((broker, self.display_value(&dynamic)));
                 }
                 None => effective.push((broker, static_value.clone())),
             }
@@ -237,7 +239,14 @@ impl<'a> BrokerConfigs<'a> {
         } else {
             ConfigAgreement::Same
         };
-        KeyComparison { key, agreement, statics, effective, overrides, overridden_by }
+        KeyComparison {
+            key,
+            agreement,
+            static_groups: statics,
+            effective_groups: effective,
+            dynamic_brokers: overrides,
+            overriding_synonym: overridden_by,
+        }
     }
 
     // Kafka: AbstractKafkaConfig.logRetentionTimeMillis takes the first of its synonyms that is not null.
@@ -268,19 +277,19 @@ fn group_by_value(key: &str, values: Vec<(i32, ConfigValue)>) -> Vec<ValueGroup>
 
 impl KeyComparison {
     /// The values to show side by side: the static ones, or those in force if the static ones explain nothing.
-    pub(crate) fn groups(&self) -> &[ValueGroup] {
-        if self.statics.len() > 1 { &self.statics } else { &self.effective }
+    pub(crate) fn displayed_groups(&self) -> &[ValueGroup] {
+        if self.static_groups.len() > 1 { &self.static_groups } else { &self.effective_groups }
     }
 
     /// What the brokers run with: `differs`, `2 everywhere: cluster default`, `overridden by log.retention.ms`.
     pub(crate) fn describe_effective(&self) -> String {
-        if let Some(synonym) = self.overridden_by {
+        if let Some(synonym) = self.overriding_synonym {
             return format!("overridden by {synonym}");
         }
-        let own = self.overrides.get(&ConfigSource::Broker).map_or(&[][..], Vec::as_slice);
-        match (self.agreement, self.effective.as_slice()) {
+        let own = self.dynamic_brokers.get(&ConfigSource::Broker).map_or(&[][..], Vec::as_slice);
+        match (self.agreement, self.effective_groups.as_slice()) {
             (_, [all]) if !own.is_empty() => format!("{} everywhere: dynamic on {}", all.value, join_and(own)),
-            (_, [all]) if !self.overrides.is_empty() => format!("{} everywhere: cluster default", all.value),
+            (_, [all]) if !self.dynamic_brokers.is_empty() => format!("{} everywhere: cluster default", all.value),
             (_, [all]) => format!("{} everywhere", all.value),
             (ConfigAgreement::PerNode, _) => "per node".to_owned(),
             (ConfigAgreement::Differs, groups) if !own.is_empty() => {

@@ -1,12 +1,12 @@
 //! Each controller's role, its history, and the upgrades that its registration blocks.
 
-use super::node_history::max_level;
+use super::node_history::max_metadata_version;
 use super::{ControllerEvent, EventTime, NodeHistory};
 use crate::base::ids::NodeId;
 use crate::base::text::named;
 use crate::image::Image;
-use crate::kafka::decommission::DECOMMISSIONED;
-use crate::kafka::levels::{self, CONTROLLERS_UNREGISTER};
+use crate::kafka::decommission::DECOMMISSIONED_FEATURE;
+use crate::kafka::levels::{self, CONTROLLER_UNREGISTRATION};
 use crate::kafka::releases::Release;
 use crate::record::RegisterControllerRecord;
 use itertools::Itertools;
@@ -48,7 +48,7 @@ named! {
 
 impl RangeForm {
     pub(crate) fn from_registration(registration: &RegisterControllerRecord<'_>) -> Self {
-        let features = registration.features.iter().filter(|feature| feature.name != *DECOMMISSIONED);
+        let features = registration.features.iter().filter(|feature| feature.name != *DECOMMISSIONED_FEATURE);
         match features.map(|feature| feature.max_supported_version).max() {
             None => Self::Missing,
             Some(i16::MAX) => Self::Permissive,
@@ -69,9 +69,9 @@ pub struct ControllerLifecycle {
     /// What happened to it, in log order; at most the last 64 events.
     pub events: Vec<(ControllerEvent, EventTime)>,
     /// `None` if it has no registration.
-    pub ranges: Option<RangeForm>,
+    pub range_form: Option<RangeForm>,
     /// The highest metadata.version that its software supports, if a registration of its own shows that.
-    pub max_level: Option<i16>,
+    pub max_metadata_version: Option<i16>,
     /// Whether the cluster's metadata.version lets Kafka delete a registration (KIP-1312).
     can_unregister: bool,
 }
@@ -81,7 +81,8 @@ impl ControllerLifecycle {
     pub fn all(image: &Image, history: &NodeHistory) -> Vec<Self> {
         let voters: BTreeSet<i32> = image.quorum().voter_ids().iter().map(|id| id.0).collect();
         let registered = image.cluster().controllers();
-        let ids: BTreeSet<i32> = registered.keys().chain(&voters).chain(history.controllers.keys()).copied().collect();
+        let ids: BTreeSet<i32> =
+            registered.keys().chain(&voters).chain(history.controller_events.keys()).copied().collect();
         let level = image.features().metadata_version().map(|(level, _)| level);
         let lifecycle = |id: i32| {
             let controller = registered.get(&id);
@@ -95,7 +96,7 @@ impl ControllerLifecycle {
                 (Some(false), false) => ControllerState::NotAVoter,
                 (None, false) => ControllerState::Removed,
             };
-            let mut events: Vec<_> = history.controllers.get(&id).into_iter().flatten().copied().collect();
+            let mut events: Vec<_> = history.controller_events.get(&id).into_iter().flatten().copied().collect();
             // A snapshot has the voters before the registrations, which is not the order in which they happened.
             events
                 .sort_by_key(|(event, since)| (since.offset, !since.is_exact && *event != ControllerEvent::Registered));
@@ -107,25 +108,28 @@ impl ControllerLifecycle {
                 state,
                 since,
                 events,
-                ranges: registration.as_ref().map(RangeForm::from_registration),
-                max_level: registration.as_ref().and_then(max_level).or_else(|| history.own_max_level(id)),
-                can_unregister: level >= Some(CONTROLLERS_UNREGISTER),
+                range_form: registration.as_ref().map(RangeForm::from_registration),
+                max_metadata_version: registration
+                    .as_ref()
+                    .and_then(max_metadata_version)
+                    .or_else(|| history.self_reported_max_level(id)),
+                can_unregister: level >= Some(CONTROLLER_UNREGISTRATION),
             }
         };
         ids.into_iter().map(lifecycle).sorted_by_key(|lifecycle| lifecycle.state).collect()
     }
 
-    /// The oldest release that supports [`Self::max_level`].
+    /// The oldest release that supports [`Self::max_metadata_version`].
     pub(crate) fn release(&self) -> Option<Release> {
-        levels::first_release(self.max_level?)
+        levels::first_production_release(self.max_metadata_version?)
     }
 
     /// What its registration means for upgrades. `None` for voters, which are upgraded with the cluster.
-    pub(crate) fn describe_upgrades(&self) -> Option<String> {
-        let next = self.max_level.and_then(|max| levels::level(max.checked_add(1)?));
+    pub(crate) fn describe_blocked_upgrades(&self) -> Option<String> {
+        let next = self.max_metadata_version.and_then(|max| levels::level(max.checked_add(1)?));
         let levels = next.map(|level| format!("{} and later", level.name));
         let blocked = levels.as_deref().unwrap_or("levels that it does not know");
-        Some(match (self.state, self.ranges?) {
+        Some(match (self.state, self.range_form?) {
             (ControllerState::Leader | ControllerState::Voter | ControllerState::Removed, _) => return None,
             (ControllerState::Registered | ControllerState::NotAVoter, form) => match form {
                 RangeForm::Kept => format!("blocks {blocked}"),

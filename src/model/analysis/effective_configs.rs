@@ -4,7 +4,7 @@ use crate::base::text::named;
 use crate::image::{Image, Resource, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Scope};
-use crate::kafka::secrets::is_mask;
+use crate::kafka::secrets::is_masked_value;
 use crate::log::ServerProperties;
 use crate::record::{Array, BrokerStaticConfig, Text};
 use crate::source::RecordRef;
@@ -68,7 +68,7 @@ pub struct Setting {
 impl Setting {
     /// Whether its value was left out of a masked bundle.
     pub(crate) fn is_masked(&self) -> bool {
-        self.value.as_deref().is_some_and(is_mask)
+        self.value.as_deref().is_some_and(is_masked_value)
     }
 
     pub(super) fn new(source: ConfigSource, key: &str, value: Option<String>, record: Option<RecordRef>) -> Self {
@@ -76,7 +76,7 @@ impl Setting {
     }
 
     /// A static config from a broker's registration.
-    pub(super) fn reported(key: &str, value: Option<Text<'_>>, record: Option<RecordRef>) -> Self {
+    pub(super) fn from_registration(key: &str, value: Option<Text<'_>>, record: Option<RecordRef>) -> Self {
         Self::new(ConfigSource::BrokerStatic, key, value.map(|value| value.to_str().into_owned()), record)
     }
 
@@ -113,7 +113,7 @@ impl<'a> EffectiveConfigs<'a> {
 
     /// Whether a node's static configs are known, because it reported them or a file was supplied.
     pub(crate) fn knows_static_configs(&self, node: i32) -> bool {
-        self.file.is_some() || self.reported(node).is_some()
+        self.file.is_some() || self.reported_configs(node).is_some()
     }
 
     /// Returns all settings of a broker config, ending with Kafka's default if there is one. Omits settings that the
@@ -128,7 +128,7 @@ impl<'a> EffectiveConfigs<'a> {
     /// Returns all settings of a topic config, as seen by this broker.
     // Kafka: KafkaConfigSchema.resolveEffectiveTopicConfig.
     pub fn topic_settings(&self, topic: &str, broker: i32, key: &str) -> Vec<Setting> {
-        let own = self.dynamic(ConfigSource::Topic, topic, key, 1);
+        let own = self.dynamic_setting(ConfigSource::Topic, topic, key, 1);
         own.into_iter().chain(self.inherited_topic_settings(broker, key)).collect()
     }
 
@@ -146,13 +146,13 @@ impl<'a> EffectiveConfigs<'a> {
     /// Returns a node's settings for any of `keys`, each value multiplied by its key's factor.
     fn node_settings(&self, broker: i32, keys: &[(&str, i64)]) -> Vec<Setting> {
         let dynamic =
-            |source, name: &str| keys.iter().find_map(|&(key, factor)| self.dynamic(source, name, key, factor));
+            |source, name: &str| keys.iter().find_map(|&(key, factor)| self.dynamic_setting(source, name, key, factor));
         let (own, default) =
             (dynamic(ConfigSource::Broker, &broker.to_string()), dynamic(ConfigSource::ClusterDefault, ""));
         [own, default, self.static_setting(broker, keys)].into_iter().flatten().collect()
     }
 
-    pub(super) fn dynamic(&self, source: ConfigSource, name: &str, key: &str, factor: i64) -> Option<Setting> {
+    pub(super) fn dynamic_setting(&self, source: ConfigSource, name: &str, key: &str, factor: i64) -> Option<Setting> {
         let kind = if source == ConfigSource::Topic { ConfigResourceType::TOPIC } else { ConfigResourceType::BROKER };
         let resource = Resource { kind: kind.0, name: name.into() };
         let record = *self.image.configs().get(&resource)?.get(key)?;
@@ -162,7 +162,7 @@ impl<'a> EffectiveConfigs<'a> {
 
     /// Looks in the static configs that the broker reported, or in the supplied file if it reported none.
     fn static_setting(&self, broker: i32, keys: &[(&str, i64)]) -> Option<Setting> {
-        let Some((record, reported)) = self.reported(broker) else {
+        let Some((record, reported)) = self.reported_configs(broker) else {
             let in_file = keys.iter().find_map(|&(key, factor)| Some((key, scale(self.file?.get(key)?, factor))));
             return in_file.map(|(key, value)| Setting::new(ConfigSource::File, key, Some(value), None));
         };
@@ -176,7 +176,7 @@ impl<'a> EffectiveConfigs<'a> {
     }
 
     /// A broker's registration and its static configs, if it reported them.
-    fn reported(&self, broker: i32) -> Option<(RecordRef, Array<'a, BrokerStaticConfig<'a>>)> {
+    fn reported_configs(&self, broker: i32) -> Option<(RecordRef, Array<'a, BrokerStaticConfig<'a>>)> {
         let record = self.image.cluster().brokers().get(&broker)?.registration;
         Some((record, self.image.records().broker(record)?.static_configs.present()?))
     }

@@ -8,11 +8,11 @@ use crate::image::PartitionView;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaderCandidates {
     /// Active replicas with all records. The controller elects the first one.
-    pub ready: Vec<i32>,
+    pub electable: Vec<i32>,
     /// Inactive replicas with all records. Any of them can lead once it is back.
-    pub inactive: Vec<i32>,
+    pub inactive_complete: Vec<i32>,
     /// The last known leader, if no replica is known to have all records.
-    pub last_known: Option<i32>,
+    pub last_known_leader: Option<i32>,
     /// Active replicas that may lack records. Electing one is an unclean election.
     pub unclean: Vec<i32>,
 }
@@ -20,14 +20,14 @@ pub struct LeaderCandidates {
 impl LeaderCandidates {
     /// Classifies the replicas of a partition. `is_active` says whether a broker is neither fenced nor in controlled
     /// shutdown, `elr` whether eligible leader replicas are enabled.
-    pub(crate) fn new(view: &PartitionView<'_>, elr: bool, is_active: impl Fn(i32) -> bool) -> Self {
-        Self::without(view, elr, is_active, |_| false)
+    pub(crate) fn new(view: &PartitionView<'_>, is_elr_enabled: bool, is_active: impl Fn(i32) -> bool) -> Self {
+        Self::with_failures(view, is_elr_enabled, is_active, |_| false)
     }
 
     /// Like [`Self::new`], but assumes that the failed replicas have left the ISR.
-    pub(crate) fn without(
+    pub(crate) fn with_failures(
         view: &PartitionView<'_>,
-        elr: bool,
+        is_elr_enabled: bool,
         is_active: impl Fn(i32) -> bool,
         has_failed: impl Fn(i32) -> bool,
     ) -> Self {
@@ -39,18 +39,18 @@ impl LeaderCandidates {
             let complete = if isr_survives {
                 in_sync.contains(id) && !has_failed(id)
             } else {
-                in_sync.contains(id) || (elr && eligible.contains(id))
+                in_sync.contains(id) || (is_elr_enabled && eligible.contains(id))
             };
             match (complete, is_active(id)) {
-                (true, true) => all.ready.push(id),
-                (true, false) => all.inactive.push(id),
+                (true, true) => all.electable.push(id),
+                (true, false) => all.inactive_complete.push(id),
                 (false, true) => all.unclean.push(id),
                 (false, false) => {}
             }
         }
         // Kafka: PartitionChangeBuilder.canElectLastKnownLeader requires exactly one entry.
-        if elr && view.isr.is_empty() && view.elr.is_empty() && view.last_known_elr.len() == 1 {
-            all.last_known = view.last_known_elr.first();
+        if is_elr_enabled && view.isr.is_empty() && view.elr.is_empty() && view.last_known_elr.len() == 1 {
+            all.last_known_leader = view.last_known_elr.first();
         }
         all
     }

@@ -4,7 +4,7 @@
 use super::Setting;
 use crate::base::ids::{NodeId, Offset, Timestamp};
 use crate::base::text::{Utc, named};
-use crate::image::{Change, EventFilter, Image, Observer, Pass, Records};
+use crate::image::{Change, EventFilter, Image, Observer, RecordResolver, ReplayPass};
 use crate::kafka::levels::METADATA_VERSION;
 use crate::log::{BaseSnapshot, Log, Origin};
 use crate::record::RegisterControllerRecord;
@@ -76,15 +76,15 @@ named! {
 pub struct NodeHistory {
     /// The log that the handles below refer to.
     log: Arc<Log>,
-    pub(super) controllers: BTreeMap<i32, VecDeque<(ControllerEvent, EventTime)>>,
+    pub(super) controller_events: BTreeMap<i32, VecDeque<(ControllerEvent, EventTime)>>,
     /// The last registration that each controller wrote itself.
-    own_registrations: BTreeMap<i32, RecordRef>,
+    self_registrations: BTreeMap<i32, RecordRef>,
     voters: BTreeSet<NodeId>,
-    is_dynamic: bool,
+    has_dynamic_quorum: bool,
     /// Each leader, with the start of the first of its consecutive epochs.
     pub(super) leaders: Vec<(NodeId, EventTime)>,
     /// The registrations of each broker with which its static configs changed.
-    static_configs: BTreeMap<i32, VecDeque<RecordRef>>,
+    static_config_changes: BTreeMap<i32, VecDeque<RecordRef>>,
 }
 
 impl NodeHistory {
@@ -92,19 +92,20 @@ impl NodeHistory {
     /// again, the history begins where the image does.
     pub fn read(image: &Image) -> Self {
         let own = image.log();
-        let earlier =
-            own.has_older_history().then(|| own.reopen(Some(image.provenance().offset), BaseSnapshot::History));
+        let earlier = own
+            .has_older_history()
+            .then(|| own.reopen(Some(image.provenance().offset), BaseSnapshot::EarliestWithDeleted));
         let log = earlier.and_then(Result::ok).map_or_else(|| Arc::clone(own), Arc::new);
         let mut history = Self {
             log: Arc::clone(&log),
-            controllers: BTreeMap::new(),
-            own_registrations: BTreeMap::new(),
+            controller_events: BTreeMap::new(),
+            self_registrations: BTreeMap::new(),
             voters: BTreeSet::new(),
-            is_dynamic: false,
+            has_dynamic_quorum: false,
             leaders: Vec::new(),
-            static_configs: BTreeMap::new(),
+            static_config_changes: BTreeMap::new(),
         };
-        Pass::new(&log, &mut history).read_all();
+        ReplayPass::new(&log, &mut history).read_all();
         history
     }
 
@@ -112,13 +113,13 @@ impl NodeHistory {
     /// is an upper bound if the broker has never reported another value.
     pub(crate) fn static_config_change(&self, broker: i32, key: &str) -> Option<(EventTime, Option<Setting>)> {
         let setting = |record: RecordRef| {
-            let configs = Records::from_log(&self.log).broker(record)?.static_configs.present()?;
+            let configs = RecordResolver::from_log(&self.log).broker(record)?.static_configs.present()?;
             let config = configs.iter().find(|config| config.name == *key)?;
             // The handle would be invalid for the caller, who then could not check the CRC.
-            let setting = Setting::reported(key, config.value, None);
-            Records::from_log(&self.log).has_valid_crc(record).then_some(setting)
+            let setting = Setting::from_registration(key, config.value, None);
+            RecordResolver::from_log(&self.log).has_valid_crc(record).then_some(setting)
         };
-        let mut registrations = self.static_configs.get(&broker)?.iter().rev().copied();
+        let mut registrations = self.static_config_changes.get(&broker)?.iter().rev().copied();
         let mut first = registrations.next()?;
         let current = setting(first)?;
         let mut previous = None;
@@ -141,12 +142,14 @@ impl NodeHistory {
     }
 
     /// The highest metadata.version that a controller supported when it last registered by itself.
-    pub(super) fn own_max_level(&self, controller: i32) -> Option<i16> {
-        max_level(&Records::from_log(&self.log).controller(*self.own_registrations.get(&controller)?)?)
+    pub(super) fn self_reported_max_level(&self, controller: i32) -> Option<i16> {
+        max_metadata_version(
+            &RecordResolver::from_log(&self.log).controller(*self.self_registrations.get(&controller)?)?,
+        )
     }
 
     fn add(&mut self, controller: i32, event: ControllerEvent, since: EventTime) {
-        push_bounded(self.controllers.entry(controller).or_default(), (event, since));
+        push_bounded(self.controller_events.entry(controller).or_default(), (event, since));
     }
 
     fn set_voters(&mut self, voters: BTreeSet<NodeId>, mut since: EventTime) {
@@ -162,12 +165,12 @@ impl NodeHistory {
     }
 
     fn register_broker(&mut self, broker: i32, record: RecordRef) {
-        let records = Records::from_log(&self.log);
+        let records = RecordResolver::from_log(&self.log);
         let configs = |record: RecordRef| {
             let configs = records.broker(record)?.static_configs.present()?;
             Some(configs.iter().map(|config| (config.name, config.value)).collect::<Vec<_>>())
         };
-        let known = self.static_configs.entry(broker).or_default();
+        let known = self.static_config_changes.entry(broker).or_default();
         if known.back().and_then(|last| configs(*last)) != configs(record) {
             push_bounded(known, record);
         }
@@ -175,7 +178,7 @@ impl NodeHistory {
 }
 
 /// The highest metadata.version of a registration, unless its ranges were opened or dropped.
-pub(super) fn max_level(registration: &RegisterControllerRecord<'_>) -> Option<i16> {
+pub(super) fn max_metadata_version(registration: &RegisterControllerRecord<'_>) -> Option<i16> {
     // Kafka: ControllerRegistration turns the list into a map, so the last entry wins.
     let feature = registration.features.iter().filter(|feature| feature.name == *METADATA_VERSION).last()?;
     Some(feature.max_supported_version).filter(|max| *max != i16::MAX)
@@ -190,7 +193,7 @@ fn push_bounded<T>(events: &mut VecDeque<T>, event: T) {
 
 impl Observer for &mut NodeHistory {
     fn event_filter(&self) -> EventFilter {
-        EventFilter::Notable
+        EventFilter::SkipRoutineChanges
     }
 
     fn change(&mut self, record: RecordRef, change: &Change) {
@@ -204,7 +207,7 @@ impl Observer for &mut NodeHistory {
                 let [before, after] =
                     [before, after].map(|side| side.as_ref().map(|known| known.decommission.is_some()));
                 if after == Some(false) {
-                    self.own_registrations.insert(*id, record);
+                    self.self_registrations.insert(*id, record);
                 }
                 let event = match (before, after) {
                     (None, Some(false)) => ControllerEvent::Registered,
@@ -216,13 +219,13 @@ impl Observer for &mut NodeHistory {
                 since().into_iter().for_each(|since| self.add(*id, event, since));
             }
             Change::Voters { after, .. } => {
-                self.is_dynamic = true;
+                self.has_dynamic_quorum = true;
                 let voters = || after.voters.iter().map(|voter| voter.id).collect();
                 since().into_iter().for_each(|since| self.set_voters(voters(), since));
             }
-            Change::Leader { after, .. } => {
+            Change::QuorumLeader { after, .. } => {
                 let Some(since) = since() else { return };
-                if !self.is_dynamic {
+                if !self.has_dynamic_quorum {
                     self.set_voters(after.voters.iter().copied().collect(), since);
                 }
                 if self.leaders.last().is_none_or(|(leader, _)| *leader != after.leader) {

@@ -30,7 +30,7 @@ impl<'a> UncleanElections<'a> {
         let source = first.as_ref().map(|setting| setting.source);
         Self {
             image,
-            is_supported: newest_level(image, leader).is_none_or(|level| level >= FIRST_SUPPORTING_LEVEL),
+            is_supported: max_metadata_version(image, leader).is_none_or(|level| level >= FIRST_SUPPORTING_LEVEL),
             enabled_by_default: first.is_some_and(|setting| setting.value.is_some_and(|v| is_true(&v))),
             is_default_known: source != Some(ConfigSource::Default) || configs.knows_static_configs(leader),
         }
@@ -57,7 +57,7 @@ fn is_true(text: &str) -> bool {
 }
 
 /// The newest metadata.version that a controller supports, when it is registered.
-fn newest_level(image: &Image, controller: i32) -> Option<i16> {
+fn max_metadata_version(image: &Image, controller: i32) -> Option<i16> {
     let registration = image.cluster().controllers().get(&controller)?.registration;
     let record = image.records().controller(registration)?;
     record.features.iter().find(|feature| feature.name == *METADATA_VERSION).map(|range| range.max_supported_version)

@@ -4,7 +4,7 @@ use super::{Field, FieldType as T};
 use crate::base::ids::{NodeId, Uuid};
 use crate::base::text::ByteSize;
 use crate::image::{Broker, Controller, METADATA_VERSION};
-use crate::kafka::decommission::{DECOMMISSIONED, DECOMMISSIONED_RANGE};
+use crate::kafka::decommission::{DECOMMISSIONED_FEATURE, DECOMMISSIONED_RANGE};
 use crate::kafka::levels;
 use crate::model::analysis::{ControllerLifecycle, ControllerState, EventTime, RangeForm};
 use crate::model::value::DirectoryId;
@@ -67,18 +67,21 @@ pub(super) static BROKER: &[Field] = &[
         to.all(dirs.into_iter().map(DirectoryId));
     }),
     Field::new("cordonedLogDirs", T::Ids, "", "directories that take no new replicas; null if not reported").read(
-        |o, to| to.put(o.broker().and_then(|b| b.cordoned).map(|dirs| Vec::from_iter(dirs.iter().map(DirectoryId)))),
+        |o, to| {
+            to.put(o.broker().and_then(|b| b.cordoned_dirs).map(|dirs| Vec::from_iter(dirs.iter().map(DirectoryId))))
+        },
     ),
-    Field::time("fencedSince", "when it was fenced; null in JSON if only a snapshot shows it")
-        .derive(|o, d, to| to.put(d.written_at(o, |o| Some(o.broker().filter(|b| b.broker.fenced)?.broker.fenced_by)))),
+    Field::time("fencedSince", "when it was fenced; null in JSON if only a snapshot shows it").derive_from_state(
+        |o, d, to| to.put(d.written_at(o, |o| Some(o.broker().filter(|b| b.broker.fenced)?.broker.fencing_record))),
+    ),
     Field::time("registeredSince", "when it last registered; null in JSON if only a snapshot shows it")
-        .derive(|o, d, to| to.put(d.written_at(o, |o| Some(o.broker()?.broker.registration)))),
+        .derive_from_state(|o, d, to| to.put(d.written_at(o, |o| Some(o.broker()?.broker.registration)))),
     Field::number("leads", "partitions", "partitions that it leads")
         .default_column()
-        .derive(|o, d, to| to.put(broker(o).map(|b| d.broker_load(b.id).leaders))),
+        .derive_from_state(|o, d, to| to.put(broker(o).map(|b| d.broker_load(b.id).leaders))),
     Field::number("replicaCount", "replicas", "replicas that are assigned to it")
         .default_column()
-        .derive(|o, d, to| to.put(broker(o).map(|b| d.broker_load(b.id).replicas))),
+        .derive_from_state(|o, d, to| to.put(broker(o).map(|b| d.broker_load(b.id).replicas))),
     Field::number("staticConfigs", "keys", "number of static configs reported; null if it does not report them")
         .default_column()
         .compute(|o, to| to.put(o.broker().and_then(|b| b.registration.static_configs.present()).map(|all| all.len()))),
@@ -98,35 +101,35 @@ pub(super) static CONTROLLER: &[Field] = &[
     Field::text("state", "leader, voter, not a voter, decommissioned; registered if voters are unknown")
         .one_of(|| ControllerState::ALL.map(ControllerState::name).into())
         .default_column()
-        .derive(|o, d, to| to.put(lifecycle(o, d).map(|lifecycle| lifecycle.state.name()))),
+        .derive_from_state(|o, d, to| to.put(lifecycle(o, d).map(|lifecycle| lifecycle.state.name()))),
     Field::time("since", "when it entered that state; null in JSON if that was before the log begins")
         .default_column()
-        .derive(|o, d, to| to.put(lifecycle(o, d).and_then(|lifecycle| lifecycle.since))),
+        .derive_from_state(|o, d, to| to.put(lifecycle(o, d).and_then(|lifecycle| lifecycle.since))),
     RELEASE.default_column(),
     Field::text("upgrades", "the upgrades that it blocks or blocked; null for a voter")
         .default_column()
-        .derive(|o, d, to| to.put(lifecycle(o, d).and_then(ControllerLifecycle::describe_upgrades))),
-    Field::new("life", T::Texts, "", "when it registered, joined and left the voters, and was decommissioned").derive(
-        |o, d, to| {
+        .derive_from_state(|o, d, to| to.put(lifecycle(o, d).and_then(ControllerLifecycle::describe_blocked_upgrades))),
+    Field::new("life", T::Texts, "", "when it registered, joined and left the voters, and was decommissioned")
+        .derive_from_state(|o, d, to| {
             let events = lifecycle(o, d).into_iter().flat_map(|lifecycle| &lifecycle.events);
             to.all(events.map(|(event, since)| format!("{event} {since}")));
-        },
-    ),
+        }),
     Field::flag("decommissioned", "its registration says that it was decommissioned")
         .read(|o, to| to.put(controller(o).map(|c| c.decommission.is_some()))),
     Field::time("decommissionedSince", "when it was decommissioned; null in JSON if only a snapshot shows it")
-        .derive(|o, d, to| to.put(decommissioned_at(o, d))),
+        .derive_from_state(|o, d, to| to.put(decommissioned_at(o, d))),
     Field::number("decommissionedAt", "offset", "the record or snapshot that decommissioned it")
-        .derive(|o, d, to| to.put(decommissioned_at(o, d).map(|since| since.offset))),
-    Field::number("decommissionedBy", "controller id", "the leader that wrote it")
-        .derive(|o, d, to| to.put(decommissioned_at(o, d).and_then(|since| d.node_history().leader_at(since)))),
+        .derive_from_state(|o, d, to| to.put(decommissioned_at(o, d).map(|since| since.offset))),
+    Field::number("decommissionedBy", "controller id", "the leader that wrote it").derive_from_state(|o, d, to| {
+        to.put(decommissioned_at(o, d).and_then(|since| d.node_history().leader_at(since)))
+    }),
     Field::text("decommissionedRanges", "feature ranges in that registration: kept, permissive or none")
         .one_of(|| RangeForm::ALL.map(RangeForm::name).into())
         .compute(|o, to| match o.record().filter(|_| controller(o).is_some_and(|c| c.decommission.is_some())) {
             Some(MetadataRecord::RegisterController(r)) => to.put(RangeForm::from_registration(r).name()),
             _ => to.null(),
         }),
-    Field::flag("voter", "it is a voter; null if the files do not name the voters").derive(|o, d, to| {
+    Field::flag("voter", "it is a voter; null if the files do not name the voters").derive_from_state(|o, d, to| {
         let voters = Some(d.state().image().quorum().voter_ids()).filter(|voters| !voters.is_empty());
         to.put(voters.zip(controller(o)).map(|(voters, c)| voters.contains(&NodeId(c.id))));
     }),
@@ -161,7 +164,7 @@ fn decommissioned_at(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<
 /// Leaves out the decommission entry with its usual range, which is shown as a separate field.
 fn write_features(object: &Object<'_>, to: &mut dyn ValueSink) {
     let mut ranges = object.feature_ranges();
-    ranges.retain(|&(name, min, max)| !(name == *DECOMMISSIONED && (min, max) == DECOMMISSIONED_RANGE));
+    ranges.retain(|&(name, min, max)| !(name == *DECOMMISSIONED_FEATURE && (min, max) == DECOMMISSIONED_RANGE));
     to.named(ranges.into_iter().map(|(name, min, max)| (name.to_str(), Value::Range(min, max))));
 }
 

@@ -1,7 +1,7 @@
 //! Fields of dynamic, static and effective configs, quotas and producer ids.
 
 use super::{Field, FieldType as T};
-use crate::image::{Entity, Resource};
+use crate::image::{QuotaEntity, Resource};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Config};
 use crate::kafka::secrets;
@@ -32,8 +32,8 @@ const DEFAULT: Field = Field::text("default", "Kafka's default; empty for an emp
     .default_column()
     .compute(|o, to| to.put(definition(o).and_then(Config::default_value)));
 
-const DIFFERS: Field = Field::flag("differs", "the value is not the default; null for a key that no release defines")
-    .compute(|o, to| {
+const DIFFERS_FROM_DEFAULT: Field =
+    Field::flag("differs", "the value is not the default; null for a key that no release defines").compute(|o, to| {
         to.put(definition(o).map(|known| match value(o) {
             // No secret has a default.
             Some((value, is_secret)) => is_secret || !known.is_default(&value),
@@ -61,7 +61,7 @@ pub(super) static CONFIG: &[Field] = &[
     Field::text("value", "its value").default_column().read(write_value),
     VALUE_TYPE,
     DEFAULT,
-    DIFFERS,
+    DIFFERS_FROM_DEFAULT,
     FIRST_RELEASE,
     LAST_RELEASE,
     Field::flag("dropped", "Kafka 4.2 and later drop it when they load the record").compute(|o, to| {
@@ -76,7 +76,7 @@ pub(super) static STATIC_CONFIG: &[Field] = &[
     Field::text("value", "its value; null when it is sensitive or not set").default_column().read(write_value),
     VALUE_TYPE,
     DEFAULT,
-    DIFFERS,
+    DIFFERS_FROM_DEFAULT,
     FIRST_RELEASE,
     LAST_RELEASE,
 ];
@@ -86,25 +86,25 @@ pub(super) static EFFECTIVE_CONFIG: &[Field] = &[
     NAME,
     Field::text("value", "the value in force")
         .default_column()
-        .derive(|o, d, to| write_layer(effective_layer(o, d).as_ref(), d, to)),
+        .derive_from_state(|o, d, to| write_layer(effective_layer(o, d).as_ref(), d, to)),
     Field::text("source", "where that is set: broker, cluster-default, broker-static, file or default")
         .one_of(|| ConfigSource::ALL.map(ConfigSource::name).into())
         .default_column()
-        .derive(|o, d, to| to.put(effective_layer(o, d).map(|layer| layer.source.name()))),
+        .derive_from_state(|o, d, to| to.put(effective_layer(o, d).map(|layer| layer.source.name()))),
     Field::text("dynamic", "the dynamic config of this broker")
         .default_column()
-        .derive(|o, d, to| write_layer(layers(o, d).first(), d, to)),
+        .derive_from_state(|o, d, to| write_layer(layers(o, d).first(), d, to)),
     Field::text("clusterDefault", "the dynamic config of all brokers")
         .default_column()
-        .derive(|o, d, to| write_layer(layers(o, d).get(1), d, to)),
+        .derive_from_state(|o, d, to| write_layer(layers(o, d).get(1), d, to)),
     Field::text("static", "the value that the broker reported, or the one in its file")
         .default_column()
-        .derive(|o, d, to| write_layer(layers(o, d).get(2), d, to)),
+        .derive_from_state(|o, d, to| write_layer(layers(o, d).get(2), d, to)),
     DEFAULT,
-    Field::text("staticFile", "its file from --server-properties; null if it reported the key").derive(
+    Field::text("staticFile", "its file from --server-properties; null if it reported the key").derive_from_state(
         |o, d, to| match (o.id(), layers(o, d).get(2)) {
             (Id::EffectiveConfig(broker, _), Some(layer)) if layer.source == ConfigSource::File => {
-                to.put(d.configs().file(*broker).map(|path| path.display().to_string()));
+                to.put(d.configs().properties_path(*broker).map(|path| path.display().to_string()));
             }
             _ => to.null(),
         },
@@ -115,25 +115,27 @@ pub(super) static CONFIG_DIFFERENCE: &[Field] = &[
     NAME,
     Field::text("most", "the most common value, and its brokers; static unless only dynamic ones differ")
         .default_column()
-        .derive(|o, d, to| to.put(comparison(o, d).and_then(|key| key.groups().first().map(ToString::to_string)))),
+        .derive_from_state(|o, d, to| {
+            to.put(comparison(o, d).and_then(|key| key.displayed_groups().first().map(ToString::to_string)))
+        }),
     Field::new("others", T::Texts, "", "the other values, and their brokers")
         .default_column()
-        .derive(|o, d, to| to.all(minority_groups(o, d).iter().map(ToString::to_string))),
+        .derive_from_state(|o, d, to| to.all(minority_groups(o, d).iter().map(ToString::to_string))),
     Field::text("inForce", "what the brokers run with, and what overrides the static values")
         .default_column()
-        .derive(|o, d, to| to.put(comparison(o, d).as_ref().map(KeyComparison::describe_effective))),
+        .derive_from_state(|o, d, to| to.put(comparison(o, d).as_ref().map(KeyComparison::describe_effective))),
     Field::time("since", "when the last of the other brokers changed to its value, if the log shows it")
         .default_column()
-        .derive(|o, d, to| {
+        .derive_from_state(|o, d, to| {
             let Id::ConfigDifference(key) = o.id() else { return to.null() };
             let brokers = minority_groups(o, d).into_iter().flat_map(|group| group.brokers);
             let changes = brokers.filter_map(|broker| d.node_history().static_config_change(broker, key));
             to.put(changes.filter(|(since, _)| since.is_exact).map(|(since, _)| since.time).max());
         }),
     Field::flag("differs", "the brokers run with different values")
-        .derive(|o, d, to| to.put(comparison(o, d).map(|key| key.agreement == ConfigAgreement::Differs))),
+        .derive_from_state(|o, d, to| to.put(comparison(o, d).map(|key| key.agreement == ConfigAgreement::Differs))),
     Field::new("brokers", T::Numbers, "broker ids", "the brokers with other values")
-        .derive(|o, d, to| to.all(minority_groups(o, d).into_iter().flat_map(|group| group.brokers))),
+        .derive_from_state(|o, d, to| to.all(minority_groups(o, d).into_iter().flat_map(|group| group.brokers))),
 ];
 
 pub(super) static QUOTA: &[Field] = &[
@@ -148,7 +150,7 @@ pub(super) static QUOTA: &[Field] = &[
     Field::text("ip", "the address; null when it is for every address or names none")
         .compute(|o, to| to.put(entity(o).and_then(|e| e.part("ip")).flatten())),
     Field::new("defaultFor", T::Texts, "", "entity types for which this is the default quota").compute(|o, to| {
-        let defaults = entity(o).into_iter().flat_map(Entity::parts).filter(|(_, name)| name.is_none());
+        let defaults = entity(o).into_iter().flat_map(QuotaEntity::parts).filter(|(_, name)| name.is_none());
         to.all(defaults.map(|(kind, _)| kind));
     }),
     NAME,
@@ -181,7 +183,7 @@ fn value<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, bool)> {
         Id::StaticConfig(_, key) => {
             let all = object.broker()?.registration.static_configs.present()?;
             let is_key =
-                |name: &Text<'_>| name.bytes() == key.as_bytes() || (!name.is_valid() && name.to_str() == **key);
+                |name: &Text<'_>| name.bytes() == key.as_bytes() || (!name.is_valid_utf8() && name.to_str() == **key);
             let value = all.iter().find(|config| is_key(&config.name))?.value?.to_str();
             let secret = secrets::is_secret_static_config(key, &value);
             Some((value, must_hide(secret)))
@@ -231,13 +233,13 @@ fn comparison(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<KeyComp
 
 /// The values of a key other than the most common one.
 fn minority_groups(object: &Object<'_>, derived: &DerivedState<'_>) -> Vec<ValueGroup> {
-    comparison(object, derived).iter().flat_map(|key| key.groups().iter().skip(1)).cloned().collect()
+    comparison(object, derived).iter().flat_map(|key| key.displayed_groups().iter().skip(1)).cloned().collect()
 }
 
 fn resource<'o>(object: &'o Object<'_>) -> Option<&'o Resource> {
     extract!(object.id(), Id::Config(resource, _) => resource)
 }
 
-fn entity<'o>(object: &'o Object<'_>) -> Option<&'o Entity> {
+fn entity<'o>(object: &'o Object<'_>) -> Option<&'o QuotaEntity> {
     extract!(object.id(), Id::Quota(entity, _) => entity)
 }

@@ -1,6 +1,6 @@
 //! The fields that differ between two versions of an object.
 
-use crate::kafka::secrets::is_mask;
+use crate::kafka::secrets::is_masked_value;
 use crate::model::{Kind, Object, Value};
 use std::borrow::Cow;
 use std::collections::{HashMap, HashSet};
@@ -29,16 +29,16 @@ impl FieldChange {
 pub(crate) fn diff_fields(kind: Kind, before: Option<&Object<'_>>, after: Option<&Object<'_>>) -> Vec<FieldChange> {
     let mut changes = Vec::new();
     for field in kind.compared_fields() {
-        if before.zip(after).is_some_and(|(before, after)| field.is_same(before, after)) {
+        if before.zip(after).is_some_and(|(before, after)| field.is_known_equal(before, after)) {
             continue;
         }
         let value = |object: Option<&Object<'_>>| object.map(|object| field.value(object, None));
         let (old, new) = (value(before), value(after));
-        let is_same = if is_masked(&old, &new) { !is_overwritten(kind, before, after) } else { old == new };
+        let is_same = if is_either_masked(&old, &new) { !is_overwritten(kind, before, after) } else { old == new };
         if is_same {
             continue;
         }
-        let change = |name, before, after| FieldChange { name, before, after, is_volatile: field.volatile };
+        let change = |name, before, after| FieldChange { name, before, after, is_volatile: field.is_volatile };
         if !field.has_subfields() {
             changes.push(change(field.name.into(), old, new));
             continue;
@@ -59,9 +59,9 @@ pub(crate) fn diff_fields(kind: Kind, before: Option<&Object<'_>>, after: Option
 }
 
 /// Whether both are texts, and a masked bundle lacks one of them.
-fn is_masked(old: &Option<Value>, new: &Option<Value>) -> bool {
-    matches!((old, new), (Some(Value::Secret(text)), Some(Value::Secret(_) | Value::Text(_))) if is_mask(text))
-        || matches!((old, new), (Some(Value::Secret(_) | Value::Text(_)), Some(Value::Secret(text))) if is_mask(text))
+fn is_either_masked(old: &Option<Value>, new: &Option<Value>) -> bool {
+    matches!((old, new), (Some(Value::Secret(text)), Some(Value::Secret(_) | Value::Text(_))) if is_masked_value(text))
+        || matches!((old, new), (Some(Value::Secret(_) | Value::Text(_)), Some(Value::Secret(text))) if is_masked_value(text))
 }
 
 /// Whether one log sets a credential or a config a second time, which shows a change without the values.

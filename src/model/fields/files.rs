@@ -40,7 +40,7 @@ pub(super) static FILE: &[Field] = &[
         .read(|o, to| to.put(file(o).map(|file| ByteSize(file.size())))),
     Field::number("batches", "batches", "batches in it")
         .default_column()
-        .read(|o, to| to.put(file(o).map(|file| file.batches().len()))),
+        .read(|o, to| to.put(file(o).map(|file| file.batch_range().len()))),
     Field::number("firstOffset", "offset", "first offset of a segment")
         .default_column()
         .read(|o, to| to.put(segment(o).and_then(|s| o.log().file_batches(s).next()).map(|b| b.header().base_offset))),
@@ -51,7 +51,7 @@ pub(super) static FILE: &[Field] = &[
         to.put(segment(o).and_then(|s| o.log().file_batches(s).next_back()).map(|b| b.header().max_timestamp))
     }),
     Field::time("lastContainedLogTime", "time of the last record that a snapshot contains")
-        .read(|o, to| to.put(file(o).and_then(LogFile::header_time))),
+        .read(|o, to| to.put(file(o).and_then(LogFile::last_contained_time))),
     Field::flag("footer", "whether a snapshot is complete")
         .read(|o, to| to.put(file(o).filter(|file| file.kind().is_snapshot()).map(LogFile::has_footer))),
     Field::new("content", T::Fields, "", "contents of a small file such as quorum-state")
@@ -74,7 +74,7 @@ pub(super) static TRANSACTION: &[Field] = &[
         }),
     Field::number("records", "records", "records in it")
         .default_column()
-        .read(|o, to| to.put(transaction(o).map(|t| t.records))),
+        .read(|o, to| to.put(transaction(o).map(|t| t.record_count))),
     Field::text("reason", "why it was aborted").default_column().read(|o, to| {
         to.put(
             transaction(o).and_then(|t| extract!(&t.end, TransactionEnd::Aborted { reason, .. } => reason.as_deref()?)),

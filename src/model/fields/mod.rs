@@ -93,16 +93,16 @@ pub struct Field {
     /// Whether tables show it by default.
     pub is_default_column: bool,
     /// Whether it changes on its own in normal operation, like epochs and incarnation ids.
-    pub volatile: bool,
+    pub is_volatile: bool,
     /// Whether it identifies the object, and so is equal on both sides of a diff.
-    pub identity: bool,
+    pub is_identity: bool,
     /// Whether all partitions of a topic have the same value.
     pub same_per_topic: bool,
     /// Whether all objects last set by the same snapshot have the same value.
     pub same_per_snapshot: bool,
     /// Whether it follows from other fields of the object, which excludes it from diffs.
-    computed: bool,
-    values: fn() -> Vec<&'static str>,
+    is_computed: bool,
+    allowed_values: fn() -> Vec<&'static str>,
     getter: Getter,
 }
 
@@ -120,9 +120,9 @@ impl From<&Field> for Column {
 #[derive(Clone, Copy)]
 enum Getter {
     /// A number stored in the partition. No record is decoded, so filtering millions of partitions is fast.
-    Packed(fn(&Partition) -> Option<i64>),
-    /// A count stored in the partition, as fast as `Packed`.
-    Counted(fn(&Partition) -> usize),
+    PackedNumber(fn(&Partition) -> Option<i64>),
+    /// A count stored in the partition, as fast as `PackedNumber`.
+    PackedCount(fn(&Partition) -> usize),
     /// A partition's broker list. Membership can usually be tested without decoding the record.
     Brokers(BrokerList),
     /// A partition's directories.
@@ -134,7 +134,7 @@ enum Getter {
     /// Read from what a diagnosis adds to a defect, without the log.
     Problem(fn(&Problem, &mut dyn ValueSink)),
     /// Derived from the whole state. Never compared.
-    Derive(for<'a> fn(&Object<'a>, &DerivedState<'a>, &mut dyn ValueSink)),
+    FromState(for<'a> fn(&Object<'a>, &DerivedState<'a>, &mut dyn ValueSink)),
 }
 
 impl Field {
@@ -145,12 +145,12 @@ impl Field {
             unit,
             description,
             is_default_column: false,
-            volatile: false,
-            identity: false,
+            is_volatile: false,
+            is_identity: false,
             same_per_topic: false,
             same_per_snapshot: false,
-            computed: false,
-            values: Vec::new,
+            is_computed: false,
+            allowed_values: Vec::new,
             getter: Getter::Read(|_, sink| sink.null()),
         }
     }
@@ -176,11 +176,11 @@ impl Field {
     }
 
     const fn volatile(self) -> Self {
-        Self { volatile: true, ..self }
+        Self { is_volatile: true, ..self }
     }
 
     const fn identity(self) -> Self {
-        Self { identity: true, ..self }
+        Self { is_identity: true, ..self }
     }
 
     const fn same_per_topic(self) -> Self {
@@ -193,18 +193,18 @@ impl Field {
 
     /// Lists all values that a text field can have.
     const fn one_of(self, values: fn() -> Vec<&'static str>) -> Self {
-        Self { values, ..self }
+        Self { allowed_values: values, ..self }
     }
 
-    const fn packed(self, get: fn(&Partition) -> Option<i64>) -> Self {
-        Self { getter: Getter::Packed(get), ..self }
+    const fn packed_number(self, get: fn(&Partition) -> Option<i64>) -> Self {
+        Self { getter: Getter::PackedNumber(get), ..self }
     }
 
-    const fn counted(self, get: fn(&Partition) -> usize) -> Self {
-        Self { getter: Getter::Counted(get), computed: true, ..self }
+    const fn packed_count(self, get: fn(&Partition) -> usize) -> Self {
+        Self { getter: Getter::PackedCount(get), is_computed: true, ..self }
     }
 
-    const fn brokers(self, list: BrokerList) -> Self {
+    const fn broker_list(self, list: BrokerList) -> Self {
         Self { getter: Getter::Brokers(list), ..self }
     }
 
@@ -226,16 +226,16 @@ impl Field {
 
     /// Sets a getter for a value that is derived from the object's own records and excluded from diffs.
     const fn compute(self, get: fn(&Object<'_>, &mut dyn ValueSink)) -> Self {
-        Self { getter: Getter::Read(get), computed: true, ..self }
+        Self { getter: Getter::Read(get), is_computed: true, ..self }
     }
 
-    const fn derive(self, get: for<'a> fn(&Object<'a>, &DerivedState<'a>, &mut dyn ValueSink)) -> Self {
-        Self { getter: Getter::Derive(get), ..self }
+    const fn derive_from_state(self, get: for<'a> fn(&Object<'a>, &DerivedState<'a>, &mut dyn ValueSink)) -> Self {
+        Self { getter: Getter::FromState(get), ..self }
     }
 
     /// All values that it can have, apart from null and `unknown (CODE)`. Empty if it is not an enumeration.
-    pub(crate) fn values(&self) -> Vec<&'static str> {
-        (self.values)()
+    pub(crate) fn allowed_values(&self) -> Vec<&'static str> {
+        (self.allowed_values)()
     }
 
     /// Whether the value consists of named subfields.
@@ -245,15 +245,15 @@ impl Field {
 
     /// Whether it is derived from other fields or from the whole state.
     pub(crate) fn is_derived(&self) -> bool {
-        self.computed || matches!(self.getter, Getter::Derive(_))
+        self.is_computed || matches!(self.getter, Getter::FromState(_))
     }
 
     /// Writes the value, or null if it depends on the whole state and `derived` is `None`.
     #[inline(always)]
     pub(crate) fn write<'a>(&self, object: &Object<'a>, derived: Option<&DerivedState<'a>>, sink: &mut dyn ValueSink) {
         match self.getter {
-            Getter::Packed(get) => sink.put(object.partition().and_then(get)),
-            Getter::Counted(get) => sink.put(object.partition().map(get)),
+            Getter::PackedNumber(get) => sink.put(object.partition().and_then(get)),
+            Getter::PackedCount(get) => sink.put(object.partition().map(get)),
             Getter::Brokers(list) => sink.put(object.partition_view().map(|view| view.list(list))),
             Getter::Directories => sink.all(directories(object).map(DirectoryId)),
             Getter::Read(get) => get(object, sink),
@@ -261,7 +261,7 @@ impl Field {
                 ObjectData::Problem(defect, problem) => self.write_problem(defect, problem, sink),
                 _ => sink.null(),
             },
-            Getter::Derive(get) => match derived {
+            Getter::FromState(get) => match derived {
                 Some(derived) => get(object, derived, sink),
                 None => sink.null(),
             },
@@ -282,9 +282,9 @@ impl Field {
     }
 
     /// A fast equality check that builds no values. False means different or unknown.
-    fn is_same(&self, one: &Object<'_>, other: &Object<'_>) -> bool {
+    fn is_known_equal(&self, one: &Object<'_>, other: &Object<'_>) -> bool {
         match self.getter {
-            Getter::Packed(get) => one.partition().and_then(get) == other.partition().and_then(get),
+            Getter::PackedNumber(get) => one.partition().and_then(get) == other.partition().and_then(get),
             Getter::Brokers(list) => {
                 one.partition_view().map(|view| view.list(list)) == other.partition_view().map(|view| view.list(list))
             }
@@ -297,8 +297,8 @@ impl Field {
     #[inline]
     pub(crate) fn packed_int(&self, object: &Object<'_>) -> Option<Option<i64>> {
         match self.getter {
-            Getter::Packed(get) => Some(object.partition().and_then(get)),
-            Getter::Counted(get) => Some(object.partition().map(|p| i64::try_from(get(p)).unwrap_or(i64::MAX))),
+            Getter::PackedNumber(get) => Some(object.partition().and_then(get)),
+            Getter::PackedCount(get) => Some(object.partition().map(|p| i64::try_from(get(p)).unwrap_or(i64::MAX))),
             _ => None,
         }
     }
@@ -309,7 +309,7 @@ impl Field {
         let Getter::Brokers(list) = self.getter else { return None };
         let partition = object.partition()?;
         let broker = i32::try_from(broker).ok();
-        Some(broker.is_some_and(|broker| object.records().has_broker(partition, list, broker)))
+        Some(broker.is_some_and(|broker| object.records().is_broker_in_list(partition, list, broker)))
     }
 }
 
@@ -361,7 +361,7 @@ impl Kind {
 
     /// The fields that diffs compare: those that are neither derived nor part of the object's name.
     pub(crate) fn compared_fields(self) -> impl Iterator<Item = &'static Field> {
-        self.fields().filter(|field| !field.is_derived() && !field.identity)
+        self.fields().filter(|field| !field.is_derived() && !field.is_identity)
     }
 
     /// Looks up a field, ignoring case, hyphens and underscores: `min-isr` finds `minIsr`.

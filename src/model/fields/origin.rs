@@ -25,7 +25,7 @@ pub(super) static ORIGIN: &[Field] = &[
         .compute(|o, to| to.put(o.origin().map(|origin| origin.time))),
     Field::number("originLeader", "controller id", "the leader of that epoch; null for a snapshot")
         .same_per_snapshot()
-        .derive(|o, d, to| {
+        .derive_from_state(|o, d, to| {
             let epoch = o.origin().filter(|origin| !origin.in_snapshot).map(|origin| origin.epoch);
             let leader = epoch.and_then(|epoch| d.state().image().quorum().leader_of(epoch));
             to.put(leader.map(|leader| leader.leader));
@@ -66,7 +66,7 @@ impl<'a> DerivedState<'a> {
             record => object.log().origin(record).map(EventTime::from),
         };
         let time = time_of(object)?;
-        if time.is_exact || !self.has_history() {
+        if time.is_exact || !self.has_full_replay() {
             return Some(time);
         }
         // If the log does not lead to what the snapshot has, its times say nothing about this object.
@@ -74,7 +74,7 @@ impl<'a> DerivedState<'a> {
             Some((a, b)) => (a.leader(), a.partition_epoch()) == (b.leader(), b.partition_epoch()),
             None => diff_fields(object.id().kind(), Some(object), Some(other)).is_empty(),
         };
-        let same = self.replayed().and_then(|state| Object::find(state, object.id().clone())).filter(is_same);
+        let same = self.full_replay().and_then(|state| Object::find(state, object.id().clone())).filter(is_same);
         Some(same.as_ref().and_then(time_of).unwrap_or(time))
     }
 }

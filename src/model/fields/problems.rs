@@ -19,7 +19,7 @@ pub(super) static PROBLEM: &[Field] = &[
     Field::text("code", "its code, for `kraftlens explain`").default_column().defect(|p, to| to.put(p.code.as_str())),
     Field::text("summary", "what is wrong").default_column().defect(|p, to| to.put(&*p.summary)),
     Field::flag("damage", "bytes or records are damaged, missing or not understood")
-        .defect(|p, to| to.put(p.code.is_damage())),
+        .defect(|p, to| to.put(p.code.is_data_damage())),
     Field::text("file", "where")
         .default_column()
         .defect(|p, to| to.put(p.location.file.as_ref().map(|file| file.to_string_lossy()))),
@@ -36,7 +36,7 @@ pub(super) static PROBLEM: &[Field] = &[
     Field::new("against", T::Fields, "", "what it conflicts with, and where")
         .defect(|p, to| to.put(p.conflict.as_ref().map(related_fields))),
     Field::new("because", T::Fields, "", "the damage that caused it")
-        .defect(|p, to| to.put(p.because.as_ref().map(related_fields))),
+        .defect(|p, to| to.put(p.caused_by.as_ref().map(related_fields))),
     Field::number("lostRecords", "records", "records lost by it")
         .defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.records))),
     Field::number("lostFrom", "offset", "first offset lost by it")
@@ -47,13 +47,14 @@ pub(super) static PROBLEM: &[Field] = &[
         .defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.bytes).map(ByteSize))),
     Field::new("readable", T::Fields, "", "batches that are readable but not applied")
         .defect(|p, to| to.all(p.salvageable.iter().map(salvageable_batch_fields))),
-    Field::text("kafka", "what Kafka does with it").defect(|p, to| to.put(p.kafka.as_deref())),
+    Field::text("kafka", "what Kafka does with it").defect(|p, to| to.put(p.kafka_behavior.as_deref())),
     Field::text("effect", "the same as a fixed value, if it affects a node's start")
         .defect(|p, to| to.put(p.effect.map(|effect| effect.name()))),
     Field::new("details", T::Fields, "", "further facts for people").problem(|p, to| {
         to.all(p.details.iter().map(|(label, text)| Fields::new().with("label", &**label).with("text", &**text)));
     }),
-    Field::flag("restLoads", "whether the rest would load without this record").defect(|p, to| to.put(p.rest_loads)),
+    Field::flag("restLoads", "whether the rest would load without this record")
+        .defect(|p, to| to.put(p.loads_without_record)),
     Field::new("evidence", T::Fields, "", "the affected objects")
         .problem(|p, to| to.put(p.affected.as_ref().map(affected_objects_fields))),
     Field::new("consequences", T::Fields, "", "counts of affected partitions")
@@ -120,8 +121,8 @@ fn affected_objects_fields(found: &AffectedObjects) -> Fields {
 fn consequence_fields(consequence: &Consequence) -> Fields {
     Fields::new()
         .with("what", consequence.kind.label())
-        .with("partitions", consequence.partitions)
-        .with("first", consequence.first.as_deref())
+        .with("partitions", consequence.partition_count)
+        .with("first", consequence.first_partition.as_deref())
 }
 
 fn salvageable_batch_fields(batch: &SalvageableBatch) -> Fields {

@@ -30,7 +30,7 @@ pub(super) static VOTER: &[Field] = &[
         }),
     Field::new("directoryId", T::Id, "", "the directory of its metadata log")
         .default_column()
-        .read(|o, to| to.put(voter(o).map(|voter| voter.directory))),
+        .read(|o, to| to.put(voter(o).map(|voter| voter.directory_id))),
     Field::new("endpoints", T::Endpoints, "", "endpoints by listener name").default_column().read(|o, to| {
         let endpoints = voter(o).into_iter().flat_map(|voter| &voter.endpoints);
         to.named(endpoints.map(|e| (&*e.name, Value::Endpoint(e.host.to_string(), e.port, None))));
@@ -38,18 +38,24 @@ pub(super) static VOTER: &[Field] = &[
     Field::new("kraftVersion", T::Range, "levels", "levels of kraft.version that it supports").default_column().read(
         |o, to| {
             to.scalar(
-                &voter(o).map_or(Value::Null, |voter| Value::Range(voter.kraft_version.0, voter.kraft_version.1)),
+                &voter(o).map_or(Value::Null, |voter| {
+                    Value::Range(voter.kraft_version_range.0, voter.kraft_version_range.1)
+                }),
             );
         },
     ),
-    Field::flag("registered", "a controller of this id is registered").default_column().derive(|o, d, to| {
-        let controllers = d.state().image().cluster().controllers();
-        to.put(voter_id(o).map(|id| controllers.contains_key(&id)));
-    }),
-    Field::flag("decommissioned", "that controller was decommissioned").default_column().derive(|o, d, to| {
-        let controllers = d.state().image().cluster().controllers();
-        to.put(voter_id(o).map(|id| controllers.get(&id).is_some_and(|c| c.decommission.is_some())));
-    }),
+    Field::flag("registered", "a controller of this id is registered").default_column().derive_from_state(
+        |o, d, to| {
+            let controllers = d.state().image().cluster().controllers();
+            to.put(voter_id(o).map(|id| controllers.contains_key(&id)));
+        },
+    ),
+    Field::flag("decommissioned", "that controller was decommissioned").default_column().derive_from_state(
+        |o, d, to| {
+            let controllers = d.state().image().cluster().controllers();
+            to.put(voter_id(o).map(|id| controllers.get(&id).is_some_and(|c| c.decommission.is_some())));
+        },
+    ),
 ];
 
 pub(super) static EPOCH_LEADER: &[Field] = &[
@@ -65,7 +71,7 @@ pub(super) static EPOCH_LEADER: &[Field] = &[
         .read(|o, to| to.all(leader(o).into_iter().flat_map(|leader| leader.voters.iter().copied()))),
     Field::new("grantingVoters", T::Numbers, "controller ids", "voters that granted their vote")
         .default_column()
-        .read(|o, to| to.all(leader(o).into_iter().flat_map(|leader| leader.granting.iter().copied()))),
+        .read(|o, to| to.all(leader(o).into_iter().flat_map(|leader| leader.granting_voters.iter().copied()))),
     Field::number("startOffset", "offset", "its first record")
         .default_column()
         .compute(|o, to| to.put(o.origin().map(|origin| origin.offset))),

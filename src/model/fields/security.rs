@@ -4,7 +4,7 @@ use super::{Field, FieldType as T};
 use crate::base::ids::Timestamp;
 use crate::base::text::Hex;
 use crate::kafka::codes::{AclOperation, AclPatternType, AclPermissionType, AclResourceType, ScramMechanism};
-use crate::kafka::secrets::{REDACTED, is_mask};
+use crate::kafka::secrets::{REDACTED, is_masked_value};
 use crate::model::{Id, Object, ValueSink};
 use crate::record::{
     AccessControlEntryRecord, DelegationTokenRecord, FeatureLevelRecord, Frame, MetadataRecord,
@@ -54,7 +54,7 @@ pub(super) static SCRAM: &[Field] = &[
         .compute(|o, to| to.put(o.origin().filter(|origin| !origin.in_snapshot).map(|origin| origin.time))),
     Field::text("setWith", "format (kafka-storage.sh, whose later runs change nothing) or alter")
         .default_column()
-        .compute(|o, to| to.put(is_from_format(o).map(|is_format| if is_format { "format" } else { "alter" }))),
+        .compute(|o, to| to.put(is_bootstrap_record(o).map(|is_format| if is_format { "format" } else { "alter" }))),
     Field::text("salt", "secret").read(|o, to| write_secret(scram(o).map(|r| r.salt), to)),
     Field::text("storedKey", "secret").read(|o, to| write_secret(scram(o).map(|r| r.stored_key), to)),
     Field::text("serverKey", "secret").read(|o, to| write_secret(scram(o).map(|r| r.server_key), to)),
@@ -78,7 +78,7 @@ pub(super) static TOKEN: &[Field] = &[
         .default_column()
         .read(|o, to| to.put(token(o).map(|r| Timestamp(r.max_timestamp)))),
     // Uses log time, so the result does not depend on when the command runs.
-    Field::text("state", "valid or expired").one_of(|| vec!["valid", "expired"]).derive(|o, d, to| {
+    Field::text("state", "valid or expired").one_of(|| vec!["valid", "expired"]).derive_from_state(|o, d, to| {
         let now = d.state().image().provenance().time.0;
         let is_expired = token(o).map(|r| r.expiration_timestamp < now.max(r.issue_timestamp));
         to.put(is_expired.map(|is_expired| if is_expired { "expired" } else { "valid" }));
@@ -94,8 +94,8 @@ fn scram<'o, 'a>(object: &'o Object<'a>) -> Option<&'o UserScramCredentialRecord
 }
 
 /// Whether the record is one of the bootstrap records, the only batch that has both a feature level and a credential.
-fn is_from_format(object: &Object<'_>) -> Option<bool> {
-    let batch = object.log().record_batch(object.set_by()?).filter(|batch| !batch.in_snapshot())?;
+fn is_bootstrap_record(object: &Object<'_>) -> Option<bool> {
+    let batch = object.log().batch_of_record(object.set_by()?).filter(|batch| !batch.in_snapshot())?;
     let frames = batch.records().map_while(Result::ok).filter_map(|record| Frame::parse(record.value()?).ok());
     // The levels come first, after the start of the transaction.
     Some(frames.take(2).any(|frame| frame.api_key == FeatureLevelRecord::API_KEY))
@@ -107,7 +107,7 @@ fn token<'o, 'a>(object: &'o Object<'a>) -> Option<&'o DelegationTokenRecord<'a>
 
 fn write_secret(bytes: Option<&[u8]>, to: &mut dyn ValueSink) {
     match bytes {
-        Some(bytes) if is_mask(bytes) => to.secret(REDACTED),
+        Some(bytes) if is_masked_value(bytes) => to.secret(REDACTED),
         Some(bytes) => to.secret(&Hex(bytes).to_string()),
         None => to.null(),
     }

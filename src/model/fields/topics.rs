@@ -30,19 +30,20 @@ pub(super) static TOPIC: &[Field] = &[
         .compute(|o, to| write_count(o, to, Partition::is_under_replicated)),
     Field::number("underMinIsr", "partitions", "partitions that are offline or below min.insync.replicas")
         .default_column()
-        .derive(|o, d, to| {
+        .derive_from_state(|o, d, to| {
             let topic_override = o.topic().and_then(|t| d.min_isr().topic_override(t));
             write_count(o, to, |p| is_under_min_isr(p, d.min_isr().resolve(topic_override, p.leader().0).0));
         }),
     Field::number("reassigning", "partitions", "partitions that are being reassigned")
         .default_column()
         .compute(|o, to| write_count(o, to, Partition::is_reassigning)),
-    Field::number("configs", "keys", "dynamic configs of the topic").derive(|o, d, to| {
+    Field::number("configs", "keys", "dynamic configs of the topic").derive_from_state(|o, d, to| {
         let resource = o.topic().map(|t| Resource { kind: ConfigResourceType::TOPIC.0, name: t.name().clone() });
         to.put(resource.map(|resource| d.state().image().configs().get(&resource).map_or(0, |configs| configs.len())));
     }),
-    Field::flag("nameTaken", "another topic has its name, and this one is only found by id")
-        .derive(|o, d, to| to.put(o.topic().map(|topic| !d.state().image().topics().is_reachable_by_name(topic)))),
+    Field::flag("nameTaken", "another topic has its name, and this one is only found by id").derive_from_state(
+        |o, d, to| to.put(o.topic().map(|topic| !d.state().image().topics().is_reachable_by_name(topic))),
+    ),
 ];
 
 pub(super) static PARTITION: &[Field] = &[
@@ -58,21 +59,21 @@ pub(super) static PARTITION: &[Field] = &[
     Field::number("partition", "number", "its number in the topic")
         .default_column()
         .identity()
-        .packed(|p| Some(p.id().into())),
+        .packed_number(|p| Some(p.id().into())),
     Field::number("leader", "broker id", "its leader; null when it is offline")
         .default_column()
-        .packed(|p| Some(p.leader().0.into()).filter(|_| !p.is_offline())),
+        .packed_number(|p| Some(p.leader().0.into()).filter(|_| !p.is_offline())),
     Field::new("replicas", T::Numbers, "broker ids", "its replicas, the preferred leader first")
         .default_column()
-        .brokers(BrokerList::Replicas),
-    Field::new("isr", T::Numbers, "broker ids", "its in-sync replicas").default_column().brokers(BrokerList::Isr),
+        .broker_list(BrokerList::Replicas),
+    Field::new("isr", T::Numbers, "broker ids", "its in-sync replicas").default_column().broker_list(BrokerList::Isr),
     Field::new("addingReplicas", T::Numbers, "broker ids", "replicas that a reassignment adds")
-        .brokers(BrokerList::Adding),
+        .broker_list(BrokerList::Adding),
     Field::new("removingReplicas", T::Numbers, "broker ids", "replicas that a reassignment removes")
-        .brokers(BrokerList::Removing),
-    Field::new("elr", T::Numbers, "broker ids", "eligible leader replicas").brokers(BrokerList::Elr),
+        .broker_list(BrokerList::Removing),
+    Field::new("elr", T::Numbers, "broker ids", "eligible leader replicas").broker_list(BrokerList::Elr),
     Field::new("lastKnownElr", T::Numbers, "broker ids", "last known eligible leader replicas")
-        .brokers(BrokerList::LastKnownElr),
+        .broker_list(BrokerList::LastKnownElr),
     Field::new("directories", T::Ids, "", "log directory of each replica").directories(),
     Field::text("leaderRecoveryState", "RECOVERED, or RECOVERING after an unclean election")
         .one_of(|| vec!["RECOVERED", "RECOVERING"])
@@ -80,31 +81,31 @@ pub(super) static PARTITION: &[Field] = &[
     Field::number("leaderEpoch", "epoch", "increases with every election")
         .default_column()
         .volatile()
-        .packed(|p| Some(p.leader_epoch().0.into())),
+        .packed_number(|p| Some(p.leader_epoch().0.into())),
     Field::number("partitionEpoch", "epoch", "increases with every change record")
         .default_column()
         .volatile()
-        .packed(|p| Some(p.partition_epoch().0.into())),
+        .packed_number(|p| Some(p.partition_epoch().0.into())),
     Field::time("leaderSince", "when its leader last changed; null in JSON if only a snapshot shows it")
         .same_per_snapshot()
-        .derive(|o, d, to| to.put(d.written_at(o, |o| Some(o.partition()?.leader_record())))),
-    Field::number("replicaCount", "replicas", "how many replicas it has").counted(Partition::replica_count),
-    Field::number("isrCount", "replicas", "how many replicas are in sync").counted(Partition::isr_count),
+        .derive_from_state(|o, d, to| to.put(d.written_at(o, |o| Some(o.partition()?.leader_record())))),
+    Field::number("replicaCount", "replicas", "how many replicas it has").packed_count(Partition::replica_count),
+    Field::number("isrCount", "replicas", "how many replicas are in sync").packed_count(Partition::isr_count),
     Field::number("minIsr", "replicas", "the effective min.insync.replicas")
         .default_column()
-        .derive(|o, d, to| to.put(min_isr(o, d).map(|(min, _, _)| min))),
+        .derive_from_state(|o, d, to| to.put(min_isr(o, d).map(|(min, _, _)| min))),
     Field::text("minIsrFrom", "where that is set: topic, broker (that leads), cluster-default, broker-static, default")
         .one_of(|| ConfigSource::ALL.map(ConfigSource::name).into())
-        .derive(|o, d, to| to.put(min_isr(o, d).map(|(_, source, _)| source.name()))),
+        .derive_from_state(|o, d, to| to.put(min_isr(o, d).map(|(_, source, _)| source.name()))),
     Field::flag("offline", "it has no leader").compute(|o, to| to.put(o.partition().map(Partition::is_offline))),
     Field::flag("leaderNotLive", "its leader is fenced or not registered")
-        .derive(|o, d, to| to.put(o.partition().map(|p| !p.is_offline() && !d.is_live(p.leader().0)))),
+        .derive_from_state(|o, d, to| to.put(o.partition().map(|p| !p.is_offline() && !d.is_live(p.leader().0)))),
     Field::flag("underReplicated", "fewer in-sync replicas than replicas, not counting those being added")
         .compute(|o, to| to.put(o.partition().map(Partition::is_under_replicated))),
     Field::flag("underMinIsr", "offline, or fewer in-sync replicas than minIsr")
-        .derive(|o, d, to| to.put(min_isr(o, d).map(|(min, _, p)| is_under_min_isr(p, min)))),
+        .derive_from_state(|o, d, to| to.put(min_isr(o, d).map(|(min, _, p)| is_under_min_isr(p, min)))),
     Field::flag("atMinIsr", "exactly minIsr in-sync replicas")
-        .derive(|o, d, to| to.put(min_isr(o, d).map(|(min, _, p)| isr_count(p) == min))),
+        .derive_from_state(|o, d, to| to.put(min_isr(o, d).map(|(min, _, p)| isr_count(p) == min))),
     Field::number("preferredLeader", "broker id", "its first replica")
         .compute(|o, to| to.put(o.partition_view().and_then(|v| v.replicas.first()))),
     Field::flag("notPreferredLeader", "its first replica does not lead it")
@@ -115,7 +116,7 @@ pub(super) static PARTITION: &[Field] = &[
 
 fn mirror<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, MirrorState)> {
     let record = match object.data() {
-        ObjectData::Topic(topic) => topic.mirror(),
+        ObjectData::Topic(topic) => topic.mirror_record(),
         ObjectData::Mirror(record) => record,
         _ => None,
     };
@@ -137,7 +138,7 @@ fn is_under_min_isr(partition: &Partition, min: i32) -> bool {
 #[inline(always)]
 fn min_isr<'a>(object: &Object<'a>, derived: &DerivedState<'a>) -> Option<(i32, ConfigSource, &'a Partition)> {
     let (topic, partition) = (object.topic()?, object.partition()?);
-    let topic_override = *object.min_isr.get_or_init(|| derived.min_isr().topic_override(topic));
+    let topic_override = *object.topic_min_isr.get_or_init(|| derived.min_isr().topic_override(topic));
     let (min, source) = derived.min_isr().resolve(topic_override, partition.leader().0);
     Some((min, source, partition))
 }

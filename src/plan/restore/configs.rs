@@ -3,10 +3,10 @@
 use super::RestorePhase::{Configs, Quotas};
 use super::{Difference, FILE_PLACEHOLDER, RestoreCommand, RestorePhase, RestorePlanner, RestoreStep};
 use crate::base::text::JavaDouble;
-use crate::image::{Entity, Resource};
+use crate::image::{QuotaEntity, Resource};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{Scope, config as defined};
-use crate::kafka::secrets::is_mask;
+use crate::kafka::secrets::is_masked_value;
 use crate::kafka::tools::{AdminCommand, ConfigChange};
 use crate::model::Value;
 use std::collections::BTreeMap;
@@ -22,7 +22,7 @@ pub(super) struct ConfigEdits {
     set: BTreeMap<Arc<str>, String>,
     delete: Vec<Arc<str>>,
     /// Whether a value that is set may make Kafka delete records.
-    expires_data: bool,
+    may_delete_records: bool,
 }
 
 impl RestorePlanner<'_> {
@@ -42,18 +42,22 @@ impl RestorePlanner<'_> {
         }
         let known = match Scope::from_resource_type(kind) {
             Some(Scope::Broker) | None => true,
-            Some(scope) => defined(scope, key).is_some_and(|config| config.is_current()),
+            Some(scope) => defined(scope, key).is_some_and(|config| config.is_in_latest_release()),
         };
         let reason = match difference.field("value").map(|field| &field.before) {
             Some(None) => return self.add_edit(Configs, target, key, None),
-            Some(Some(Value::Secret(value))) if is_mask(value) => "the first state is masked, and lacks the value",
-            Some(Some(Value::Secret(_))) if !self.reveal => "the value is a secret; add --reveal to restore it",
+            Some(Some(Value::Secret(value))) if is_masked_value(value) => {
+                "the first state is masked, and lacks the value"
+            }
+            Some(Some(Value::Secret(_))) if !self.reveals_secrets => {
+                "the value is a secret; add --reveal to restore it"
+            }
             Some(Some(_)) if !known => "Kafka 4.4 rejects this config as unknown",
             Some(Some(Value::Text(value) | Value::Secret(value))) => {
                 let has_data =
                     kind != ConfigResourceType::TOPIC || self.after.topics().by_name(&resource.name).is_some();
                 if has_data && (key.contains("retention.") || key.ends_with("cleanup.policy")) {
-                    self.settings.entry((Configs, target.clone())).or_default().expires_data = true;
+                    self.config_edits.entry((Configs, target.clone())).or_default().may_delete_records = true;
                 }
                 return self.add_edit(Configs, target, key, Some(value.clone()));
             }
@@ -62,7 +66,7 @@ impl RestorePlanner<'_> {
         self.add_note(Configs, difference, reason);
     }
 
-    pub(super) fn restore_quota(&mut self, difference: &Difference, entity: &Entity, key: &Arc<str>) {
+    pub(super) fn restore_quota(&mut self, difference: &Difference, entity: &QuotaEntity, key: &Arc<str>) {
         let Some(target) = quota_target(entity) else {
             return self.add_note(Quotas, difference, "Kafka's tools do not support this entity type");
         };
@@ -86,7 +90,7 @@ impl RestorePlanner<'_> {
     }
 
     fn add_edit(&mut self, phase: RestorePhase, target: ConfigTarget, key: &Arc<str>, value: Option<String>) {
-        let edits = self.settings.entry((phase, target)).or_default();
+        let edits = self.config_edits.entry((phase, target)).or_default();
         match value {
             Some(value) => drop(edits.set.insert(key.clone(), value)),
             None => edits.delete.push(key.clone()),
@@ -114,19 +118,19 @@ fn config_target(resource: &Resource) -> Option<ConfigTarget> {
 
 pub(super) fn alter_step(
     target: &[(&'static str, Option<String>)],
-    ConfigEdits { set, delete, expires_data }: &ConfigEdits,
+    ConfigEdits { set, delete, may_delete_records: expires_data }: &ConfigEdits,
 ) -> RestoreStep {
-    let file = (!set.values().all(|value| fits_add_config(value))).then(|| properties(set));
+    let file = (!set.values().all(|value| fits_add_config(value))).then(|| format_properties(set));
     let change = ConfigChange {
         entity: target.to_vec(),
         set: set.iter().filter(|_| file.is_none()).map(|(key, value)| (key.to_string(), value.clone())).collect(),
-        set_file: file.as_ref().map(|_| FILE_PLACEHOLDER.to_owned()),
+        add_config_file: file.as_ref().map(|_| FILE_PLACEHOLDER.to_owned()),
         delete: delete.iter().map(ToString::to_string).collect(),
-        to_controllers: false,
+        is_sent_to_controllers: false,
     };
     RestoreStep::Run(RestoreCommand {
         admin: AdminCommand::AlterConfigs(change),
-        file,
+        file_content: file,
         is_destructive: *expires_data || !delete.is_empty(),
     })
 }
@@ -140,7 +144,7 @@ fn fits_add_config(value: &str) -> bool {
 }
 
 /// Builds a properties file. `Properties.load` reads Latin-1, so everything but printable ASCII is escaped.
-fn properties(set: &BTreeMap<Arc<str>, String>) -> String {
+fn format_properties(set: &BTreeMap<Arc<str>, String>) -> String {
     let escape = |(index, unit): (usize, u16)| match unit {
         0x5c => "\\\\".to_owned(),
         0x20 if index == 0 => "\\ ".to_owned(),
@@ -154,7 +158,7 @@ fn properties(set: &BTreeMap<Arc<str>, String>) -> String {
 }
 
 // Kafka: ClientQuotaControlManager.validateEntity.
-fn quota_target(entity: &Entity) -> Option<ConfigTarget> {
+fn quota_target(entity: &QuotaEntity) -> Option<ConfigTarget> {
     let mut parts = Vec::new();
     for (kind, name) in entity.parts() {
         let kind = match kind {

@@ -26,7 +26,7 @@ pub(crate) const FILE_PLACEHOLDER: &str = "\"$file\"";
 pub(crate) struct RestoreCommand {
     pub admin: AdminCommand,
     /// What the [`FILE_PLACEHOLDER`] must contain, if the command reads one.
-    pub file: Option<String>,
+    pub file_content: Option<String>,
     /// Whether it deletes data or an identity that cannot be recovered.
     pub is_destructive: bool,
 }
@@ -38,7 +38,7 @@ impl RestoreCommand {
         let argv = self.admin.argv(&[CONNECTION]);
         // A name may look like a placeholder, but it follows the connection and precedes the file.
         let connection = argv.iter().position(|word| word == CONNECTION);
-        let file = self.file.as_ref().and_then(|_| argv.iter().rposition(|word| word == FILE_PLACEHOLDER));
+        let file = self.file_content.as_ref().and_then(|_| argv.iter().rposition(|word| word == FILE_PLACEHOLDER));
         let is_placeholder = |index| [connection, file].contains(&Some(index));
         let quote =
             |(index, word): (_, &String)| if is_placeholder(index) { word.clone() } else { shell_quote(word).into() };
@@ -55,11 +55,11 @@ pub(crate) enum RestoreStep {
 
 impl RestoreStep {
     fn run(admin: AdminCommand) -> Self {
-        Self::Run(RestoreCommand { admin, file: None, is_destructive: false })
+        Self::Run(RestoreCommand { admin, file_content: None, is_destructive: false })
     }
 
     fn run_with_file(admin: AdminCommand, content: String) -> Self {
-        Self::Run(RestoreCommand { admin, file: Some(content), is_destructive: false })
+        Self::Run(RestoreCommand { admin, file_content: Some(content), is_destructive: false })
     }
 }
 
@@ -93,9 +93,9 @@ pub(crate) type RestoreSteps = BTreeMap<RestorePhase, Vec<RestoreStep>>;
 pub(crate) struct RestorePlanner<'a> {
     before: &'a Image,
     after: &'a Image,
-    reveal: bool,
+    reveals_secrets: bool,
     topics: TopicChanges,
-    settings: BTreeMap<(RestorePhase, ConfigTarget), ConfigEdits>,
+    config_edits: BTreeMap<(RestorePhase, ConfigTarget), ConfigEdits>,
     steps: RestoreSteps,
 }
 
@@ -105,9 +105,9 @@ impl<'a> RestorePlanner<'a> {
         Self {
             before: before.image(),
             after: after.image(),
-            reveal,
+            reveals_secrets: reveal,
             topics: TopicChanges::default(),
-            settings: BTreeMap::new(),
+            config_edits: BTreeMap::new(),
             steps: RestoreSteps::default(),
         }
     }
@@ -117,7 +117,7 @@ impl<'a> RestorePlanner<'a> {
     }
 
     fn add_destructive(&mut self, phase: RestorePhase, admin: AdminCommand) {
-        self.add_step(phase, RestoreStep::Run(RestoreCommand { admin, file: None, is_destructive: true }));
+        self.add_step(phase, RestoreStep::Run(RestoreCommand { admin, file_content: None, is_destructive: true }));
     }
 
     fn add_note(&mut self, phase: RestorePhase, difference: &Difference, message: impl Into<String>) {
@@ -152,16 +152,16 @@ impl<'a> RestorePlanner<'a> {
 
     pub(crate) fn finish(mut self) -> RestoreSteps {
         self.restore_topics();
-        for ((phase, target), keys) in std::mem::take(&mut self.settings) {
+        for ((phase, target), keys) in std::mem::take(&mut self.config_edits) {
             self.add_step(phase, configs::alter_step(&target, &keys));
         }
-        self.steps.values_mut().flatten().for_each(replace_if_nul);
+        self.steps.values_mut().flatten().for_each(to_note_if_has_nul);
         self.steps
     }
 }
 
 /// Replaces a command with a note if it contains NUL, which program arguments cannot.
-fn replace_if_nul(step: &mut RestoreStep) {
+fn to_note_if_has_nul(step: &mut RestoreStep) {
     let RestoreStep::Run(command) = step else { return };
     let argv = command.admin.argv(&[]);
     if argv.iter().any(|word| word.contains('\0')) {

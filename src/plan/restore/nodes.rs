@@ -5,7 +5,7 @@ use super::{Difference, RestorePlanner, RestoreStep, describe_former_values, man
 use crate::base::ids::NodeId;
 use crate::diff::Action;
 use crate::image::{KRAFT_VERSION, Voter};
-use crate::kafka::levels::{CONTROLLERS_UNREGISTER, LevelText, METADATA_VERSION, downgrade_blocker};
+use crate::kafka::levels::{CONTROLLER_UNREGISTRATION, LevelText, METADATA_VERSION, downgrade_blocker};
 use crate::kafka::tools::{AdminCommand, UpgradeType};
 use crate::model::Value;
 
@@ -14,7 +14,8 @@ impl RestorePlanner<'_> {
         if difference.field("level").is_none() {
             return;
         }
-        let [old, new] = difference.numbers("level").map(|level| i16::try_from(level.unwrap_or(0)).unwrap_or(i16::MAX));
+        let [old, new] =
+            difference.old_and_new_numbers("level").map(|level| i16::try_from(level.unwrap_or(0)).unwrap_or(i16::MAX));
         let update =
             |direction| RestoreStep::run(AdminCommand::UpdateFeatures(direction, vec![(name.to_owned(), old)]));
         // Kafka: FeatureCommand splits at the equals sign.
@@ -61,11 +62,11 @@ impl RestorePlanner<'_> {
     }
 
     /// Whether all voters of the first state still are. Otherwise removing the new ones may leave no majority.
-    fn has_former_voters(&self) -> bool {
+    fn keeps_all_former_voters(&self) -> bool {
         let [before, after] =
             [self.before, self.after].map(|image| image.quorum().voters().map_or(&[][..], |set| &set.voters));
         let is_still_voter =
-            |voter: &Voter| after.iter().any(|other| (other.id, other.directory) == (voter.id, voter.directory));
+            |voter: &Voter| after.iter().any(|other| (other.id, other.directory_id) == (voter.id, voter.directory_id));
         !before.is_empty() && before.iter().all(is_still_voter)
     }
 
@@ -76,8 +77,9 @@ impl RestorePlanner<'_> {
                 self.add_note(UnregisterNodes, difference, message);
                 // Levels are raised before this step, and lowered after it.
                 let levels = [self.before, self.after].map(|image| image.features().metadata_version());
-                let stays_voter = self.after.quorum().voter_ids().contains(&NodeId(id)) && !self.has_former_voters();
-                if !stays_voter && levels.into_iter().flatten().any(|(level, _)| level >= CONTROLLERS_UNREGISTER) {
+                let stays_voter =
+                    self.after.quorum().voter_ids().contains(&NodeId(id)) && !self.keeps_all_former_voters();
+                if !stays_voter && levels.into_iter().flatten().any(|(level, _)| level >= CONTROLLER_UNREGISTRATION) {
                     self.add_destructive(UnregisterNodes, AdminCommand::UnregisterController(NodeId(id)));
                 }
             }
@@ -96,10 +98,10 @@ impl RestorePlanner<'_> {
     }
 
     pub(super) fn restore_voter(&mut self, difference: &Difference, id: i32) {
-        match (difference.action, difference.values("directoryId")[1]) {
+        match (difference.action, difference.old_and_new("directoryId")[1]) {
             (Action::Added, Some(Value::Uuid(directory))) => {
                 let remove = AdminCommand::RemoveController(NodeId(id), *directory);
-                if self.has_former_voters() {
+                if self.keeps_all_former_voters() {
                     self.add_destructive(Voters, remove);
                 } else {
                     let command = manual_command(&remove);

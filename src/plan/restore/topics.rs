@@ -19,9 +19,9 @@ const INTERNAL_TOPICS: [&str; 3] = ["__consumer_offsets", "__transaction_state",
 pub(super) struct TopicChanges {
     by_name: BTreeMap<String, TopicChange>,
     /// Paths of topics that are not reachable by name.
-    ambiguous: BTreeSet<String>,
+    ambiguous_paths: BTreeSet<String>,
     /// Whether any partition differs.
-    has_partitions: bool,
+    has_partition_changes: bool,
 }
 
 /// The differences for one topic name.
@@ -42,7 +42,7 @@ const MAX_ARGUMENT_LEN: usize = 100_000;
 impl TopicChanges {
     fn entry(&mut self, difference: &Difference, topic: Uuid) -> Option<&mut TopicChange> {
         let Some(name) = &difference.topic else {
-            self.ambiguous.insert(Id::Topic(topic).path(None));
+            self.ambiguous_paths.insert(Id::Topic(topic).path(None));
             return None;
         };
         Some(self.by_name.entry(name.clone()).or_default())
@@ -56,7 +56,7 @@ impl TopicChanges {
 
     pub(super) fn add_partition(&mut self, difference: &Difference, topic: Uuid, number: i32) {
         let differs = |names: &[&str]| names.iter().any(|name| difference.field(name).is_some());
-        self.has_partitions = true;
+        self.has_partition_changes = true;
         let Some(change) = self.entry(difference, topic) else { return };
         match difference.action {
             Action::Removed => change.has_removed_partitions = true,
@@ -94,16 +94,19 @@ impl PartitionsFile {
 
 impl RestorePlanner<'_> {
     pub(super) fn restore_topics(&mut self) {
-        let TopicChanges { by_name, ambiguous, has_partitions } = std::mem::take(&mut self.topics);
+        let TopicChanges { by_name, ambiguous_paths: ambiguous, has_partition_changes: has_partitions } =
+            std::mem::take(&mut self.topics);
         for path in ambiguous {
-            self.add_loss(&path, "two topics share this name, and Kafka's tools can address only one");
+            self.add_unrestorable_note(&path, "two topics share this name, and Kafka's tools can address only one");
         }
         let (mut moves, mut elections) = (PartitionsFile::new("\"version\":1,"), PartitionsFile::new(""));
         for (name, change) in by_name {
             let (old, current) = (self.before.topics().by_name(&name), self.after.topics().by_name(&name));
             let Some(path) = current.or(old).map(|topic| Id::Topic(topic.id()).path(Some(&name))) else { continue };
             match old {
-                _ if !is_legal_topic_name(&name) => self.add_loss(&path, "Kafka's tools reject this topic name"),
+                _ if !is_legal_topic_name(&name) => {
+                    self.add_unrestorable_note(&path, "Kafka's tools reject this topic name")
+                }
                 Some(old) => {
                     let current = current.map(|topic| &**topic);
                     self.restore_partitions(&path, old, current, &change, &mut moves);
@@ -112,7 +115,7 @@ impl RestorePlanner<'_> {
                     }
                 }
                 None if !change.topic_differs => {}
-                None if INTERNAL_TOPICS.contains(&&*name) => self.add_loss(
+                None if INTERNAL_TOPICS.contains(&&*name) => self.add_unrestorable_note(
                     &path,
                     "the brokers have created this internal topic since: it stays with its configs, as clients need it",
                 ),
@@ -128,11 +131,11 @@ impl RestorePlanner<'_> {
         if has_partitions {
             let message = "the ISR, ELR, recovery state and log directories of partitions, and the leaders of those \
                            that are created, moved or were offline: the controller and the brokers decide these";
-            self.add_loss("/image/topics", message);
+            self.add_unrestorable_note("/image/topics", message);
         }
     }
 
-    fn add_loss(&mut self, path: &str, message: &str) {
+    fn add_unrestorable_note(&mut self, path: &str, message: &str) {
         self.add_step(Unrestorable, RestoreStep::Note(path.to_owned(), message.to_owned()));
     }
 
@@ -147,7 +150,7 @@ impl RestorePlanner<'_> {
     ) {
         let mut to_reassign = change.moved.clone();
         if current.is_none_or(|current| change.topic_differs && current.id() != old.id()) {
-            self.add_loss(path, &format!("its id {} and its data", old.id()));
+            self.add_unrestorable_note(path, &format!("its id {} and its data", old.id()));
         }
         if current.is_none() || change.has_removed_partitions {
             let message = "its partitions are not numbered 0, 1, 2 and so on, or one has no replica";
@@ -156,7 +159,7 @@ impl RestorePlanner<'_> {
         }
         if change.added_partitions > 0 {
             let more = counted(change.added_partitions, "partition", "partitions");
-            self.add_loss(path, &format!("it has gained {more}, and Kafka cannot remove partitions"));
+            self.add_unrestorable_note(path, &format!("it has gained {more}, and Kafka cannot remove partitions"));
         }
         for partition in to_reassign.into_iter().filter_map(|number| old.partition(number)) {
             let replicas = serde_json::Value::from(self.before.partition(partition).target_replicas());
@@ -192,7 +195,10 @@ impl RestorePlanner<'_> {
             (out_of_sync, "it is out of sync"),
         ] {
             if !numbers.is_empty() {
-                self.add_loss(path, &format!("the former leader of {}: {reason}", id_list("partition", &numbers)));
+                self.add_unrestorable_note(
+                    path,
+                    &format!("the former leader of {}: {reason}", id_list("partition", &numbers)),
+                );
             }
         }
     }

@@ -6,20 +6,20 @@ use crate::base::problem::{Command, Fix};
 use crate::base::text::counted;
 use crate::image::{BrokerList, Image};
 use crate::kafka::features::{self, KRAFT_VERSION};
-use crate::kafka::levels::{CONTROLLERS_REGISTER, LevelText, METADATA_VERSION};
+use crate::kafka::levels::{CONTROLLER_REGISTRATION, LevelText, METADATA_VERSION};
 use crate::kafka::tools::{AdminCommand, Endpoints};
 use crate::predict::upgrade::{
     BlockingNode, DowngradeLoss, FeatureChange, FeatureState, FeatureVerdict, Refusal, Request, RetireKind,
-    RetireOutcome, Retirement, UpgradeType, name_nodes,
+    RetireOutcome, Retirement, UpgradeType, format_nodes,
 };
 use std::collections::BTreeMap;
 
 /// Actions that are the same for several nodes, in the order in which they are advised.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Task {
+enum NodeTask {
     Upgrade,
-    RegisterOnce,
-    Register,
+    StartOnceToReregister,
+    StartToRegister,
     RemoveBroker,
     RemoveController,
     Decommission,
@@ -80,13 +80,13 @@ impl Adviser<'_> {
             None => self.request.changes.clone(),
             // The operator has not seen yet what a downgrade loses.
             Some(remedy) if remedy.actions.is_empty() || remedy.turns_into_downgrade() => return Vec::new(),
-            Some(remedy) => remedy.request(self.request),
+            Some(remedy) => remedy.edited_changes(self.request),
         };
-        let metadata_only = self.request.uses_old_tools(self.cluster.active_controller.release);
+        let metadata_only = self.request.uses_pre_4_0_cli(self.cluster.active_controller.release);
         let command = |update: UpgradeType| {
             let levels = changes.iter().filter(|change| change.kind == update);
             let levels: Vec<_> = levels.map(|FeatureChange { feature, level, .. }| (feature.clone(), *level)).collect();
-            let command = match self.request.version.clone().filter(|_| changes == self.request.changes) {
+            let command = match self.request.release_as_typed.clone().filter(|_| changes == self.request.changes) {
                 _ if levels.is_empty() => return None,
                 Some(version) => AdminCommand::UpdateRelease { update, version, metadata_only },
                 None => AdminCommand::UpdateFeatures(update, levels),
@@ -104,8 +104,8 @@ impl Adviser<'_> {
         }
         let cluster = self.cluster;
         let mut fixes = Vec::new();
-        let mut tasks: BTreeMap<Task, Vec<BlockingNode>> = BTreeMap::new();
-        let mut add = |task, node| tasks.entry(task).or_default().push(cluster.resolve(node));
+        let mut tasks: BTreeMap<NodeTask, Vec<BlockingNode>> = BTreeMap::new();
+        let mut add = |task, node| tasks.entry(task).or_default().push(cluster.identify_leader(node));
         let mut needed = String::new();
         let voters = cluster.voters();
         for action in &remedy.actions {
@@ -113,18 +113,24 @@ impl Adviser<'_> {
                 RemedyAction::RunRelease { node, release } => {
                     needed = format!("Kafka {release} or later");
                     match *node {
-                        BlockingNode::ActiveController if cluster.is_active_controller_listed() => {}
-                        BlockingNode::Controller(_) if cluster.member(*node).is_none() => add(Task::Register, *node),
-                        BlockingNode::Controller(id) if !voters.is_empty() && !voters.contains(&id) => {
-                            add(Task::RegisterOnce, *node);
+                        BlockingNode::ActiveController if cluster.is_leader_already_checked() => {}
+                        BlockingNode::Controller(_) if cluster.registered_node(*node).is_none() => {
+                            add(NodeTask::StartToRegister, *node)
                         }
-                        _ => add(Task::Upgrade, *node),
+                        BlockingNode::Controller(id) if !voters.is_empty() && !voters.contains(&id) => {
+                            add(NodeTask::StartOnceToReregister, *node);
+                        }
+                        _ => add(NodeTask::Upgrade, *node),
                     }
                 }
-                RemedyAction::UnregisterBroker { id } => add(Task::RemoveBroker, BlockingNode::Broker(*id)),
-                RemedyAction::UnregisterController { id } => add(Task::RemoveController, BlockingNode::Controller(*id)),
-                RemedyAction::Decommission { id } => add(Task::Decommission, BlockingNode::Controller(*id)),
-                RemedyAction::LeaveStaticVoters { id } => add(Task::LeaveStaticVoters, BlockingNode::Controller(*id)),
+                RemedyAction::UnregisterBroker { id } => add(NodeTask::RemoveBroker, BlockingNode::Broker(*id)),
+                RemedyAction::UnregisterController { id } => {
+                    add(NodeTask::RemoveController, BlockingNode::Controller(*id))
+                }
+                RemedyAction::Decommission { id } => add(NodeTask::Decommission, BlockingNode::Controller(*id)),
+                RemedyAction::LeaveStaticVoters { id } => {
+                    add(NodeTask::LeaveStaticVoters, BlockingNode::Controller(*id))
+                }
                 RemedyAction::FinishMigration if cluster.left_behind.is_empty() => fixes.push(Fix::new(
                     "finish the migration from ZooKeeper on the current release: `kraftlens audit` shows what is \
                      missing",
@@ -156,25 +162,29 @@ impl Adviser<'_> {
         fixes
     }
 
-    fn task_fixes(&self, task: Task, nodes: &[BlockingNode], release: &str) -> Vec<Fix> {
-        let names = name_nodes(nodes);
+    fn task_fixes(&self, task: NodeTask, nodes: &[BlockingNode], release: &str) -> Vec<Fix> {
+        let names = format_nodes(nodes);
         let registers = if nodes.len() == 1 { "it registers" } else { "they register" };
         let action = match task {
-            Task::Upgrade => format!("upgrade {names} to {release}"),
-            Task::RegisterOnce => format!("start {names} once on {release}, on any machine, so that {registers} again"),
-            Task::Register => format!("start {names} on {release}, so that {registers}"),
-            Task::LeaveStaticVoters => format!("take {names} out of controller.quorum.voters on every node"),
-            Task::RemoveBroker | Task::RemoveController | Task::Decommission => return self.removals(task, nodes),
+            NodeTask::Upgrade => format!("upgrade {names} to {release}"),
+            NodeTask::StartOnceToReregister => {
+                format!("start {names} once on {release}, on any machine, so that {registers} again")
+            }
+            NodeTask::StartToRegister => format!("start {names} on {release}, so that {registers}"),
+            NodeTask::LeaveStaticVoters => format!("take {names} out of controller.quorum.voters on every node"),
+            NodeTask::RemoveBroker | NodeTask::RemoveController | NodeTask::Decommission => {
+                return self.removal_fixes(task, nodes);
+            }
         };
         vec![Fix::new(action)]
     }
 
     /// A command for each of the first few nodes.
-    fn removals(&self, task: Task, nodes: &[BlockingNode]) -> Vec<Fix> {
+    fn removal_fixes(&self, task: NodeTask, nodes: &[BlockingNode]) -> Vec<Fix> {
         const MAX_COMMANDS: usize = 3;
         let (first, others) = nodes.split_at(nodes.len().min(MAX_COMMANDS));
         let fixes = first.iter().filter_map(|node| node.id()).map(|id| match task {
-            Task::RemoveBroker => {
+            NodeTask::RemoveBroker => {
                 let remove = match self.count_replicas(id) {
                     0 => "remove it (no replica is there)".to_owned(),
                     replicas => format!("move {} away and remove it", counted(replicas, "replica", "replicas")),
@@ -182,12 +192,12 @@ impl Adviser<'_> {
                 let action = format!("start broker {id} on the new release; if it is gone, {remove}");
                 self.fix(action, AdminCommand::UnregisterBroker(NodeId(id)))
             }
-            Task::Decommission => self.retire(RetireKind::Decommission, id),
-            _ => self.retire(RetireKind::Unregister, id),
+            NodeTask::Decommission => self.retirement_fix(RetireKind::Decommission, id),
+            _ => self.retirement_fix(RetireKind::Unregister, id),
         });
         let more = (!others.is_empty()).then(|| {
-            let replicas = if task == Task::RemoveBroker { ", after moving any replicas away" } else { "" };
-            Fix::new(format!("do the same for {}{replicas}", name_nodes(others)))
+            let replicas = if task == NodeTask::RemoveBroker { ", after moving any replicas away" } else { "" };
+            Fix::new(format!("do the same for {}{replicas}", format_nodes(others)))
         });
         fixes.chain(more).collect()
     }
@@ -196,7 +206,7 @@ impl Adviser<'_> {
     pub(super) fn retirement_steps(&self, retirement: &Retirement) -> Vec<Fix> {
         let Retirement { kind, id, outcome, .. } = *retirement;
         let mut steps = Vec::new();
-        if outcome == RetireOutcome::LevelTooLow && self.cluster.metadata_version >= Some(CONTROLLERS_REGISTER) {
+        if outcome == RetireOutcome::LevelTooLow && self.cluster.metadata_version >= Some(CONTROLLER_REGISTRATION) {
             steps.push(Fix::new(format!("patched Kafka can decommission it instead: check with --decommission {id}")));
         }
         if retirement.is_impossible() {
@@ -208,16 +218,16 @@ impl Adviser<'_> {
             let voters = self.image.quorum().voters().into_iter().flat_map(|set| &set.voters);
             steps.extend(voters.filter(|voter| voter.id == NodeId(id)).map(|voter| {
                 let action = format!("remove controller {id} from the voters, and stop it");
-                self.fix(action, AdminCommand::RemoveController(voter.id, voter.directory))
+                self.fix(action, AdminCommand::RemoveController(voter.id, voter.directory_id))
             }));
             let edit = format!("take controller {id} out of controller.quorum.voters on every node, and stop it");
             steps.extend(self.cluster.static_voters.ids.contains(&id).then(|| Fix::new(edit)));
         }
-        steps.extend((outcome != RetireOutcome::Unchanged).then(|| self.retire(kind, id)));
+        steps.extend((outcome != RetireOutcome::Unchanged).then(|| self.retirement_fix(kind, id)));
         steps
     }
 
-    fn retire(&self, kind: RetireKind, id: i32) -> Fix {
+    fn retirement_fix(&self, kind: RetireKind, id: i32) -> Fix {
         let command = match kind {
             RetireKind::Decommission => AdminCommand::DecommissionController(NodeId(id)),
             RetireKind::Unregister => AdminCommand::UnregisterController(NodeId(id)),
@@ -231,6 +241,6 @@ impl Adviser<'_> {
 
     fn count_replicas(&self, broker: i32) -> usize {
         let (records, partitions) = (self.image.records(), self.image.topics().iter().flat_map(|t| t.partitions()));
-        partitions.filter(|partition| records.has_broker(partition, BrokerList::Replicas, broker)).count()
+        partitions.filter(|partition| records.is_broker_in_list(partition, BrokerList::Replicas, broker)).count()
     }
 }

@@ -118,9 +118,9 @@ pub(crate) fn preflight(
     let image = state.image();
     let endpoints = &admin_endpoints(image);
     let mut cluster = FeatureState::from_image(image, overrides);
-    let request = request.clone().for_tools(cluster.active_controller.release);
+    let request = request.clone().as_sent_by_cli(cluster.active_controller.release);
     let retirements: Vec<_> =
-        request.retire.iter().map(|&(kind, id)| Retirement::decide(kind, id, &mut cluster)).collect();
+        request.retirements.iter().map(|&(kind, id)| Retirement::decide(kind, id, &mut cluster)).collect();
     let adviser = Adviser { image, cluster: &cluster, request: &request, endpoints };
     let steps = retirements.iter().flat_map(|retirement| adviser.retirement_steps(retirement)).collect();
     let notes = collect_notes(image, &cluster, &request, variants);
@@ -133,7 +133,7 @@ pub(crate) fn preflight(
     let mut preflight =
         Preflight { accepted: None, safe, request, cluster, retirements, variants, configs, losses, notes, steps };
     let accepted = accepted && !preflight.has_no_effect();
-    preflight.accepted = (!accepted || state.unapplied().records == 0).then_some(accepted);
+    preflight.accepted = (!accepted || state.unapplied().count == 0).then_some(accepted);
     if !preflight.retirements.iter().any(Retirement::is_impossible) {
         preflight.steps.extend(preflight.update_steps());
     }

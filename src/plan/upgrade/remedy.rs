@@ -73,7 +73,7 @@ pub(crate) fn find_remedy(cluster: &FeatureState, request: &Request, variant: Ka
     if cluster.migrates && first.is_some_and(|release| release.major >= 4) {
         actions.push(RemedyAction::FinishMigration);
     }
-    if let Some(action) = raise_first(&cluster, first) {
+    if let Some(action) = intermediate_upgrade(&cluster, first) {
         action.apply(&mut cluster, &mut changes);
         actions.push(action);
     }
@@ -104,8 +104,8 @@ pub(crate) fn find_remedy(cluster: &FeatureState, request: &Request, variant: Ka
 }
 
 /// The intermediate upgrade for a cluster that is too old for 4.x to start on.
-fn raise_first(cluster: &FeatureState, first: Option<Release>) -> Option<RemedyAction> {
-    let is_old = cluster.metadata_version.is_some_and(|level| level < levels::MINIMUM_4X);
+fn intermediate_upgrade(cluster: &FeatureState, first: Option<Release>) -> Option<RemedyAction> {
+    let is_old = cluster.metadata_version.is_some_and(|level| level < levels::MIN_LEVEL_FOR_4X);
     let (release, level) = levels::releases().filter(|(release, _)| release.major < 4).last()?;
     let lacks = |member: &RegisteredNode| member.range(METADATA_VERSION).1 < level;
     let is_newer = cluster.active_controller.release < Some(release) || cluster.brokers.values().any(lacks);
@@ -203,9 +203,9 @@ fn node_actions(
             _ => {}
         }
     }
-    let fitting = first_fitting_release(cluster, changes);
+    let fitting = first_supporting_release(cluster, changes);
     let run = |node| fitting.map(|release| RemedyAction::RunRelease { node, release });
-    let removable = cluster.metadata_version >= Some(levels::CONTROLLERS_UNREGISTER);
+    let removable = cluster.metadata_version >= Some(levels::CONTROLLER_UNREGISTRATION);
 
     let down = cluster.down_brokers();
     let nodes = blocked.into_iter().map(|node| match node {
@@ -221,7 +221,7 @@ fn node_actions(
     // In a static quorum, every static voter is live.
     let live = |id: &i32| cluster.live_voters.as_ref().is_none_or(|ids| ids.contains(id));
     let voters = missing.into_iter().map(|(id, decommissioned)| {
-        if cluster.checks_live_voters() || (!decommissioned && live(&id)) {
+        if cluster.checks_dynamic_voters() || (!decommissioned && live(&id)) {
             run(BlockingNode::Controller(id))
         } else {
             Some(RemedyAction::LeaveStaticVoters { id })
@@ -231,8 +231,8 @@ fn node_actions(
 }
 
 /// The first release that supports all requested levels, and all finalized ones, which a node needs in order to start.
-fn first_fitting_release(cluster: &FeatureState, changes: &[FeatureChange]) -> Option<Release> {
-    let finalized = cluster.finalized().chain([(KRAFT_VERSION, cluster.kraft_version)]);
+fn first_supporting_release(cluster: &FeatureState, changes: &[FeatureChange]) -> Option<Release> {
+    let finalized = cluster.finalized_levels().chain([(KRAFT_VERSION, cluster.kraft_version)]);
     let wanted = changes.iter().map(|c| (&*c.feature, c.level));
     let all: Vec<(&str, i16)> = finalized.chain(wanted).collect();
     // A leader before 4.1 ignores kraft.version, which is fine if a release merely implies it.
@@ -258,7 +258,7 @@ impl Remedy {
     }
 
     /// The requested changes after applying the actions.
-    pub(crate) fn request(&self, request: &Request) -> Vec<FeatureChange> {
+    pub(crate) fn edited_changes(&self, request: &Request) -> Vec<FeatureChange> {
         let mut changes = request.changes.clone();
         self.actions.iter().for_each(|action| action.edit_request(&mut changes));
         changes
@@ -283,7 +283,7 @@ impl RemedyAction {
                 }
             }
             Self::RaiseFirst { release, is_newer } => {
-                cluster.metadata_version = levels::latest_production(*release);
+                cluster.metadata_version = levels::latest_production_level(*release);
                 if *is_newer {
                     cluster.active_controller.ranges = release_ranges(*release);
                     cluster.active_controller.release = Some(*release);

@@ -159,7 +159,10 @@ impl FailedNodes {
                 }
             };
             if !found {
-                return Err(InvalidComponent(format!("there is no {component}{}", describe_known(image, component))));
+                return Err(InvalidComponent(format!(
+                    "there is no {component}{}",
+                    list_known_components(image, component)
+                )));
             }
         }
         // Kafka: LogManager.handleLogDirFailure halts a broker without any log directory.
@@ -202,7 +205,7 @@ fn directories(image: &Image) -> impl Iterator<Item = (i32, Vec<Uuid>)> {
 /// The voter that has its metadata log in a directory.
 fn find_voter(image: &Image, directory: Uuid) -> Option<i32> {
     let voters = &image.quorum().voters()?.voters;
-    let voter = voters.iter().find(|voter| voter.directory == directory)?;
+    let voter = voters.iter().find(|voter| voter.directory_id == directory)?;
     (!directory.is_reserved()).then_some(voter.id.0)
 }
 
@@ -212,7 +215,7 @@ pub(super) fn voters(image: &Image) -> Vec<i32> {
 }
 
 /// Lists the existing parts of this kind, for the error message.
-fn describe_known(image: &Image, component: &Component) -> String {
+fn list_known_components(image: &Image, component: &Component) -> String {
     const MAX_LISTED: usize = 12;
     let list = |what: &str, mut all: Vec<String>| {
         let more = if all.len() > MAX_LISTED { ", ..." } else { "" };

@@ -53,7 +53,7 @@ pub struct ElectionOutcome {
     /// The leader after the failure.
     pub leader: Option<i32>,
     /// Whether that leader lacks records.
-    pub unclean: bool,
+    pub is_unclean: bool,
     /// The ISR after the failure, in replica order.
     pub isr: Vec<i32>,
     /// The replicas that could lead.
@@ -180,17 +180,17 @@ impl<'a> Outage<'a> {
         let leader = outcome.leader;
         let impact = if partition.is_offline() {
             self.already_offline += 1;
-            if !self.takes_last_copy(view, &outcome.candidates) {
+            if !self.loses_last_replica(view, &outcome.candidates) {
                 return;
             }
-            if outcome.unclean { Impact::Loss } else { Impact::LastCopy }
+            if outcome.is_unclean { Impact::Loss } else { Impact::LastCopy }
         } else {
             if let Some(next) = leader.filter(|next| *next != partition.leader().0) {
                 *self.new_leaders_by_broker.entry(next).or_default() += 1;
             }
             match leader {
                 None => Impact::NoLeader,
-                Some(_) if outcome.unclean => Impact::Loss,
+                Some(_) if outcome.is_unclean => Impact::Loss,
                 // A partition that was already below the minimum is no worse off.
                 Some(_) if is_under_min_isr(outcome.isr.len()) && !is_under_min_isr(partition.isr_count()) => {
                     Impact::UnderMinIsr
@@ -203,9 +203,9 @@ impl<'a> Outage<'a> {
     }
 
     /// Whether all replicas that may lead a partition without loss are gone.
-    fn takes_last_copy(&self, view: &PartitionView<'a>, candidates: &LeaderCandidates) -> bool {
-        let complete = candidates.ready.iter().chain(&candidates.inactive);
-        let complete: BTreeSet<i32> = complete.chain(&candidates.last_known).copied().collect();
+    fn loses_last_replica(&self, view: &PartitionView<'a>, candidates: &LeaderCandidates) -> bool {
+        let complete = candidates.electable.iter().chain(&candidates.inactive_complete);
+        let complete: BTreeSet<i32> = complete.chain(&candidates.last_known_leader).copied().collect();
         let mut replicas = self.replica_failures(view).filter(|(id, _)| complete.contains(id));
         // The last running member of the ELR is the only one that can be elected now.
         let eligible = ReplicaSet::new(view.elr);
@@ -213,7 +213,7 @@ impl<'a> Outage<'a> {
         let is_running = |(id, _): &(i32, bool)| self.elr_enabled && eligible.contains(*id) && is_up(id);
         let mut running = self.replica_failures(view).filter(is_running).peekable();
         !complete.is_empty() && replicas.all(|(_, lost)| lost)
-            || candidates.ready.is_empty() && running.peek().is_some() && running.all(|(_, lost)| lost)
+            || candidates.electable.is_empty() && running.peek().is_some() && running.all(|(_, lost)| lost)
     }
 
     /// Each replica, and whether it is gone.
@@ -242,9 +242,9 @@ impl<'a> Outage<'a> {
         };
         let brokers = self.image.cluster().brokers();
         let active = |id| is_left(id) && brokers.get(&id).is_some_and(|b| !b.fenced && !b.in_controlled_shutdown);
-        let candidates = LeaderCandidates::without(view, self.elr_enabled, active, |id| !is_left(id));
+        let candidates = LeaderCandidates::with_failures(view, self.elr_enabled, active, |id| !is_left(id));
         let before = view.partition.leader().0;
-        let clean = if is_left(before) { Some(before) } else { candidates.ready.first().copied() };
+        let clean = if is_left(before) { Some(before) } else { candidates.electable.first().copied() };
         let unclean = candidates.unclean.first().copied();
         let unclean = unclean.filter(|_| clean.is_none() && self.unclean_elections.is_enabled(topic));
         let in_sync = ReplicaSet::new(view.isr);
@@ -253,7 +253,7 @@ impl<'a> Outage<'a> {
         if let Some(elected) = clean.or(unclean).filter(|id| !isr.contains(id)) {
             isr = vec![elected];
         }
-        ElectionOutcome { leader: clean.or(unclean), unclean: unclean.is_some(), isr, candidates }
+        ElectionOutcome { leader: clean.or(unclean), is_unclean: unclean.is_some(), isr, candidates }
     }
 
     /// How many of `awaited` complete replicas that failed together are electable when they return. Brokers are fenced

@@ -87,7 +87,7 @@ pub struct Classification {
     /// What the broker does with it.
     pub fate: DirFate,
     /// The id that the metadata expects: the current id of the topic with this name, or the assigned directory.
-    pub expected_id: Option<Uuid>,
+    pub expected_topic_or_dir_id: Option<Uuid>,
 }
 
 /// A replica that should be in a log directory, and is not, or not completely.
@@ -111,7 +111,7 @@ pub struct MissingReplica {
     pub has_directory: bool,
     /// Whether the broker's offset checkpoints list it, so that it is not merely on another disk.
     #[serde(skip)]
-    pub was_here: bool,
+    pub is_in_offset_checkpoints: bool,
     /// A `-stray` or `-delete` directory that still has its data.
     #[serde(skip)]
     pub renamed_dir: Option<(PathBuf, DirSuffix)>,
@@ -122,7 +122,7 @@ pub struct MissingReplica {
 pub(crate) struct AbsentDirReplicas {
     pub count: u64,
     /// The first few partitions with no other complete replica.
-    pub last_copies: Vec<String>,
+    pub lost_last_replicas: Vec<String>,
 }
 
 /// What a node's log directories hold and lack, compared with the metadata.
@@ -136,11 +136,11 @@ pub struct DiskReport {
     pub(crate) absent_dirs: BTreeMap<Uuid, AbsentDirReplicas>,
     /// Partitions, as topic id and index, whose only complete replica should be on this node and is not, while other
     /// brokers have incomplete ones.
-    pub last_copies: Vec<(Uuid, i32)>,
+    pub lost_last_replicas: Vec<(Uuid, i32)>,
 }
 
 const fn classification(class: DirClass, fate: DirFate) -> Classification {
-    Classification { class, fate, expected_id: None }
+    Classification { class, fate, expected_topic_or_dir_id: None }
 }
 
 const UNCLASSIFIED: Classification = classification(DirClass::Unclassified, DirFate::Unknown);
@@ -148,7 +148,7 @@ const UNCLASSIFIED: Classification = classification(DirClass::Unclassified, DirF
 /// Classifies a directory without the metadata, if possible.
 fn classify_without_metadata(partition_dir: &PartitionDir) -> Option<Classification> {
     let (class, fate) = match (&partition_dir.topic_id, partition_dir.suffix) {
-        (TopicIdFile::Unread(_), _) => (DirClass::Unread, DirFate::Unknown),
+        (TopicIdFile::Unreadable(_), _) => (DirClass::Unread, DirFate::Unknown),
         // Kafka: UnifiedLog.initializePartitionMetadata reads the file in every kind of directory. An empty file stops
         // the broker.
         (TopicIdFile::Malformed(why), _) if **why == *EMPTY_FILE_MESSAGE => {
@@ -169,7 +169,7 @@ fn classify(partition_dir: &PartitionDir, directory: Option<Uuid>, image: &Image
     let named = || image.topics().by_name(partition_dir.topic()).map(|topic| topic.id());
     if let Some(mut classified) = classify_without_metadata(partition_dir) {
         if classified.class == DirClass::NoTopicId {
-            classified.expected_id = named();
+            classified.expected_topic_or_dir_id = named();
         }
         return classified;
     }
@@ -181,7 +181,7 @@ fn classify(partition_dir: &PartitionDir, directory: Option<Uuid>, image: &Image
     let stray = |class, expected_id| Classification {
         class: if is_future { DirClass::Future } else { class },
         fate: DirFate::RenamesToStray,
-        expected_id,
+        expected_topic_or_dir_id: expected_id,
     };
     let Some(topic) = image.topics().by_id(id) else {
         return match named() {
@@ -207,7 +207,10 @@ fn classify(partition_dir: &PartitionDir, directory: Option<Uuid>, image: &Image
     if here || assigned.is_reserved() || directory.is_none() {
         return classification(DirClass::Expected, DirFate::Opens);
     }
-    Classification { expected_id: Some(assigned), ..classification(DirClass::WrongDirectory, DirFate::Opens) }
+    Classification {
+        expected_topic_or_dir_id: Some(assigned),
+        ..classification(DirClass::WrongDirectory, DirFate::Opens)
+    }
 }
 
 /// The directory of the broker's replica; `None` if it has no replica.
@@ -228,7 +231,7 @@ impl DiskReport {
             dir.partitions.iter().map(classify).collect()
         });
         let mut report = Self { classifications: classifications.collect(), ..Self::default() };
-        report.fail_directories();
+        report.mark_failed_log_dirs();
         report.mark_duplicates(&node.log_dirs);
         if let Some((image, id)) = known.filter(|(image, id)| image.cluster().brokers().contains_key(id)) {
             report.find_missing(image, id, &node.log_dirs);
@@ -246,15 +249,18 @@ impl DiskReport {
     }
 
     /// Marks replicas as lost if all brokers that they would be copied from lack them too. `reports` has broker ids.
-    pub(crate) fn mark_shared_losses(reports: &mut [(i32, &mut Self)], image: &Image) {
+    pub(crate) fn mark_lost_on_all_brokers(reports: &mut [(i32, &mut Self)], image: &Image) {
         let mut lacking = HashSet::new();
         for (id, report) in
             reports.iter().filter(|(_, report)| report.classifications.iter().any(|all| !all.is_empty()))
         {
-            let missing = report.missing.iter().filter(|replica| replica.was_here && !replica.has_future_replica);
+            let missing =
+                report.missing.iter().filter(|replica| replica.is_in_offset_checkpoints && !replica.has_future_replica);
             lacking.extend(missing.map(|replica| (replica.topic_id, replica.partition, *id)));
         }
-        for replica in reports.iter_mut().flat_map(|(_, report)| &mut report.missing).filter(|own| own.was_here) {
+        for replica in
+            reports.iter_mut().flat_map(|(_, report)| &mut report.missing).filter(|own| own.is_in_offset_checkpoints)
+        {
             let partition = image.topics().by_id(replica.topic_id).and_then(|topic| topic.partition(replica.partition));
             let Some(view) = partition.map(|partition| image.partition(partition)) else { continue };
             let mut complete = view.isr.iter().chain(view.elr.iter()).peekable();
@@ -268,7 +274,7 @@ impl DiskReport {
 
     /// A partition directory that cannot be opened fails its whole log directory.
     // Kafka: LogDirFailureChannel, ReplicaManager.handleLogDirFailure.
-    fn fail_directories(&mut self) {
+    fn mark_failed_log_dirs(&mut self) {
         for all in &mut self.classifications {
             let fails = |classified: &Classification| classified.fate == DirFate::FailsDirectory;
             if all.iter().any(fails) {
@@ -345,19 +351,19 @@ impl DiskReport {
                 }
                 let recovery = restart.predict_recovery(topic, &view);
                 if recovery == ReplicaRecovery::Lost && view.replicas.len() > 1 && !futures.contains(&key) {
-                    self.last_copies.push(key);
+                    self.lost_last_replicas.push(key);
                 }
                 if !incomplete.contains(&key) && !here.contains(&directory) && registered_dirs.contains(&directory) {
                     let absent_dir = self.absent_dirs.entry(directory).or_default();
                     absent_dir.count += 1;
-                    if absent_dir.last_copies.len() < MAX_LISTED && recovery == ReplicaRecovery::Lost {
-                        absent_dir.last_copies.push(format!("{}-{}", topic.name(), partition.id()));
+                    if absent_dir.lost_last_replicas.len() < MAX_LISTED && recovery == ReplicaRecovery::Lost {
+                        absent_dir.lost_last_replicas.push(format!("{}-{}", topic.name(), partition.id()));
                     }
                     continue;
                 }
                 let name = (topic.name().to_string(), partition.id());
                 self.missing.push(MissingReplica {
-                    was_here: dirs.iter().any(|dir| dir.checkpointed.contains_key(&name)),
+                    is_in_offset_checkpoints: dirs.iter().any(|dir| dir.checkpointed_offsets.contains_key(&name)),
                     topic: name.0,
                     topic_id: topic.id(),
                     partition: partition.id(),

@@ -40,7 +40,7 @@ pub(super) struct BrokerRestart<'a> {
     node: i32,
     has_elr: bool,
     was_clean_shutdown: bool,
-    unclean: UncleanElections<'a>,
+    unclean_elections: UncleanElections<'a>,
 }
 
 impl<'a> BrokerRestart<'a> {
@@ -48,13 +48,13 @@ impl<'a> BrokerRestart<'a> {
         // Kafka: ClusterControlManager.registerBroker checks the previous broker epoch, which
         // LogManager.readBrokerEpochFromCleanShutdownFiles returns only if all log directories have it.
         let epoch = image.cluster().brokers().get(&node).map(|b| b.epoch);
-        let clean = |dir: &LogDir| dir.clean_shutdown.is_some() && dir.clean_shutdown == epoch;
+        let clean = |dir: &LogDir| dir.clean_shutdown_epoch.is_some() && dir.clean_shutdown_epoch == epoch;
         Self {
             image,
             node,
             has_elr: image.features().level(ELR_VERSION) > 0,
             was_clean_shutdown: dirs.iter().all(clean),
-            unclean: UncleanElections::new(EffectiveConfigs::new(image, None)),
+            unclean_elections: UncleanElections::new(EffectiveConfigs::new(image, None)),
         }
     }
 
@@ -88,7 +88,7 @@ impl<'a> BrokerRestart<'a> {
             ReplicaRecovery::Lost
         } else if stays_eligible {
             ReplicaRecovery::Raced(sources, ElectionRisk::CleanShutdown)
-        } else if self.unclean.is_enabled(topic) {
+        } else if self.unclean_elections.is_enabled(topic) {
             ReplicaRecovery::Raced(sources, ElectionRisk::UncleanElection)
         } else {
             ReplicaRecovery::Later(sources)

@@ -73,7 +73,7 @@ pub(crate) fn find_blockers(
     for (verdict, refusal) in verdicts.iter().flat_map(|v| v.refusals.iter().map(move |refusal| (v, refusal))) {
         let (refused_by, cause) = match *refusal {
             Refusal::Unsupported { node: BlockingNode::ActiveController, .. }
-                if cluster.is_active_controller_listed() =>
+                if cluster.is_leader_already_checked() =>
             {
                 continue;
             }
@@ -90,11 +90,11 @@ pub(crate) fn find_blockers(
             Refusal::VoterTooOld { id } => (BlockingNode::Controller(id), BlockerCause::TooOld),
             _ => continue,
         };
-        let node = cluster.resolve(refused_by);
+        let node = cluster.identify_leader(refused_by);
         if !seen.insert(node) {
             continue;
         }
-        let member = cluster.member(node).filter(|_| cause != BlockerCause::Software);
+        let member = cluster.registered_node(node).filter(|_| cause != BlockerCause::Software);
         let (ranges, release) = match (refused_by, member) {
             (BlockingNode::ActiveController, _) => {
                 (Some(&cluster.active_controller.ranges), cluster.active_controller.release)

@@ -82,7 +82,7 @@ impl ActiveController {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum VoterSource {
     /// Named on the command line.
-    Named,
+    CommandLine,
     /// `controller.quorum.voters` of a file.
     Config(Arc<Path>),
     /// The last leader change, which in a static quorum lists the static voters.
@@ -90,17 +90,17 @@ pub enum VoterSource {
     /// `quorum-state` of a static quorum.
     QuorumState,
     /// Unknown.
-    Nowhere,
+    Unknown,
 }
 
 impl Serialize for VoterSource {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_str(match self {
-            Self::Named => "named",
+            Self::CommandLine => "named",
             Self::Config(_) => "config",
             Self::LeaderChange => "leader-change",
             Self::QuorumState => "quorum-state",
-            Self::Nowhere => "nowhere",
+            Self::Unknown => "nowhere",
         })
     }
 }
@@ -109,11 +109,11 @@ impl VoterSource {
     /// A few words that follow the ids in brackets.
     pub(crate) fn describe(&self) -> String {
         match self {
-            Self::Named => "--voters".to_owned(),
+            Self::CommandLine => "--voters".to_owned(),
             Self::Config(path) => path.display().to_string(),
             Self::LeaderChange => "according to the last leader".to_owned(),
             Self::QuorumState => "quorum-state".to_owned(),
-            Self::Nowhere => "unknown".to_owned(),
+            Self::Unknown => "unknown".to_owned(),
         }
     }
 }
@@ -177,14 +177,14 @@ impl FeatureState {
             let listed = features.map(|f| (f.name, f.min_supported_version, f.max_supported_version));
             controllers.insert(id, parse_registration(id, controller.registration, false, listed));
         }
-        let migration = image.migration().map(|(state, _)| ZkMigrationState(state));
+        let migration = image.zk_migration().map(|(state, _)| ZkMigrationState(state));
         let is_migrating = matches!(migration, Some(ZkMigrationState::PRE_MIGRATION | ZkMigrationState::MIGRATION));
         let quorum = image.quorum();
         let kraft_version = quorum.kraft_version().map_or(0, |(level, _)| level);
         Self {
             metadata_version,
             kraft_version,
-            features: image.features().others().map(|(name, level, _)| (name.clone(), level)).collect(),
+            features: image.features().non_metadata_features().map(|(name, level, _)| (name.clone(), level)).collect(),
             active_controller: find_active_controller(image, &controllers, &brokers, overrides),
             brokers,
             controllers,
@@ -205,7 +205,7 @@ impl FeatureState {
     }
 
     /// The finalized levels that registrations are checked against, metadata.version first.
-    pub(crate) fn finalized(&self) -> impl Iterator<Item = (&str, i16)> {
+    pub(crate) fn finalized_levels(&self) -> impl Iterator<Item = (&str, i16)> {
         let others = self.features.iter().map(|(name, level)| (&**name, *level));
         self.metadata_version.map(|level| (METADATA_VERSION, level)).into_iter().chain(others)
     }
@@ -213,20 +213,20 @@ impl FeatureState {
     /// Whether controller registrations are checked. This depends on the level before the change.
     // Kafka: MetadataVersion.isControllerRegistrationSupported.
     pub(crate) fn checks_controllers(&self) -> bool {
-        self.metadata_version.is_some_and(|level| level >= levels::CONTROLLERS_REGISTER)
+        self.metadata_version.is_some_and(|level| level >= levels::CONTROLLER_REGISTRATION)
     }
 
     /// The voters that must be registered before a feature changes.
     pub(crate) fn required_voters(&self) -> &[i32] {
         match &self.live_voters {
-            Some(live) if self.checks_live_voters() => live,
+            Some(live) if self.checks_dynamic_voters() => live,
             _ => &self.static_voters.ids,
         }
     }
 
     /// Whether the active controller checks the voters in the log rather than those in its configuration.
-    pub(crate) fn checks_live_voters(&self) -> bool {
-        self.live_voters.is_some() && self.active_controller.release >= Some(levels::LIVE_VOTERS_REGISTER)
+    pub(crate) fn checks_dynamic_voters(&self) -> bool {
+        self.live_voters.is_some() && self.active_controller.release >= Some(levels::DYNAMIC_VOTER_CHECK_SINCE)
     }
 
     /// Whether the active controller accepts kraft.version 1 and then ignores it.
@@ -243,7 +243,7 @@ impl FeatureState {
 
     /// Whether the active controller's ranges are borrowed from a registration that is checked anyway: its own as a
     /// broker, or that of a voter when it is unknown which one leads.
-    pub(crate) fn is_active_controller_listed(&self) -> bool {
+    pub(crate) fn is_leader_already_checked(&self) -> bool {
         match (self.active_controller.source, self.active_controller.id()) {
             (RangeSource::Brokers, Some(id)) => self.brokers.contains_key(&id),
             (RangeSource::Controllers, None) => self.checks_controllers(),
@@ -252,13 +252,13 @@ impl FeatureState {
     }
 
     /// Names the active controller by its id, where that is known.
-    pub(crate) fn resolve(&self, node: BlockingNode) -> BlockingNode {
+    pub(crate) fn identify_leader(&self, node: BlockingNode) -> BlockingNode {
         let leader = self.active_controller.id();
         leader.filter(|_| node == BlockingNode::ActiveController).map_or(node, BlockingNode::Controller)
     }
 
     /// The registration of a broker or controller.
-    pub(crate) fn member(&self, node: BlockingNode) -> Option<&RegisteredNode> {
+    pub(crate) fn registered_node(&self, node: BlockingNode) -> Option<&RegisteredNode> {
         match node {
             BlockingNode::ActiveController => None,
             BlockingNode::Broker(id) => self.brokers.get(&id),
@@ -295,7 +295,7 @@ fn find_active_controller(
     overrides: &Overrides,
 ) -> ActiveController {
     let leader = find_leader(image, overrides);
-    let has_real_ranges = |member: &&RegisteredNode| !member.has_open_ranges() && !member.ranges.is_empty();
+    let has_real_ranges = |member: &&RegisteredNode| !member.has_unbounded_ranges() && !member.ranges.is_empty();
     let from_member = |member: &RegisteredNode, source| (member.release(), member.ranges.clone(), source);
     let from_release =
         |release: Option<Release>, source| (release, release.map_or_else(Arc::default, release_ranges), source);
@@ -319,7 +319,7 @@ fn find_active_controller(
 
 /// The newest release among the brokers that are up, or else among all brokers.
 fn newest_release(brokers: &BTreeMap<i32, RegisteredNode>) -> Option<Release> {
-    let release = |broker: &RegisteredNode| broker.release().filter(|_| !broker.has_open_ranges());
+    let release = |broker: &RegisteredNode| broker.release().filter(|_| !broker.has_unbounded_ranges());
     let up = brokers.values().filter(|broker| !broker.fenced).filter_map(release).max();
     up.or_else(|| brokers.values().filter_map(release).max())
 }
@@ -334,7 +334,7 @@ fn find_static_voters(image: &Image, kraft_version: i16, overrides: &Overrides) 
     let (ids, source) = match (image.quorum().leaders().last(), quorum_state.and_then(|s| s.current_voters.as_ref())) {
         (Some(last), _) if is_static => (&last.voters[..], VoterSource::LeaderChange),
         (None, Some(ids)) if is_static => (&ids[..], VoterSource::QuorumState),
-        _ => (&[][..], VoterSource::Nowhere),
+        _ => (&[][..], VoterSource::Unknown),
     };
     StaticVoters { ids: ids.iter().map(|id| id.0).collect(), source }
 }

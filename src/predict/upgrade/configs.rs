@@ -50,7 +50,7 @@ impl ConfigCheck {
         let mut check = Self::default();
         let is_upgrade = request.changes.iter().all(|change| change.kind == UpgradeType::Upgrade);
         let target = match request.release {
-            Some(level) => levels::first_release(level.level),
+            Some(level) => levels::first_production_release(level.level),
             None => request.changes.iter().filter_map(FeatureChange::first_release).max().filter(|_| is_upgrade),
         };
         let Some(target) = target else { return check };
@@ -65,8 +65,8 @@ impl ConfigCheck {
         for file in files {
             let mut roles =
                 file.node_id().into_iter().flat_map(|id| [BlockingNode::Broker(id), BlockingNode::Controller(id)]);
-            let node = roles.find(|node| cluster.member(*node).is_some());
-            let release = release_for(node.and_then(|node| cluster.member(node)));
+            let node = roles.find(|node| cluster.registered_node(*node).is_some());
+            let release = release_for(node.and_then(|node| cluster.registered_node(node)));
             let path = file.path.display().to_string();
             for (key, value) in file.keys().filter_map(|key| Some((key, file.get(key)?))) {
                 check.add(node, Some(&path), release, key, value);
@@ -80,7 +80,7 @@ impl ConfigCheck {
                 check.unchecked_brokers.push(broker.id);
             }
             // A given file is what the broker starts with next, whatever it reported at its last start.
-            let reported = configs.reported(broker.id).filter(|_| configs.file(broker.id).is_none());
+            let reported = configs.reported_configs(broker.id).filter(|_| configs.properties_path(broker.id).is_none());
             for setting in reported.into_iter().flat_map(|reported| reported.values()) {
                 let Some(value) = &setting.value else { continue };
                 // Brokers report their defaults too, and another release brings its own.

@@ -5,7 +5,7 @@ use super::node::{BlockingNode, range};
 use super::request::FeatureChange;
 use crate::base::text::named;
 use crate::kafka::features::{self, KRAFT_VERSION};
-use crate::kafka::levels::{self, METADATA_VERSION, MINIMUM_4X};
+use crate::kafka::levels::{self, METADATA_VERSION, MIN_LEVEL_FOR_4X};
 use crate::kafka::tools::UpgradeType;
 
 use serde::Serialize;
@@ -188,7 +188,7 @@ fn check_direction(cluster: &FeatureState, change: &FeatureChange, refusals: &mu
 
 // Kafka: FeatureControlManager.updateMetadataVersion. An unsafe downgrade is refused like a safe one.
 fn check_metadata_version(cluster: &FeatureState, change: &FeatureChange, refusals: &mut Vec<Refusal>) {
-    let lowest = cluster.active_controller.release.map_or(MINIMUM_4X, levels::lowest_supported);
+    let lowest = cluster.active_controller.release.map_or(MIN_LEVEL_FOR_4X, levels::lowest_supported_level);
     if change.level < 0 {
         return;
     }
@@ -252,7 +252,7 @@ fn check_other_feature(
         asked.map_or_else(|| cluster.level(name), |c| c.level)
     };
     // Kafka: any level above 0 requires at least the lowest metadata.version that 4.x supports.
-    let requires = std::iter::once(&(METADATA_VERSION, MINIMUM_4X)).chain(level.requires);
+    let requires = std::iter::once(&(METADATA_VERSION, MIN_LEVEL_FOR_4X)).chain(level.requires);
     for &(feature, needed) in requires {
         let has = proposed(feature);
         if has < needed {

@@ -76,7 +76,7 @@ fn count_lost_objects(image: &Image, crossed: &[i16]) -> Vec<LostObjects> {
     let brokers = || image.cluster().brokers().values().filter_map(|broker| image.broker(broker));
     let partitions = || image.topics().iter().flat_map(|topic| topic.partitions()).map(|p| image.partition(p));
     if crosses(levels::CORDONED_DIRECTORIES) {
-        add("brokers that report cordoned directories", brokers().filter(|b| b.cordoned.is_some()).count());
+        add("brokers that report cordoned directories", brokers().filter(|b| b.cordoned_dirs.is_some()).count());
     }
     if crosses(levels::ELR) {
         let with_elr = partitions().filter(|view| !view.elr.is_empty() || !view.last_known_elr.is_empty());
@@ -91,8 +91,9 @@ fn count_lost_objects(image: &Image, crossed: &[i16]) -> Vec<LostObjects> {
     let has_level = |kind: &&Kind| kind.is_in_kafka_tree() && !matches!(kind, Kind::Topic | Kind::Partition);
     for kind in Kind::ALL.iter().filter(has_level) {
         let ids = ids_in_image(image, *kind);
-        let record = ids.first().and_then(|id| find_data_in_image(image, id)?.only_record());
-        if let Some(first) = record.and_then(|record| records.first_level(record)).filter(|first| crosses(first.level))
+        let record = ids.first().and_then(|id| find_data_in_image(image, id)?.sole_defining_record());
+        if let Some(first) =
+            record.and_then(|record| records.min_metadata_version(record)).filter(|first| crosses(first.level))
         {
             add(first.description, ids.len());
         }
@@ -110,7 +111,7 @@ impl DowngradeLoss {
 }
 
 /// What a request adds: new kinds of metadata, and the levels of other features.
-pub(crate) fn find_gains(cluster: &FeatureState, request: &Request) -> Vec<&'static str> {
+pub(crate) fn gained_capabilities(cluster: &FeatureState, request: &Request) -> Vec<&'static str> {
     let metadata_gates = levels::LEVELS
         .iter()
         .filter(|row| row.changes_metadata)

@@ -1,7 +1,7 @@
 //! Brokers and controllers as a feature update sees them: by the ranges that they registered.
 
 use crate::base::text::{Thousands, join_and};
-use crate::kafka::decommission::DECOMMISSIONED;
+use crate::kafka::decommission::DECOMMISSIONED_FEATURE;
 use crate::kafka::features;
 use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::kafka::releases::Release;
@@ -26,14 +26,14 @@ pub struct RegisteredNode {
     /// Brokers only.
     pub fenced: bool,
     /// Features listed more than once; the last entry wins.
-    pub repeated: Vec<Arc<str>>,
+    pub repeated_features: Vec<Arc<str>>,
     /// `None` for a simulated node.
     pub registration: Option<RecordRef>,
 }
 
 impl RegisteredNode {
     /// Whether any range extends to 32767, which no release registers on its own.
-    pub(crate) fn has_open_ranges(&self) -> bool {
+    pub(crate) fn has_unbounded_ranges(&self) -> bool {
         self.ranges.values().any(|(_, max)| *max == i16::MAX)
     }
 
@@ -46,7 +46,7 @@ impl RegisteredNode {
     pub(crate) fn release(&self) -> Option<Release> {
         let (_, max) = self.range(METADATA_VERSION);
         // The upcoming release shares its first levels with the previous one, where they are unstable.
-        levels::first_release(max)
+        levels::first_production_release(max)
             .filter(|&release| release != levels::NEXT_RELEASE.0 || levels::first_release_knowing(max) == Some(release))
     }
 }
@@ -70,9 +70,9 @@ pub(super) fn parse_registration<'a>(
 ) -> RegisteredNode {
     let (mut ranges, mut repeated, mut decommissioned) = (SupportedRanges::new(), Vec::new(), false);
     for (name, min, max) in listed {
-        if name.bytes() == DECOMMISSIONED.as_bytes() {
+        if name.bytes() == DECOMMISSIONED_FEATURE.as_bytes() {
             if decommissioned {
-                repeated.push(DECOMMISSIONED.into());
+                repeated.push(DECOMMISSIONED_FEATURE.into());
             }
             decommissioned = true;
             continue;
@@ -85,7 +85,14 @@ pub(super) fn parse_registration<'a>(
             repeated.push(name);
         }
     }
-    RegisteredNode { id, ranges: Arc::new(ranges), decommissioned, fenced, repeated, registration: Some(registration) }
+    RegisteredNode {
+        id,
+        ranges: Arc::new(ranges),
+        decommissioned,
+        fenced,
+        repeated_features: repeated,
+        registration: Some(registration),
+    }
 }
 
 /// The ranges that a release registers.
@@ -118,7 +125,7 @@ impl BlockingNode {
 }
 
 /// `broker 1 and controllers 3, 4 and 5`, or `1,000 brokers`.
-pub(crate) fn name_nodes(nodes: &[BlockingNode]) -> String {
+pub(crate) fn format_nodes(nodes: &[BlockingNode]) -> String {
     let (mut brokers, mut controllers) = (Vec::new(), Vec::new());
     for node in nodes.iter().collect::<BTreeSet<_>>() {
         match node {

@@ -76,7 +76,7 @@ pub(crate) fn collect_notes(
     let is_live = |id: &i32| cluster.live_voters.as_ref().is_some_and(|ids| ids.contains(id));
     for controller in cluster.controllers.values() {
         let id = controller.id;
-        if controller.has_open_ranges() && !controller.decommissioned {
+        if controller.has_unbounded_ranges() && !controller.decommissioned {
             let message = format!(
                 "controller {id} claims to support every level up to 32767, so it blocks nothing, whatever it runs"
             );
@@ -120,7 +120,7 @@ pub(crate) fn collect_notes(
             add("unknown-feature", message);
         }
     }
-    all.extend(describe_open_levels(cluster, request, variants));
+    all.extend(describe_candidate_levels(cluster, request, variants));
     all
 }
 
@@ -163,13 +163,16 @@ fn describe_elr_changes(image: &Image) -> String {
 }
 
 /// Reports the outcome for the other levels that an upcoming release may end up with.
-fn describe_open_levels(cluster: &FeatureState, request: &Request, variants: &[KafkaVariant]) -> Option<Note> {
+fn describe_candidate_levels(cluster: &FeatureState, request: &Request, variants: &[KafkaVariant]) -> Option<Note> {
     let requested = request.release?;
     let kind = request.changes.first()?.kind;
-    let others =
-        request.open_levels.iter().filter_map(|&n| levels::level(n)).filter(|level| level.level != requested.level);
+    let others = request
+        .candidate_levels
+        .iter()
+        .filter_map(|&n| levels::level(n))
+        .filter(|level| level.level != requested.level);
     let others = others.map(|level| {
-        let changes = Request::for_release(level, kind).for_tools(cluster.active_controller.release).changes;
+        let changes = Request::for_release(level, kind).as_sent_by_cli(cluster.active_controller.release).changes;
         let accepts = |variant| decide(cluster, &changes, variant).iter().all(FeatureVerdict::is_accepted);
         let refusing: Vec<_> = variants.iter().filter(|variant| !accepts(**variant)).map(|v| v.name()).collect();
         let level = LevelText(level.level);

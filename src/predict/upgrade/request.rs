@@ -36,9 +36,9 @@ impl FeatureChange {
     /// The first known release that supports the level, if any.
     pub(crate) fn first_release(&self) -> Option<Release> {
         if self.feature == METADATA_VERSION {
-            return levels::first_release(self.level);
+            return levels::first_production_release(self.level);
         }
-        feature(&self.feature)?.levels.iter().find(|level| level.level == self.level)?.since
+        feature(&self.feature)?.levels.iter().find(|level| level.level == self.level)?.production_since
     }
 }
 
@@ -49,15 +49,15 @@ const FIRST_RELEASE_VERSION_TOOLS: Release = Release::new(4, 0);
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Request {
     /// Controllers to retire, in this order and before the changes.
-    pub retire: Vec<(RetireKind, i32)>,
+    pub retirements: Vec<(RetireKind, i32)>,
     /// At most one per feature.
     pub changes: Vec<FeatureChange>,
     /// The release that they represent, when one was named.
     pub release: Option<&'static Level>,
     /// That release as it was spelled: `4.4` or `4.4-IV2`.
-    pub version: Option<String>,
+    pub release_as_typed: Option<String>,
     /// The candidate levels of an upcoming release whose level is not final.
-    pub open_levels: &'static [i16],
+    pub candidate_levels: &'static [i16],
 }
 
 /// The error for an invalid request.
@@ -81,10 +81,10 @@ impl Request {
                 )));
             }
             let mut request = parse_release(arg).map(|level| Self::for_release(level, kind))?;
-            request.version = Some(arg.clone());
+            request.release_as_typed = Some(arg.clone());
             let (next, levels) = levels::NEXT_RELEASE;
             if arg.parse() == Ok(next) && levels::level_by_name(arg).is_none() {
-                request.open_levels = levels;
+                request.candidate_levels = levels;
             }
             return Ok(request);
         }
@@ -100,8 +100,8 @@ impl Request {
     }
 
     /// The request as `kafka-features.sh` would send it to an active controller of this release.
-    pub(crate) fn for_tools(mut self, running: Option<Release>) -> Self {
-        if self.uses_old_tools(running) {
+    pub(crate) fn as_sent_by_cli(mut self, running: Option<Release>) -> Self {
+        if self.uses_pre_4_0_cli(running) {
             self.changes.retain(|change| change.feature == METADATA_VERSION);
         }
         self
@@ -110,9 +110,9 @@ impl Request {
     /// Whether a release is requested with tools before 4.0, whose `upgrade --metadata` sets only metadata.version. The
     /// tools are assumed to be of the running or the requested release, whichever is newer.
     // Kafka: FeatureCommand of 3.9; KIP-1022 brought --release-version.
-    pub(crate) fn uses_old_tools(&self, running: Option<Release>) -> bool {
+    pub(crate) fn uses_pre_4_0_cli(&self, running: Option<Release>) -> bool {
         let (Some(level), Some(_)) = (self.release, running) else { return false };
-        running.max(levels::first_release(level.level)) < Some(FIRST_RELEASE_VERSION_TOOLS)
+        running.max(levels::first_production_release(level.level)) < Some(FIRST_RELEASE_VERSION_TOOLS)
     }
 
     /// The request that `kafka-features.sh` sends for a release.
@@ -128,7 +128,7 @@ impl Request {
         Self {
             changes: std::iter::once(change(METADATA_VERSION, level.level)).chain(others).collect(),
             release: Some(level),
-            version: Some(level.name.to_owned()),
+            release_as_typed: Some(level.name.to_owned()),
             ..Self::default()
         }
     }

@@ -2,7 +2,7 @@
 
 use super::cluster::{FeatureState, VoterSource};
 use super::request::RetireKind;
-use crate::kafka::levels::{CONTROLLERS_REGISTER, CONTROLLERS_UNREGISTER, LevelText};
+use crate::kafka::levels::{CONTROLLER_REGISTRATION, CONTROLLER_UNREGISTRATION, LevelText};
 use serde::Serialize;
 
 /// What the active controller does with such a request.
@@ -45,18 +45,18 @@ impl Retirement {
     pub(crate) fn decide(kind: RetireKind, id: i32, cluster: &mut FeatureState) -> Self {
         use RetireOutcome as Outcome;
         let level = cluster.metadata_version.unwrap_or(0);
-        let needed = if kind == RetireKind::Decommission { CONTROLLERS_REGISTER } else { CONTROLLERS_UNREGISTER };
+        let needed = if kind == RetireKind::Decommission { CONTROLLER_REGISTRATION } else { CONTROLLER_UNREGISTRATION };
         let is_static_voter = cluster.static_voters.ids.contains(&id);
         let outcome = match cluster.controllers.get(&id) {
             _ if level < needed => Outcome::LevelTooLow,
             _ if cluster.active_controller.id() == Some(id) => Outcome::ActiveController,
             _ if is_static_voter && kind == RetireKind::Decommission => Outcome::StaticVoter,
             None => Outcome::NotRegistered,
-            Some(_) if level >= CONTROLLERS_UNREGISTER => Outcome::Unregisters,
+            Some(_) if level >= CONTROLLER_UNREGISTRATION => Outcome::Unregisters,
             Some(controller) if controller.decommissioned => Outcome::Unchanged,
             Some(_) => Outcome::Decommissions,
         };
-        let knows_voters = cluster.live_voters.is_some() || cluster.static_voters.source != VoterSource::Nowhere;
+        let knows_voters = cluster.live_voters.is_some() || cluster.static_voters.source != VoterSource::Unknown;
         let voter = knows_voters.then(|| cluster.is_voter(id));
 
         let message = match outcome {

@@ -14,7 +14,14 @@ pub(crate) const R43: Release = Release::new(4, 3);
 pub(crate) const R44: Release = Release::new(4, 4);
 
 pub(crate) fn member(id: i32, ranges: Arc<SupportedRanges>) -> RegisteredNode {
-    RegisteredNode { id, ranges, decommissioned: false, fenced: false, repeated: Vec::new(), registration: None }
+    RegisteredNode {
+        id,
+        ranges,
+        decommissioned: false,
+        fenced: false,
+        repeated_features: Vec::new(),
+        registration: None,
+    }
 }
 
 pub(crate) fn decommissioned(id: i32, ranges: Arc<SupportedRanges>) -> RegisteredNode {
@@ -43,7 +50,7 @@ pub(crate) fn cluster(level: i16) -> FeatureState {
             ranges: release_ranges(R44),
             source: RangeSource::Given,
         },
-        static_voters: StaticVoters { ids: Vec::new(), source: VoterSource::Nowhere },
+        static_voters: StaticVoters { ids: Vec::new(), source: VoterSource::Unknown },
         live_voters: Some(vec![1, 2, 3]),
         migrates: false,
         left_behind: Vec::new(),

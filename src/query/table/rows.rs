@@ -14,7 +14,7 @@ pub(crate) type RowIndex = u32;
 #[derive(Debug)]
 pub struct Table<'a> {
     kind: Kind,
-    reveal: bool,
+    reveal_secrets: bool,
     derived: DerivedState<'a>,
     /// The id of each row. Unused for partitions, of which there can be millions.
     ids: Vec<Id>,
@@ -32,7 +32,7 @@ impl<'a> Table<'a> {
     /// Like [`Self::new`], for a state that comes with `server.properties` files.
     pub(crate) fn from_derived(derived: DerivedState<'a>, kind: Kind, reveal: bool) -> Self {
         let state = derived.state();
-        let mut table = Self { kind, reveal, derived, ids: Vec::new(), topics: Vec::new(), len: 0 };
+        let mut table = Self { kind, reveal_secrets: reveal, derived, ids: Vec::new(), topics: Vec::new(), len: 0 };
         if kind == Kind::Partition {
             let topics = state.image().topics().sorted_by_name().map(|topic| {
                 let first = table.len;
@@ -57,7 +57,7 @@ impl<'a> Table<'a> {
 
     /// Whether secrets can be read.
     pub(crate) fn reveals_secrets(&self) -> bool {
-        self.reveal
+        self.reveal_secrets
     }
 
     pub(crate) fn derived(&self) -> &DerivedState<'a> {
@@ -92,7 +92,7 @@ impl<'a> Table<'a> {
 
     /// A value normalized for comparing, counting and searching: secrets as displayed, and subfields as text.
     pub(crate) fn value(&self, field: &Field, object: &Object<'a>) -> Value {
-        order::comparable(field.value(object, Some(&self.derived)), self.reveal)
+        order::comparable(field.value(object, Some(&self.derived)), self.reveal_secrets)
     }
 }
 

@@ -28,7 +28,7 @@ impl StatusMark {
         }
     }
 
-    fn with(self, text: impl ToString) -> Annotation {
+    fn with_text(self, text: impl ToString) -> Annotation {
         Annotation { status: Some(self), text: text.to_string() }
     }
 }
@@ -48,7 +48,11 @@ impl Annotation {
     /// A total, and how many of those need attention.
     fn count(all: usize, affected: usize, status: StatusMark, what: &str) -> Self {
         let all = Thousands(all as u64);
-        if affected == 0 { Self::plain(all) } else { status.with(format!("{all}, {} {what}", thousands(affected))) }
+        if affected == 0 {
+            Self::plain(all)
+        } else {
+            status.with_text(format!("{all}, {} {what}", thousands(affected)))
+        }
     }
 }
 
@@ -70,7 +74,7 @@ impl Tree<'_> {
         let fenced = || image.cluster().brokers().values().filter(|broker| broker.fenced).count();
         let number = |n: usize| Annotation::plain(thousands(n));
         let sums = image.topics().partition_counts();
-        let topics = |count| replication(count, sums.offline, sums.under_replicated);
+        let topics = |count| replication_annotation(count, sums.offline, sums.under_replicated);
         match node {
             Node::Topics | Node::TopicsBy(TopicsBy::Id) => topics(image.topics().len()),
             Node::TopicsBy(TopicsBy::Name) => topics(image.topics().reachable_by_name().count()),
@@ -78,19 +82,24 @@ impl Tree<'_> {
                 let Some(topic) = image.topics().by_id(*id) else { return Annotation::default() };
                 let all = topic.partitions();
                 let count = |what: fn(&Partition) -> bool| all.iter().filter(|p| what(p)).count();
-                let annotation =
-                    replication(all.len(), count(Partition::is_offline), count(Partition::is_under_replicated));
+                let annotation = replication_annotation(
+                    all.len(),
+                    count(Partition::is_offline),
+                    count(Partition::is_under_replicated),
+                );
                 match by {
                     TopicsBy::Id => Annotation { text: format!("{} {}", topic.name(), annotation.text), ..annotation },
                     TopicsBy::Name => annotation,
                 }
             }
             Node::Cluster if decommissioned() == 0 && fenced() > 0 => {
-                StatusMark::Warning.with(format!("{} fenced", thousands(fenced())))
+                StatusMark::Warning.with_text(format!("{} fenced", thousands(fenced())))
             }
             Node::Cluster | Node::Decommissioned if decommissioned() == 0 => Annotation::default(),
-            Node::Decommissioned => StatusMark::Decommissioned.with(thousands(decommissioned())),
-            Node::Cluster => StatusMark::Decommissioned.with(format!("{} decommissioned", thousands(decommissioned()))),
+            Node::Decommissioned => StatusMark::Decommissioned.with_text(thousands(decommissioned())),
+            Node::Cluster => {
+                StatusMark::Decommissioned.with_text(format!("{} decommissioned", thousands(decommissioned())))
+            }
             Node::Objects(Kind::Controller) => {
                 let all = image.cluster().controllers().len();
                 Annotation::count(all, decommissioned(), StatusMark::Decommissioned, "decommissioned")
@@ -101,14 +110,14 @@ impl Tree<'_> {
             Node::Objects(Kind::Problem) => {
                 let counts = state.defects().counts().map(|(.., count)| count);
                 match (counts.fold(0, u64::saturating_add), state.defects().max_severity()) {
-                    (0, _) | (_, None) => StatusMark::Good.with("no damage"),
+                    (0, _) | (_, None) => StatusMark::Good.with_text("no damage"),
                     (all, Some(worst)) => {
                         Annotation { status: StatusMark::from_severity(worst), text: Thousands(all).to_string() }
                     }
                 }
             }
             Node::Objects(Kind::Transaction) => match (state.transactions().len(), state.open_transaction()) {
-                (all, Some(_)) => StatusMark::Warning.with(format!("{}, the last is open", thousands(all))),
+                (all, Some(_)) => StatusMark::Warning.with_text(format!("{}, the last is open", thousands(all))),
                 (all, None) => number(all),
             },
             Node::Acls => number(image.acls().len()),
@@ -141,20 +150,20 @@ impl Tree<'_> {
                 && image.cluster().controllers().get(&id).is_some_and(|controller| controller.decommission.is_some())
         };
         if matches!(object.id(), Id::Controller(id) | Id::Voter(id) if is_decommissioned_voter(*id)) {
-            return StatusMark::Error.with("decommissioned, yet a voter");
+            return StatusMark::Error.with_text("decommissioned, yet a voter");
         }
         match object.data() {
             ObjectData::Partition(_, partition) => partition_annotation(partition),
             ObjectData::Controller(Controller { decommission: Some(decommission), .. }) => {
-                let since = image.log().origin(decommission.since).map(|origin| {
+                let since = image.log().origin(decommission.first_record).map(|origin| {
                     format!(" since offset {}{}", origin.offset, if origin.in_snapshot { " or before" } else { "" })
                 });
-                StatusMark::Decommissioned.with(format!("decommissioned{}", since.unwrap_or_default()))
+                StatusMark::Decommissioned.with_text(format!("decommissioned{}", since.unwrap_or_default()))
             }
             ObjectData::Controller(_) | ObjectData::Voter(..) => Annotation::default(),
             ObjectData::Broker(broker) if matches!(object.id(), Id::Broker(_)) => match broker.state() {
                 BrokerState::Active => Annotation::default(),
-                state => StatusMark::Warning.with(state.describe()),
+                state => StatusMark::Warning.with_text(state.describe()),
             },
             ObjectData::Problem(problem, _) => Annotation {
                 status: StatusMark::from_severity(problem.severity),
@@ -165,10 +174,10 @@ impl Tree<'_> {
                 match transaction.end {
                     TransactionEnd::Committed(_) => Annotation::plain(format!("{name}, committed")),
                     TransactionEnd::Aborted { .. } => Annotation::plain(format!("{name}, aborted")),
-                    TransactionEnd::Open => StatusMark::Warning.with(format!("{name}, open")),
+                    TransactionEnd::Open => StatusMark::Warning.with_text(format!("{name}, open")),
                 }
             }
-            ObjectData::Level(level, _) => match (object.id(), level) {
+            ObjectData::FeatureLevel(level, _) => match (object.id(), level) {
                 (Id::Feature(name), Some(level)) if **name == *METADATA_VERSION => {
                     Annotation::plain(format!("{} ({level})", level_name(level)))
                 }
@@ -196,7 +205,7 @@ impl Tree<'_> {
 }
 
 /// A total, and the number of offline or else under-replicated partitions.
-fn replication(all: usize, offline: usize, under_replicated: usize) -> Annotation {
+fn replication_annotation(all: usize, offline: usize, under_replicated: usize) -> Annotation {
     match offline {
         0 => Annotation::count(all, under_replicated, StatusMark::Warning, "under-replicated"),
         _ => Annotation::count(all, offline, StatusMark::Error, "offline"),
@@ -205,12 +214,12 @@ fn replication(all: usize, offline: usize, under_replicated: usize) -> Annotatio
 
 fn partition_annotation(partition: &Partition) -> Annotation {
     if partition.is_offline() {
-        return StatusMark::Error.with("offline");
+        return StatusMark::Error.with_text("offline");
     }
     let leader = format!("leader {}", partition.leader());
     let (isr, replicas) = (partition.isr_count(), partition.replica_count());
     match (partition.is_under_replicated(), partition.is_reassigning()) {
-        (true, _) => StatusMark::Warning.with(format!("{leader}, {isr} of {replicas} in sync")),
+        (true, _) => StatusMark::Warning.with_text(format!("{leader}, {isr} of {replicas} in sync")),
         (false, true) => Annotation::plain(format!("{leader}, reassigning")),
         (false, false) => Annotation::plain(leader),
     }

@@ -15,12 +15,12 @@ pub struct Completions<T> {
     pub common_prefix: String,
     limit: usize,
     /// The greatest name retained, once the limit is reached.
-    last: Option<String>,
+    cutoff_name: Option<String>,
 }
 
 impl<T> Completions<T> {
     pub(super) fn new(limit: usize) -> Self {
-        Self { matches: Vec::new(), total: 0, common_prefix: String::new(), limit, last: None }
+        Self { matches: Vec::new(), total: 0, common_prefix: String::new(), limit, cutoff_name: None }
     }
 
     pub(super) fn add(&mut self, name: &str, value: T) {
@@ -31,7 +31,7 @@ impl<T> Completions<T> {
         self.common_prefix.truncate(same.map(|(c, _)| c.len_utf8()).sum());
         self.total += 1;
         // In a long list most names sort after all retained ones, and cost only this comparison.
-        if self.last.as_ref().is_none_or(|last| java_cmp(name, last).is_lt()) {
+        if self.cutoff_name.as_ref().is_none_or(|last| java_cmp(name, last).is_lt()) {
             self.matches.push((name.to_owned(), value));
             if self.matches.len() / 4 > self.limit {
                 self.truncate();
@@ -42,7 +42,7 @@ impl<T> Completions<T> {
     fn truncate(&mut self) {
         self.matches.sort_by(|a, b| java_cmp(&a.0, &b.0));
         self.matches.truncate(self.limit);
-        self.last = self.matches.last().map(|(name, _)| name.clone());
+        self.cutoff_name = self.matches.last().map(|(name, _)| name.clone());
     }
 
     pub(super) fn sorted(mut self) -> Self {

@@ -69,7 +69,7 @@ impl Tree<'_> {
         let listed = quotas.iter().map(|(entity, _)| {
             let found =
                 Some(entity.without_defaults()).filter(|plain| !plain.is_empty() && quotas.get(plain).is_some());
-            (names::kafka_entity(entity), found.map(Node::Entity))
+            (names::kafka_entity_name(entity), found.map(Node::QuotaEntity))
         });
         listed.sorted_by(|a, b| java_cmp(&a.0, &b.0)).collect()
     }
@@ -78,5 +78,5 @@ impl Tree<'_> {
 /// Kafka's tree leaves out SCRAM mechanisms that it does not know.
 // Kafka: ScramImageNode.
 pub(super) fn is_known_to_kafka(node: &Node) -> bool {
-    !matches!(node, Node::Mechanism(code) if ScramMechanism(*code).name().is_none())
+    !matches!(node, Node::ScramMechanism(code) if ScramMechanism(*code).name().is_none())
 }

@@ -13,7 +13,7 @@ use crate::record::{MetadataRecord, ParsedRecord};
 use std::sync::Arc;
 
 /// The emulated release: the newest with a published shell.
-const RELEASE: Release = Release::new(4, 3);
+const SHELL_RELEASE: Release = Release::new(4, 3);
 
 /// The tree as kafka-metadata-shell shows it.
 #[derive(Clone, Copy, Debug)]
@@ -30,7 +30,7 @@ pub enum ShellNode {
     /// `/local/commitId`.
     CommitId,
     /// A name that Kafka lists but cannot resolve. Its shell fails on some of these.
-    Unreachable,
+    Unresolvable,
 }
 
 /// A node and the components that led to it, as they were typed or listed.
@@ -60,8 +60,9 @@ pub fn read_as_shell(log: Arc<Log>) -> State {
 /// Whether the release can read a record.
 fn is_readable(parsed: &ParsedRecord<'_>) -> bool {
     let (api_key, version) = (parsed.frame.api_key, parsed.frame.version);
-    let is_known = |first: &Level| levels::first_release_knowing(first.level).is_some_and(|release| release <= RELEASE);
-    !levels::is_draft(api_key, version) && levels::first_to_write(api_key, version).is_none_or(is_known)
+    let is_known =
+        |first: &Level| levels::first_release_knowing(first.level).is_some_and(|release| release <= SHELL_RELEASE);
+    !levels::is_draft_record(api_key, version) && levels::first_level_writing(api_key, version).is_none_or(is_known)
 }
 
 /// Whether a record that the release can read changes its image.
@@ -70,12 +71,12 @@ fn is_applied(record: &MetadataRecord<'_>) -> bool {
         // Kafka: SupportedConfigChecker, in ConfigurationsDelta.replay.
         MetadataRecord::Config(r) => {
             let resource = codes::ConfigResourceType(r.resource_type);
-            configs::survives_replay_in(RELEASE, resource, &r.name.to_str())
+            configs::survives_replay_in(SHELL_RELEASE, resource, &r.name.to_str())
         }
         // Kafka: MetadataVersion.fromFeatureLevel rejects levels that the release does not define.
         MetadataRecord::FeatureLevel(r) if r.name == METADATA_VERSION => {
-            r.feature_level >= levels::lowest_supported(RELEASE)
-                && levels::first_release_knowing(r.feature_level).is_some_and(|first| first <= RELEASE)
+            r.feature_level >= levels::lowest_supported_level(SHELL_RELEASE)
+                && levels::first_release_knowing(r.feature_level).is_some_and(|first| first <= SHELL_RELEASE)
         }
         _ => true,
     }
@@ -90,7 +91,7 @@ fn provenance(log: &Log) -> Provenance {
         }
         let read = batch.records().flatten().filter(|record| match DecodedRecord::decode(log, record) {
             DecodedRecord::Typed(parsed) if log.has_only_built_in_schemas() => is_readable(&parsed),
-            DecodedRecord::SuppliedOnly(_) => true,
+            DecodedRecord::SuppliedOnlyType(_) => true,
             other => other.parsed().is_some(),
         });
         let last = i64::try_from(read.count()).ok()?.checked_sub(1).filter(|n| *n >= 0)?;
@@ -122,13 +123,13 @@ impl<'a> ShellTree<'a> {
             Node::Local => vec![("commitId".to_owned(), ShellNode::CommitId), known("version", Node::Version)],
             _ => {
                 let children = self.tree.kafka_children(node).into_iter();
-                children.map(|(name, child)| (name, child.map_or(ShellNode::Unreachable, ShellNode::Node))).collect()
+                children.map(|(name, child)| (name, child.map_or(ShellNode::Unresolvable, ShellNode::Node))).collect()
             }
         }
     }
 
     fn reachable_children(&self, node: &ShellNode) -> impl Iterator<Item = (String, ShellNode)> + use<> {
-        self.children(node).into_iter().filter(|(_, child)| *child != ShellNode::Unreachable)
+        self.children(node).into_iter().filter(|(_, child)| *child != ShellNode::Unresolvable)
     }
 
     /// Looks up a child by name, including unlisted ones.
@@ -138,7 +139,7 @@ impl<'a> ShellTree<'a> {
                 self.reachable_children(node).find(|(listed, _)| listed == name).map(|(_, child)| child)
             }
             ShellNode::Node(node) => self.tree.child(node, name).filter(is_known_to_kafka).map(ShellNode::Node),
-            ShellNode::CommitId | ShellNode::Unreachable => None,
+            ShellNode::CommitId | ShellNode::Unresolvable => None,
         }
     }
 
@@ -162,7 +163,7 @@ impl<'a> ShellTree<'a> {
             ShellNode::Node(node) => self.tree.kafka_text(node).unwrap_or_default(),
             // Kafka: AppInfoParser reports this for a build without a commit id.
             ShellNode::CommitId => "unknown".to_owned(),
-            ShellNode::Unreachable => String::new(),
+            ShellNode::Unresolvable => String::new(),
         }
     }
 

@@ -25,9 +25,11 @@ impl Tree<'_> {
         let secret = |text: String| if self.reveals_secrets() { text } else { REDACTED.to_owned() };
         Some(match (object.data(), object.record()) {
             (ObjectData::Provenance(provenance), _) => provenance_text(provenance),
-            (ObjectData::Level(level, _), _) => match (id, level) {
+            (ObjectData::FeatureLevel(level, _), _) => match (id, level) {
                 (Id::Feature(name), _) if **name == *KRAFT_VERSION => return None,
-                (Id::Feature(name), level) if **name == *METADATA_VERSION => optional(level.map(super::level_name)),
+                (Id::Feature(name), level) if **name == *METADATA_VERSION => {
+                    java_optional(level.map(super::level_name))
+                }
                 (_, level) => level.unwrap_or_default().to_string(),
             },
             (ObjectData::Broker(_), _) if matches!(id, Id::Broker(_)) => broker_text(&object, object.broker()?),
@@ -123,12 +125,12 @@ fn broker_text(object: &Object<'_>, view: &BrokerView<'_>) -> String {
         broker.incarnation,
         listeners(object),
         supported_features(object),
-        optional(r.rack.map(Text::to_str)),
+        java_optional(r.rack.map(Text::to_str)),
         broker.fenced,
         broker.in_controlled_shutdown,
         r.is_migrating_zk_broker.value(),
         view.log_dirs.iter().sorted_by(Uuid::java_cmp).format(", "),
-        view.cordoned.map_or_else(|| "null".to_owned(), |dirs| format!("[{}]", dirs.iter().format(", "))),
+        view.cordoned_dirs.map_or_else(|| "null".to_owned(), |dirs| format!("[{}]", dirs.iter().format(", "))),
     )
 }
 
@@ -151,6 +153,6 @@ fn supported_features(node: &Object<'_>) -> String {
 }
 
 /// Java's `Optional.toString`.
-fn optional(value: Option<impl Display>) -> String {
+fn java_optional(value: Option<impl Display>) -> String {
     value.map_or_else(|| "Optional.empty".to_owned(), |value| format!("Optional[{value}]"))
 }

@@ -137,21 +137,21 @@ impl<'a> Tree<'a> {
                 let fields = topic_fields(topic).iter().map(|field| N::TopicField(*by, *id, field));
                 fields.chain(topic.partitions().iter().map(|p| N::Partition(*by, *id, p.id()))).collect()
             }
-            N::Configs => image.configs().iter().map(|(resource, _)| N::Resource(resource.clone())).collect(),
-            N::Resource(resource) => {
+            N::Configs => image.configs().iter().map(|(resource, _)| N::ConfigResource(resource.clone())).collect(),
+            N::ConfigResource(resource) => {
                 let keys = image.configs().get(resource).into_iter().flat_map(|configs| configs.keys());
                 keys.map(|key| N::Object(Id::Config(resource.clone(), key.clone()))).collect()
             }
-            N::Quotas => image.quotas().iter().map(|(entity, _)| N::Entity(entity.clone())).collect(),
-            N::Entity(entity) => {
+            N::Quotas => image.quotas().iter().map(|(entity, _)| N::QuotaEntity(entity.clone())).collect(),
+            N::QuotaEntity(entity) => {
                 let keys = image.quotas().get(entity).into_iter().flat_map(|quotas| quotas.keys());
                 keys.map(|key| N::Object(Id::Quota(entity.clone(), key.clone()))).collect()
             }
             N::Scram => {
                 let in_use = image.scram().iter().map(|(key, _)| key.0);
-                in_use.chain([1, 2]).sorted().dedup().map(N::Mechanism).collect()
+                in_use.chain([1, 2]).sorted().dedup().map(N::ScramMechanism).collect()
             }
-            N::Mechanism(mechanism) => {
+            N::ScramMechanism(mechanism) => {
                 let users = image.scram().iter().map(|(key, _)| key).filter(|key| key.0 == *mechanism);
                 users.map(|(code, user)| N::Object(Id::Scram(*code, user.clone()))).collect()
             }
@@ -187,9 +187,9 @@ impl<'a> Tree<'a> {
             N::Objects(Kind::Broker) => Id::Broker(number()?),
             N::Objects(Kind::Controller) => Id::Controller(number()?),
             N::Objects(Kind::Acl) => Id::Acl(name.parse().ok()?),
-            N::Resource(resource) => Id::Config(resource.clone(), name.into()),
-            N::Entity(entity) => Id::Quota(entity.clone(), name.into()),
-            N::Mechanism(mechanism) => Id::Scram(*mechanism, name.into()),
+            N::ConfigResource(resource) => Id::Config(resource.clone(), name.into()),
+            N::QuotaEntity(entity) => Id::Quota(entity.clone(), name.into()),
+            N::ScramMechanism(mechanism) => Id::Scram(*mechanism, name.into()),
             N::Objects(Kind::Token) => Id::Token(name.into()),
             N::TopicsBy(by @ TopicsBy::Id) => return Some(N::Topic(*by, topics.by_id(name.parse().ok()?)?.id())),
             N::TopicsBy(by @ TopicsBy::Name) => return Some(N::Topic(*by, topics.by_name(name)?.id())),
@@ -220,14 +220,14 @@ impl<'a> Tree<'a> {
             Node::Partition(_, _, id) | Node::BrokerStaticConfigs(id) | Node::DecommissionedController(id) => {
                 id.to_string()
             }
-            Node::Resource(resource) => names::resource(resource),
-            Node::Entity(entity) => names::entity(entity),
-            Node::Mechanism(mechanism) => mechanism_name(*mechanism),
+            Node::ConfigResource(resource) => names::resource_name(resource),
+            Node::QuotaEntity(entity) => names::entity_name(entity),
+            Node::ScramMechanism(mechanism) => mechanism_name(*mechanism),
             Node::Object(Id::File(n)) => log.files().get(*n).map_or_else(String::new, |file| file_name(file.path())),
             Node::Object(Id::IgnoredFile(n)) => {
                 log.ignored_files().get(*n).map_or_else(String::new, |file| file_name(&file.path))
             }
-            Node::Object(id) => id.leaf(),
+            Node::Object(id) => id.last_path_component(),
             _ => FIXED_NODES.iter().find(|(.., child)| child == node).map_or("", |(_, name, _)| name).to_owned(),
         }
     }
@@ -238,9 +238,9 @@ impl<'a> Tree<'a> {
         match node {
             N::Topic(by, _) => N::TopicsBy(*by),
             N::TopicField(by, id, _) | N::Partition(by, id, _) => N::Topic(*by, *id),
-            N::Resource(_) => N::Configs,
-            N::Entity(_) => N::Quotas,
-            N::Mechanism(_) => N::Scram,
+            N::ConfigResource(_) => N::Configs,
+            N::QuotaEntity(_) => N::Quotas,
+            N::ScramMechanism(_) => N::Scram,
             N::BrokerStaticConfigs(_) => N::StaticConfigs,
             N::DecommissionedController(_) => N::Decommissioned,
             N::Object(id) => match id {
@@ -249,11 +249,11 @@ impl<'a> Tree<'a> {
                 Id::ZkMigration => N::Quorum,
                 Id::Topic(_) => N::TopicsBy(TopicsBy::Id),
                 Id::Partition(id, _) => N::Topic(TopicsBy::Id, *id),
-                Id::Config(resource, _) => N::Resource(resource.clone()),
+                Id::Config(resource, _) => N::ConfigResource(resource.clone()),
                 Id::StaticConfig(id, _) | Id::EffectiveConfig(id, _) => N::BrokerStaticConfigs(*id),
-                Id::Quota(entity, _) => N::Entity(entity.clone()),
+                Id::Quota(entity, _) => N::QuotaEntity(entity.clone()),
                 Id::ProducerIds => N::ProducerIds,
-                Id::Scram(mechanism, _) => N::Mechanism(*mechanism),
+                Id::Scram(mechanism, _) => N::ScramMechanism(*mechanism),
                 id => N::Objects(id.kind()),
             },
             _ => FIXED_NODES.iter().find(|(.., child)| child == node).map_or(N::Root, |(parent, ..)| parent.clone()),
@@ -320,7 +320,7 @@ impl<'a> Tree<'a> {
         let fields = match node {
             Node::Version => Fields::new().with("version", env!("CARGO_PKG_VERSION")),
             Node::Object(Id::SideFile(file)) => file.content(self.state.image().log().side_files()).unwrap_or_default(),
-            Node::Resource(_) | Node::Entity(_) | Node::BrokerStaticConfigs(_) => {
+            Node::ConfigResource(_) | Node::QuotaEntity(_) | Node::BrokerStaticConfigs(_) => {
                 let entry = |Child { name, node }| {
                     Some(NamedValue { name: name.into(), value: self.object(&node)?.get("value")? })
                 };
@@ -336,7 +336,7 @@ impl<'a> Tree<'a> {
 // Kafka: TopicImageNode; the mirror fields exist from 4.5 on.
 pub(crate) fn topic_fields(topic: &Topic) -> &'static [&'static str] {
     let all = &["id", "mirrorDesiredState", "mirrorName", "name"];
-    if topic.mirror().is_some() { all } else { &["id", "name"] }
+    if topic.mirror_record().is_some() { all } else { &["id", "name"] }
 }
 
 /// The partitions of a topic in the order of their names: 10 comes before 2.

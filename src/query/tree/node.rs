@@ -1,7 +1,7 @@
 //! The node types of the tree.
 
 use crate::base::ids::Uuid;
-use crate::image::{Entity, Resource};
+use crate::image::{QuotaEntity, Resource};
 use crate::model::{Id, Kind};
 
 /// The two ways to address a topic.
@@ -37,11 +37,11 @@ pub enum Node {
     /// `/image/configs`.
     Configs,
     /// The dynamic configs of one resource.
-    Resource(Resource),
+    ConfigResource(Resource),
     /// `/image/clientQuotas`.
     Quotas,
     /// The quotas of one entity.
-    Entity(Entity),
+    QuotaEntity(QuotaEntity),
     /// `/image/producerIds`.
     ProducerIds,
     /// `/image/acls`.
@@ -49,7 +49,7 @@ pub enum Node {
     /// `/image/scram`.
     Scram,
     /// The users of one mechanism, by its code.
-    Mechanism(i8),
+    ScramMechanism(i8),
     /// `/local`: this program.
     Local,
     /// `/local/version`.

@@ -63,7 +63,8 @@ pub fn decode_as_kafka<'a>(schemas: &'a Schemas, value: &'a [u8]) -> Result<Dyna
     let frame = Frame { frame_version: 1, api_key, version, body, body_start };
     let schema = schemas.metadata(api_key).filter(|_| api_key != RETIRED_API_KEY);
     let schema = schema.ok_or(KafkaDecodeError::UnknownType(api_key))?;
-    let record = decode_body(schema, frame, value, Strictness::Kafka).map_err(|_| KafkaDecodeError::Body(api_key))?;
+    let record =
+        decode_body(schema, frame, value, Strictness::LenientAsKafka).map_err(|_| KafkaDecodeError::Body(api_key))?;
     match record.leftover.len() {
         0 => Ok(record),
         bytes => Err(KafkaDecodeError::Leftover(bytes, api_key)),

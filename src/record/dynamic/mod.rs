@@ -63,7 +63,7 @@ pub(super) fn decode_body<'a>(
     let mut cursor = Cursor::at(value, frame.body_start);
     let data = Reader::new(schema, frame.version, rules)
         .read_struct(&schema.layout, &mut cursor, value)
-        .map_err(|error| ParseError::Body(frame, error))?;
+        .map_err(|error| ParseError::MalformedBody(frame, error))?;
     Ok(DynamicRecord { frame, schema, data, leftover: cursor.rest() })
 }
 
@@ -131,7 +131,7 @@ pub struct FieldView<'a> {
 pub struct Struct<'a> {
     layout: &'a schema::Struct,
     reader: Reader,
-    value: &'a [u8],
+    record_bytes: &'a [u8],
     start: usize,
     tags_start: usize,
     end: usize,
@@ -150,9 +150,9 @@ impl TagPositions {
 /// A list, read in place.
 #[derive(Clone, Copy, Debug)]
 pub struct List<'a> {
-    item: &'a Type,
+    item_type: &'a Type,
     reader: Reader,
-    value: &'a [u8],
+    record_bytes: &'a [u8],
     start: usize,
     len: u32,
 }
@@ -185,8 +185,8 @@ impl<'a> Struct<'a> {
     /// Every field of the schema in schema order, absent ones too.
     pub fn fields(&self) -> impl Iterator<Item = FieldView<'a>> + use<'a> {
         let this = *self;
-        let tags = self.tags();
-        let mut cursor = Cursor::at(self.value, self.start);
+        let tags = self.tag_positions();
+        let mut cursor = Cursor::at(self.record_bytes, self.start);
         this.layout.fields.iter().enumerate().map_while(move |(index, field)| {
             let mut tagged;
             let source = if !field.versions.contains(this.reader.version) {
@@ -194,25 +194,25 @@ impl<'a> Struct<'a> {
             } else if !field.is_tagged(this.reader.version) {
                 &mut cursor
             } else if let Some(start) = tags.start(field) {
-                tagged = Cursor::at(this.value, start);
+                tagged = Cursor::at(this.record_bytes, start);
                 &mut tagged
             } else {
                 return Some(FieldView { index, field, value: Field::Default(default_value(field)), span: None });
             };
             let start = source.position();
-            let value = this.reader.read_field(field, source, this.value).ok()?;
+            let value = this.reader.read_field(field, source, this.record_bytes).ok()?;
             Some(FieldView { index, field, value: Field::Present(value), span: Some(start..source.position()) })
         })
     }
 
     /// Whether the record has tagged fields, known or not.
     fn has_tags(&self) -> bool {
-        self.value.get(self.tags_start) != Some(&0)
+        self.record_bytes.get(self.tags_start) != Some(&0)
     }
 
     /// A bit for the tag of each known tagged field that the record holds.
-    pub fn known_tags(&self) -> u32 {
-        self.tags().0.iter().rev().fold(0, |bits, start| bits << 1 | u32::from(*start > 0))
+    pub fn known_tag_mask(&self) -> u32 {
+        self.tag_positions().0.iter().rev().fold(0, |bits, start| bits << 1 | u32::from(*start > 0))
     }
 
     /// A field by its schema name.
@@ -221,7 +221,7 @@ impl<'a> Struct<'a> {
     }
 
     /// Locates the known tagged fields. If a tag is repeated, the last one wins.
-    fn tags(&self) -> TagPositions {
+    fn tag_positions(&self) -> TagPositions {
         let mut tags = TagPositions::default();
         if self.has_tags() {
             self.walk_tags(&mut |tag| {
@@ -238,7 +238,7 @@ impl<'a> Struct<'a> {
     /// Counts unknown tagged fields, including those in nested structs.
     pub(crate) fn count_unknown_tags(&self) -> u32 {
         let mut count = 0u32;
-        self.unknown_tags(&mut |_, _| count = count.saturating_add(1));
+        self.for_each_unknown_tag(&mut |_, _| count = count.saturating_add(1));
         for view in self.fields() {
             match view.value {
                 Field::Present(Value::Struct(inner)) => {
@@ -258,7 +258,7 @@ impl<'a> Struct<'a> {
     }
 
     /// Calls `visit` with the tag and byte range (in the record value) of each unknown tagged field.
-    pub fn unknown_tags(&self, visit: &mut dyn FnMut(u32, Range<usize>)) {
+    pub fn for_each_unknown_tag(&self, visit: &mut dyn FnMut(u32, Range<usize>)) {
         self.walk_tags(&mut |tag| {
             if !tag.is_known {
                 visit(tag.tag, tag.span);
@@ -267,14 +267,14 @@ impl<'a> Struct<'a> {
     }
 
     fn walk_tags(&self, visit: &mut dyn FnMut(TaggedField)) {
-        let mut cursor = Cursor::at(self.value, self.tags_start);
-        let read = self.reader.read_tags(self.layout, &mut cursor, self.value, false, visit);
+        let mut cursor = Cursor::at(self.record_bytes, self.tags_start);
+        let read = self.reader.read_tags(self.layout, &mut cursor, self.record_bytes, false, visit);
         debug_assert!(read.is_ok(), "the section was walked when the struct was read");
     }
 
     /// The bytes of a span.
     pub fn bytes(&self, span: Range<usize>) -> &'a [u8] {
-        self.value.get(span).unwrap_or_default()
+        self.record_bytes.get(span).unwrap_or_default()
     }
 }
 
@@ -296,7 +296,7 @@ pub(crate) fn default_value<'a>(field: &'a schema::Field) -> Value<'a> {
         (Default::Zero, Type::Bytes) => Value::Bytes(&[]),
         (Default::Zero, Type::Array(item)) => {
             let reader = Reader { version: 0, highest_version: 0, strictness: Strictness::Strict };
-            Value::Array(List { item, reader, value: &[], start: 0, len: 0 })
+            Value::Array(List { item_type: item, reader, record_bytes: &[], start: 0, len: 0 })
         }
         (Default::Zero, _) => Value::Int(0),
     }
@@ -332,10 +332,10 @@ impl<'a> List<'a> {
     /// The items in order, with their byte ranges in the record value.
     pub fn iter(&self) -> impl Iterator<Item = (Value<'a>, Range<usize>)> + use<'a> {
         let this = *self;
-        let mut cursor = Cursor::at(self.value, self.start);
+        let mut cursor = Cursor::at(self.record_bytes, self.start);
         (0..self.len).map_while(move |_| {
             let start = cursor.position();
-            let value = this.reader.read_item(this.item, &mut cursor, this.value).ok()?;
+            let value = this.reader.read_item(this.item_type, &mut cursor, this.record_bytes).ok()?;
             Some((value, start..cursor.position()))
         })
     }
@@ -367,7 +367,7 @@ impl From<Struct<'_>> for Fields {
                 fields.put(&view.field.name, value.into());
             }
         }
-        record.unknown_tags(&mut |tag, span| fields.tags.push((tag, record.bytes(span).to_vec())));
+        record.for_each_unknown_tag(&mut |tag, span| fields.raw_tags.push((tag, record.bytes(span).to_vec())));
         fields
     }
 }

@@ -12,7 +12,7 @@ pub(crate) enum Strictness {
     /// All declared sizes must match.
     Strict,
     /// What Kafka's generated readers accept: known tagged fields are read by type whatever their size.
-    Kafka,
+    LenientAsKafka,
 }
 
 /// A tagged field.
@@ -60,7 +60,7 @@ impl Reader {
         let tags_start = cursor.position();
         self.read_tags(layout, cursor, value, true, &mut |_| {})?;
         let end = cursor.position();
-        Ok(Struct { layout, reader: self, value, start, tags_start, end })
+        Ok(Struct { layout, reader: self, record_bytes: value, start, tags_start, end })
     }
 
     /// Walks a section of tagged fields. If `check` is set, also validates their values.
@@ -83,7 +83,7 @@ impl Reader {
             let tag = cursor.uvarint()?;
             let size = cursor.uvarint()?;
             let start = cursor.position();
-            let known = layout.tagged(tag);
+            let known = layout.field_by_tag(tag);
             if known.is_none() || self.strictness == Strictness::Strict {
                 cursor.take(size as usize)?;
             }
@@ -94,7 +94,7 @@ impl Reader {
             if !field.is_tagged(self.version) {
                 return Err(CursorError { position: start, kind: CursorErrorKind::TagNotInVersion(tag) });
             }
-            if self.strictness == Strictness::Kafka {
+            if self.strictness == Strictness::LenientAsKafka {
                 self.read_field(field, cursor, value)?;
             } else if validate {
                 self.check_tagged_value(field, tag, &mut Cursor::at(cursor.bytes_since(0), start), value)?;
@@ -115,7 +115,7 @@ impl Reader {
         let (position, size) = (cursor.position(), cursor.remaining());
         let size_error = |used: u64| {
             let size = u32::try_from(size).unwrap_or(u32::MAX);
-            CursorError { position, kind: CursorErrorKind::TagSize { tag, size, used } }
+            CursorError { position, kind: CursorErrorKind::TagSizeMismatch { tag, size, used } }
         };
         match self.read_field(field, cursor, value) {
             Ok(_) if cursor.remaining() == 0 => Ok(()),
@@ -135,12 +135,12 @@ impl Reader {
     ) -> CursorResult<Value<'a>> {
         let position = cursor.position();
         // Kafka: a nullable struct is preceded by a byte that is negative for null.
-        if matches!(field.kind, Type::Struct(_)) && field.nullable.contains(self.version) && cursor.i8()? < 0 {
+        if matches!(field.kind, Type::Struct(_)) && field.nullable_versions.contains(self.version) && cursor.i8()? < 0 {
             return Ok(Value::Null);
         }
         match self.read_value(&field.kind, cursor, value)? {
-            Value::Null if !field.nullable.contains(self.version) => {
-                Err(CursorError { position, kind: CursorErrorKind::Null })
+            Value::Null if !field.nullable_versions.contains(self.version) => {
+                Err(CursorError { position, kind: CursorErrorKind::UnexpectedNull })
             }
             read => Ok(read),
         }
@@ -203,7 +203,7 @@ impl Reader {
             Some(size) => _ = cursor.take((len as usize).saturating_mul(size))?,
             None => self.skip_items(len, position, item, cursor, value)?,
         }
-        Ok(Some(List { item, reader: self, value, start, len }))
+        Ok(Some(List { item_type: item, reader: self, record_bytes: value, start, len }))
     }
 
     /// Moves past the items of a list that begins at `position`, checking each.
@@ -234,7 +234,7 @@ impl Reader {
     ) -> CursorResult<Value<'a>> {
         // Kafka: only nested structs refuse a version that their schema does not know.
         if self.version > self.highest_version {
-            return Err(cursor.error(CursorErrorKind::Version(self.version)));
+            return Err(cursor.error(CursorErrorKind::UnknownVersion(self.version)));
         }
         self.read_struct(layout, cursor, value).map(Value::Struct)
     }
@@ -247,7 +247,7 @@ impl Reader {
     ) -> CursorResult<Value<'a>> {
         let position = cursor.position();
         match self.read_value(kind, cursor, value)? {
-            Value::Null => Err(CursorError { position, kind: CursorErrorKind::Null }),
+            Value::Null => Err(CursorError { position, kind: CursorErrorKind::UnexpectedNull }),
             read => Ok(read),
         }
     }

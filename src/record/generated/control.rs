@@ -5,7 +5,7 @@
 
 use crate::base::bytes::{Cursor, CursorResult};
 use crate::base::ids::Uuid;
-use crate::record::tags::{TagReader, Tags};
+use crate::record::tags::{TagReader, UnknownTags};
 use crate::record::value::{self, Array, Field, SpanSink, Text, Wire};
 
 /// `LeaderChangeMessage`: type 2, versions 0-1.
@@ -20,7 +20,7 @@ pub struct LeaderChangeMessage<'a> {
     /// `GrantingVoters`: a list of `Voter`.
     pub granting_voters: Array<'a, LeaderChangeVoter<'a>>,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for LeaderChangeMessage<'a> {
@@ -48,7 +48,7 @@ pub struct LeaderChangeVoter<'a> {
     /// `VoterDirectoryId`: uuid, since version 1.
     pub voter_directory_id: Field<Uuid>,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for LeaderChangeVoter<'a> {
@@ -73,7 +73,7 @@ pub struct SnapshotHeaderRecord<'a> {
     /// `LastContainedLogTimestamp`: int64.
     pub last_contained_log_timestamp: i64,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for SnapshotHeaderRecord<'a> {
@@ -97,7 +97,7 @@ pub struct SnapshotFooterRecord<'a> {
     /// `Version`: int16.
     pub version: i16,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for SnapshotFooterRecord<'a> {
@@ -122,7 +122,7 @@ pub struct KRaftVersionRecord<'a> {
     /// `KRaftVersion`: int16.
     pub kraft_version: i16,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for KRaftVersionRecord<'a> {
@@ -148,7 +148,7 @@ pub struct VotersRecord<'a> {
     /// `Voters`: a list of `Voter`.
     pub voters: Array<'a, Voter<'a>>,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for VotersRecord<'a> {
@@ -178,7 +178,7 @@ pub struct Voter<'a> {
     /// `KRaftVersionFeature`: `KRaftVersionFeature`.
     pub kraft_version_feature: KRaftVersionFeature<'a>,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for Voter<'a> {
@@ -203,7 +203,7 @@ pub struct VoterEndpoint<'a> {
     /// `Port`: uint16.
     pub port: u16,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for VoterEndpoint<'a> {
@@ -225,7 +225,7 @@ pub struct KRaftVersionFeature<'a> {
     /// `MaxSupportedVersion`: int16.
     pub max_supported_version: i16,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for KRaftVersionFeature<'a> {

@@ -6,7 +6,7 @@
 use crate::base::bytes::{Cursor, CursorResult};
 use crate::base::ids::Uuid;
 use crate::record::schema::Schemas;
-use crate::record::tags::{TagReader, Tags};
+use crate::record::tags::{TagReader, UnknownTags};
 use crate::record::value::{self, Array, Field, SpanSink, Text, Wire};
 use crate::record::{Frame, ParseError, ParsedRecord, read_body};
 
@@ -38,7 +38,7 @@ pub struct RegisterBrokerRecord<'a> {
     /// `StaticConfigs`: a list of `BrokerStaticConfig`, tag 2, since version 5.
     pub static_configs: Field<Array<'a, BrokerStaticConfig<'a>>>,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for RegisterBrokerRecord<'a> {
@@ -71,7 +71,7 @@ impl<'a> Wire<'a> for RegisterBrokerRecord<'a> {
                 0 if layout >= 3 => log_dirs = Field::Present(tag.read(layout, spans, "LogDirs")?),
                 1 if layout >= 4 => cordoned_log_dirs = Field::Present(tag.read(layout, spans, "CordonedLogDirs")?),
                 2 if layout >= 5 => static_configs = Field::Present(tag.read(layout, spans, "StaticConfigs")?),
-                _ => return Err(tag.not_in_version()),
+                _ => return Err(tag.not_in_version_error()),
             }
         }
         let unknown_tags = tags.finish(cursor);
@@ -110,7 +110,7 @@ pub struct BrokerEndpoint<'a> {
     /// `SecurityProtocol`: int16.
     pub security_protocol: i16,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for BrokerEndpoint<'a> {
@@ -135,7 +135,7 @@ pub struct BrokerFeature<'a> {
     /// `MaxSupportedVersion`: int16.
     pub max_supported_version: i16,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for BrokerFeature<'a> {
@@ -157,7 +157,7 @@ pub struct BrokerStaticConfig<'a> {
     /// `Value`: string, nullable.
     pub value: Option<Text<'a>>,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for BrokerStaticConfig<'a> {
@@ -178,7 +178,7 @@ pub struct UnregisterBrokerRecord<'a> {
     /// `BrokerEpoch`: int64.
     pub broker_epoch: i64,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for UnregisterBrokerRecord<'a> {
@@ -204,7 +204,7 @@ pub struct TopicRecord<'a> {
     /// `TopicId`: uuid.
     pub topic_id: Uuid,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for TopicRecord<'a> {
@@ -252,7 +252,7 @@ pub struct PartitionRecord<'a> {
     /// `LastKnownElr`: a list of int32, nullable, tag 2, since version 2, default null.
     pub last_known_elr: Field<Option<Array<'a, i32>>>,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for PartitionRecord<'a> {
@@ -283,7 +283,7 @@ impl<'a> Wire<'a> for PartitionRecord<'a> {
                     eligible_leader_replicas = Field::Present(tag.read(layout, spans, "EligibleLeaderReplicas")?)
                 }
                 2 if layout >= 2 => last_known_elr = Field::Present(tag.read(layout, spans, "LastKnownElr")?),
-                _ => return Err(tag.not_in_version()),
+                _ => return Err(tag.not_in_version_error()),
             }
         }
         let unknown_tags = tags.finish(cursor);
@@ -325,7 +325,7 @@ pub struct ConfigRecord<'a> {
     /// `Value`: string, nullable.
     pub value: Option<Text<'a>>,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for ConfigRecord<'a> {
@@ -373,7 +373,7 @@ pub struct PartitionChangeRecord<'a> {
     /// `LeaderEpoch`: int32, tag 9, since version 3, default -1.
     pub leader_epoch: Field<i32>,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for PartitionChangeRecord<'a> {
@@ -406,7 +406,7 @@ impl<'a> Wire<'a> for PartitionChangeRecord<'a> {
                 }
                 7 if layout >= 2 => last_known_elr = Field::Present(tag.read(layout, spans, "LastKnownElr")?),
                 9 if layout >= 3 => leader_epoch = Field::Present(tag.read(layout, spans, "LeaderEpoch")?),
-                _ => return Err(tag.not_in_version()),
+                _ => return Err(tag.not_in_version_error()),
             }
         }
         let unknown_tags = tags.finish(cursor);
@@ -453,7 +453,7 @@ pub struct AccessControlRecord<'a> {
     /// `PermissionType`: int8.
     pub permission_type: i8,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for AccessControlRecord<'a> {
@@ -493,7 +493,7 @@ pub struct FenceBrokerRecord<'a> {
     /// `Epoch`: int64.
     pub epoch: i64,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for FenceBrokerRecord<'a> {
@@ -519,7 +519,7 @@ pub struct UnfenceBrokerRecord<'a> {
     /// `Epoch`: int64.
     pub epoch: i64,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for UnfenceBrokerRecord<'a> {
@@ -543,7 +543,7 @@ pub struct RemoveTopicRecord<'a> {
     /// `TopicId`: uuid.
     pub topic_id: Uuid,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for RemoveTopicRecord<'a> {
@@ -578,7 +578,7 @@ pub struct DelegationTokenRecord<'a> {
     /// `TokenId`: string.
     pub token_id: Text<'a>,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for DelegationTokenRecord<'a> {
@@ -626,7 +626,7 @@ pub struct UserScramCredentialRecord<'a> {
     /// `Iterations`: int32.
     pub iterations: i32,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for UserScramCredentialRecord<'a> {
@@ -656,7 +656,7 @@ pub struct FeatureLevelRecord<'a> {
     /// `FeatureLevel`: int16.
     pub feature_level: i16,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for FeatureLevelRecord<'a> {
@@ -686,7 +686,7 @@ pub struct ClientQuotaRecord<'a> {
     /// `Remove`: bool.
     pub remove: bool,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for ClientQuotaRecord<'a> {
@@ -714,7 +714,7 @@ pub struct EntityData<'a> {
     /// `EntityName`: string, nullable.
     pub entity_name: Option<Text<'a>>,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for EntityData<'a> {
@@ -737,7 +737,7 @@ pub struct ProducerIdsRecord<'a> {
     /// `NextProducerId`: int64.
     pub next_producer_id: i64,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for ProducerIdsRecord<'a> {
@@ -772,7 +772,7 @@ pub struct BrokerRegistrationChangeRecord<'a> {
     /// `CordonedLogDirs`: a list of uuid, nullable, tag 3, since version 3, default null.
     pub cordoned_log_dirs: Field<Option<Array<'a, Uuid>>>,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for BrokerRegistrationChangeRecord<'a> {
@@ -793,7 +793,7 @@ impl<'a> Wire<'a> for BrokerRegistrationChangeRecord<'a> {
                 }
                 2 if layout >= 2 => log_dirs = Field::Present(tag.read(layout, spans, "LogDirs")?),
                 3 if layout >= 3 => cordoned_log_dirs = Field::Present(tag.read(layout, spans, "CordonedLogDirs")?),
-                _ => return Err(tag.not_in_version()),
+                _ => return Err(tag.not_in_version_error()),
             }
         }
         let unknown_tags = tags.finish(cursor);
@@ -826,7 +826,7 @@ pub struct AccessControlEntryRecord<'a> {
     /// `PermissionType`: int8.
     pub permission_type: i8,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for AccessControlEntryRecord<'a> {
@@ -866,7 +866,7 @@ pub struct RemoveAccessControlEntryRecord<'a> {
     /// `Id`: uuid.
     pub id: Uuid,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for RemoveAccessControlEntryRecord<'a> {
@@ -887,7 +887,7 @@ impl RemoveAccessControlEntryRecord<'_> {
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct NoOpRecord<'a> {
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for NoOpRecord<'a> {
@@ -909,7 +909,7 @@ pub struct ZkMigrationStateRecord<'a> {
     /// `ZkMigrationState`: int8.
     pub zk_migration_state: i8,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for ZkMigrationStateRecord<'a> {
@@ -934,7 +934,7 @@ pub struct RemoveUserScramCredentialRecord<'a> {
     /// `Mechanism`: int8.
     pub mechanism: i8,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for RemoveUserScramCredentialRecord<'a> {
@@ -958,7 +958,7 @@ pub struct BeginTransactionRecord<'a> {
     /// `Name`: string, nullable, tag 0, default null.
     pub name: Field<Option<Text<'a>>>,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for BeginTransactionRecord<'a> {
@@ -969,7 +969,7 @@ impl<'a> Wire<'a> for BeginTransactionRecord<'a> {
         while let Some(tag) = tags.next(cursor, spans)? {
             match tag.number {
                 0 => name = Field::Present(tag.read(layout, spans, "Name")?),
-                _ => return Err(tag.not_in_version()),
+                _ => return Err(tag.not_in_version_error()),
             }
         }
         let unknown_tags = tags.finish(cursor);
@@ -986,7 +986,7 @@ impl BeginTransactionRecord<'_> {
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct EndTransactionRecord<'a> {
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for EndTransactionRecord<'a> {
@@ -1008,7 +1008,7 @@ pub struct AbortTransactionRecord<'a> {
     /// `Reason`: string, nullable, tag 0, default null.
     pub reason: Field<Option<Text<'a>>>,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for AbortTransactionRecord<'a> {
@@ -1019,7 +1019,7 @@ impl<'a> Wire<'a> for AbortTransactionRecord<'a> {
         while let Some(tag) = tags.next(cursor, spans)? {
             match tag.number {
                 0 => reason = Field::Present(tag.read(layout, spans, "Reason")?),
-                _ => return Err(tag.not_in_version()),
+                _ => return Err(tag.not_in_version_error()),
             }
         }
         let unknown_tags = tags.finish(cursor);
@@ -1038,7 +1038,7 @@ pub struct RemoveDelegationTokenRecord<'a> {
     /// `TokenId`: string.
     pub token_id: Text<'a>,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for RemoveDelegationTokenRecord<'a> {
@@ -1069,7 +1069,7 @@ pub struct RegisterControllerRecord<'a> {
     /// `Features`: a list of `ControllerFeature`.
     pub features: Array<'a, ControllerFeature<'a>>,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for RegisterControllerRecord<'a> {
@@ -1102,7 +1102,7 @@ pub struct ControllerEndpoint<'a> {
     /// `SecurityProtocol`: int16.
     pub security_protocol: i16,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for ControllerEndpoint<'a> {
@@ -1127,7 +1127,7 @@ pub struct ControllerFeature<'a> {
     /// `MaxSupportedVersion`: int16.
     pub max_supported_version: i16,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for ControllerFeature<'a> {
@@ -1147,7 +1147,7 @@ pub struct ClearElrRecord<'a> {
     /// `TopicName`: string.
     pub topic_name: Text<'a>,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for ClearElrRecord<'a> {
@@ -1170,7 +1170,7 @@ pub struct UnregisterControllerRecord<'a> {
     /// `ControllerId`: int32.
     pub controller_id: i32,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for UnregisterControllerRecord<'a> {
@@ -1197,7 +1197,7 @@ pub struct MirrorTopicStateChangeRecord<'a> {
     /// `DesiredState`: int8, default -1.
     pub desired_state: i8,
     /// Tagged fields that the schema does not know.
-    pub unknown_tags: Tags<'a>,
+    pub unknown_tags: UnknownTags<'a>,
 }
 
 impl<'a> Wire<'a> for MirrorTopicStateChangeRecord<'a> {

@@ -18,7 +18,7 @@ pub(crate) const REDACTED: &str = "[redacted]";
 pub struct JsonWriter {
     /// Write the record's exact contents. Otherwise match kafka-dump-log 4.4.0, which omits tagged fields with default
     /// values and replaces invalid UTF-8.
-    pub exact: bool,
+    pub is_lossless: bool,
     /// `None` hides nothing.
     pub redact: Option<RedactFn>,
 }
@@ -36,7 +36,7 @@ impl JsonWriter {
         out.push('{');
         for view in data.fields() {
             let Some(value) = view.value.present() else { continue };
-            if !self.exact && view.field.is_tagged(data.version()) && view.is_default() {
+            if !self.is_lossless && view.field.is_tagged(data.version()) && view.is_default() {
                 continue;
             }
             // Null is never secret.
@@ -65,7 +65,7 @@ impl JsonWriter {
             Value::Uuid(id) => {
                 out.add("\"").id(id).add("\"");
             }
-            Value::Text(text) if self.exact && !text.is_valid() => {
+            Value::Text(text) if self.is_lossless && !text.is_valid_utf8() => {
                 out.push_str(&format!("{{\"bytes\":\"{}\"}}", Base64(text.bytes())));
             }
             Value::Text(text) => add_string(out, &text.to_str()),
@@ -92,7 +92,7 @@ pub(crate) fn begin_record(schema: &Record, version: i16, out: &mut String) {
 /// Appends a field's key, preceded by a comma unless it is the first.
 fn write_key<'o>(out: &'o mut String, field: &Field) -> &'o mut String {
     let start = usize::from(out.as_bytes().last() == Some(&b'{'));
-    out.add(field.json_key.get(start..).unwrap_or_default())
+    out.add(field.json_key_prefix.get(start..).unwrap_or_default())
 }
 
 /// The JSON of a metadata record as kafka-dump-log prints it, including secrets.
@@ -163,7 +163,7 @@ mod tests {
             .set("LeaderRecoveryState", 1)
             .set("LastKnownElr", Vec::<i32>::new())
             .set("Directories", [Uuid::UNASSIGNED])
-            .tag(9, [1, 2, 3])
+            .raw_tag(9, [1, 2, 3])
             .to_bytes()
             .unwrap();
         assert_eq!(

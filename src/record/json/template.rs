@@ -25,10 +25,10 @@ pub struct JsonTemplate {
 struct FieldTemplate {
     /// `,"leaderEpoch":` and its length. A copy of fixed size is faster than an exact one.
     key: ([u8; 32], usize),
-    item: Scalar,
+    item_type: Scalar,
     is_list: bool,
     /// For a tagged field, its tag and its default as JSON.
-    tagged: Option<(usize, String)>,
+    tag_and_default: Option<(usize, String)>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -59,7 +59,7 @@ impl JsonTemplate {
     }
 
     fn new(schema: &'static Record, version: i16) -> Option<Self> {
-        let fields = schema.layout.fields_in(version);
+        let fields = schema.layout.fields_in_version(version);
         Some(Self {
             schema,
             version,
@@ -106,7 +106,7 @@ impl JsonTemplate {
     ) -> Option<(usize, Cursor<'a>)> {
         let (mut out, mut cursor) = (FixedBuffer { text, length: 0 }, Cursor::new(body));
         for template in &self.field_templates {
-            let Some((tag, default)) = &template.tagged else {
+            let Some((tag, default)) = &template.tag_and_default else {
                 template.write(&mut cursor, &mut out)?;
                 continue;
             };
@@ -136,25 +136,25 @@ impl FieldTemplate {
             Type::Uuid => Scalar::Uuid,
             _ => return None,
         };
-        let key = (format!("{:32}", field.json_key).into_bytes().try_into().ok()?, field.json_key.len());
+        let key = (format!("{:32}", field.json_key_prefix).into_bytes().try_into().ok()?, field.json_key_prefix.len());
         let tagged = field.tag.filter(|_| field.is_tagged(version)).map(|tag| {
             let mut default = String::new();
             JsonWriter::default().value(dynamic::default_value(field), &mut default);
             (tag as usize, default)
         });
-        Some(Self { key, item, is_list, tagged })
+        Some(Self { key, item_type: item, is_list, tag_and_default: tagged })
     }
 
     #[inline(always)]
     fn write(&self, cursor: &mut Cursor<'_>, out: &mut FixedBuffer<'_>) -> Option<()> {
         out.put(self.key.0, self.key.1)?;
         if !self.is_list {
-            return out.item(self.item, cursor);
+            return out.write_scalar(self.item_type, cursor);
         }
         out.put(*b"[", 1)?;
         for n in 0..cursor.uvarint().ok()?.checked_sub(1)? {
             out.put(*b",", usize::from(n > 0))?;
-            out.item(self.item, cursor)?;
+            out.write_scalar(self.item_type, cursor)?;
         }
         out.put(*b"]", 1)
     }
@@ -181,7 +181,7 @@ impl FixedBuffer<'_> {
     }
 
     #[inline(always)]
-    fn item(&mut self, item: Scalar, cursor: &mut Cursor<'_>) -> Option<()> {
+    fn write_scalar(&mut self, item: Scalar, cursor: &mut Cursor<'_>) -> Option<()> {
         let number = match item {
             Scalar::Int8 => cursor.i8().ok()?.into(),
             Scalar::Int32 => cursor.i32().ok()?.into(),
@@ -189,11 +189,11 @@ impl FixedBuffer<'_> {
             Scalar::Uuid => {
                 let [open, id @ .., close] = self.reserve::<24>(24)?;
                 (*open, *close) = (b'"', b'"');
-                cursor.uuid().ok()?.write(id);
+                cursor.uuid().ok()?.write_base64(id);
                 return Some(());
             }
         };
-        match crate::base::text::small_number(number) {
+        match crate::base::text::lookup_small_number(number) {
             Some((digits, used)) => self.put(*digits.as_bytes().first_chunk::<4>()?, used),
             None => itoa::Buffer::new().format(number).bytes().try_for_each(|digit| self.put([digit], 1)),
         }

@@ -20,7 +20,7 @@ pub enum SchemaFile {
     /// Record schemas, by key.
     Records(Vec<Arc<Record>>),
     /// Other JSON, with a description of it.
-    Other(String),
+    NotASchema(String),
 }
 
 /// Reads record schemas from a text in the notation of Kafka's message generator: one record as an object, `//`
@@ -46,7 +46,7 @@ fn load_text(text: &str) -> NotationResult<SchemaFile> {
     }
     let raw = match notation::parse(text)? {
         Document::Records(raw) => raw,
-        Document::Other(message) => return Ok(SchemaFile::Other(message)),
+        Document::NotASchema(message) => return Ok(SchemaFile::NotASchema(message)),
     };
     let mut records: Vec<Arc<Record>> = Vec::with_capacity(raw.len());
     for raw in raw {
@@ -79,14 +79,14 @@ fn record(raw: RawRecord) -> NotationResult<Option<Record>> {
         return Err(NotationError::new(flexible.position, message));
     }
     let mut builder =
-        LayoutBuilder { common: &raw.common_structs, remaining_fields: MAX_FIELDS, record_versions: versions };
+        LayoutBuilder { common_structs: &raw.common_structs, remaining_fields: MAX_FIELDS, record_versions: versions };
     let layout = builder.layout(name, &name.text, &raw.fields, 0)?;
     Ok(Some(Record { key: *api_key, versions, kafka_name: kafka_name(&layout.name), layout }))
 }
 
 /// Makes the structs of one record.
 struct LayoutBuilder<'r> {
-    common: &'r [RawStruct],
+    common_structs: &'r [RawStruct],
     /// The remaining field budget.
     remaining_fields: usize,
     record_versions: Versions,
@@ -133,8 +133,8 @@ impl LayoutBuilder<'_> {
             None => Ok(Versions::NONE),
         };
         let versions = parse_versions(&raw.versions, path)?;
-        let nullable = optional(&raw.nullable)?.intersect(&versions);
-        let tagged = optional(&raw.tagged)?;
+        let nullable = optional(&raw.nullable_versions)?.intersect(&versions);
+        let tagged = optional(&raw.tagged_versions)?;
         let valid_versions_of_field = versions.intersect(&self.record_versions);
         let error = |message: &str| Err(NotationError::new(raw.name.position, format!("{path} {message}")));
         if tagged.is_empty() == raw.tag.is_some() {
@@ -143,12 +143,12 @@ impl LayoutBuilder<'_> {
         if !versions.covers(&tagged) {
             return error("is tagged in versions without it");
         }
-        if let Some(token) = &raw.flexible
+        if let Some(token) = &raw.flexible_versions
             && !parse_versions(token, path)?.covers(&valid_versions_of_field)
         {
             return error("has versions that are not flexible");
         }
-        let kind = self.kind(&raw.kind, &raw.kind.text, &raw.fields, path, depth)?;
+        let kind = self.parse_type(&raw.kind, &raw.kind.text, &raw.fields, path, depth)?;
         let may_be_null = matches!(kind, Type::String | Type::Bytes | Type::Array(_) | Type::Struct(_));
         if !nullable.is_empty() && !may_be_null {
             return error("cannot be nullable");
@@ -167,20 +167,20 @@ impl LayoutBuilder<'_> {
         let json_name: String = chars.next().map(|c| c.to_ascii_lowercase()).into_iter().chain(chars).collect();
         Ok(Some(Field {
             name: raw.name.text.clone(),
-            json_key: format!(",\"{json_name}\":"),
+            json_key_prefix: format!(",\"{json_name}\":"),
             json_name,
             kind,
             versions,
-            nullable,
-            tagged,
+            nullable_versions: nullable,
+            tagged_versions: tagged,
             tag: raw.tag,
             default,
-            entity: raw.entity.clone(),
-            map_key: raw.map_key,
+            entity_type: raw.entity_type.clone(),
+            is_map_key: raw.is_map_key,
         }))
     }
 
-    fn kind(
+    fn parse_type(
         &mut self,
         token: &Token,
         text: &str,
@@ -193,7 +193,7 @@ impl LayoutBuilder<'_> {
             if item.starts_with("[]") {
                 return error("is a list of lists".to_owned());
             }
-            let item = self.kind(token, item, fields, path, depth)?;
+            let item = self.parse_type(token, item, fields, path, depth)?;
             return Ok(Type::Array(Box::new(item)));
         }
         let simple = match text {
@@ -210,7 +210,7 @@ impl LayoutBuilder<'_> {
             // For decoding purposes, embedded records are just length-prefixed bytes.
             "bytes" | "records" => Type::Bytes,
             name if name.starts_with(|c: char| c.is_ascii_uppercase()) => {
-                let (common, position) = (self.common, token.position);
+                let (common, position) = (self.common_structs, token.position);
                 let shared = common.iter().find(|common| common.name.text == name);
                 let fields = match (shared, fields) {
                     (Some(_), [_, ..]) => {
@@ -303,7 +303,7 @@ mod tests {
     fn records(text: &str) -> Result<Vec<Arc<Record>>> {
         match load(text)? {
             SchemaFile::Records(records) => Ok(records),
-            SchemaFile::Other(message) => panic!("{message}"),
+            SchemaFile::NotASchema(message) => panic!("{message}"),
         }
     }
 

@@ -30,7 +30,7 @@ pub struct Schemas {
     control: Vec<Arc<Record>>,
     supplied: Vec<Arc<Record>>,
     /// The built-in (apiKey, version) pairs that a user-supplied schema gives a different layout or name.
-    overridden: Vec<(i16, i16)>,
+    overridden_versions: Vec<(i16, i16)>,
 }
 
 impl Schemas {
@@ -46,7 +46,7 @@ impl Schemas {
                 metadata: read(include_str!("metadata.json")),
                 control: read(include_str!("control.json")),
                 supplied: Vec::new(),
-                overridden: Vec::new(),
+                overridden_versions: Vec::new(),
             }
         })
     }
@@ -80,7 +80,7 @@ impl Schemas {
 
     /// Whether this record version is built in and not overridden by a different user-supplied schema.
     pub fn uses_builtin_layout(&self, api_key: i16, version: i16) -> bool {
-        self.overridden.binary_search(&(api_key, version)).is_err()
+        self.overridden_versions.binary_search(&(api_key, version)).is_err()
             && self.builtin_metadata(api_key).is_some_and(|record| record.versions.contains(version))
     }
 
@@ -161,12 +161,15 @@ pub struct Struct {
 impl Struct {
     /// Whether both structs have the same encoding and field names at this version.
     fn decodes_like(&self, other: &Self, version: i16) -> bool {
-        self.fields_in(version).count() == other.fields_in(version).count()
-            && self.fields_in(version).zip(other.fields_in(version)).all(|(a, b)| a.decodes_like(b, version))
+        self.fields_in_version(version).count() == other.fields_in_version(version).count()
+            && self
+                .fields_in_version(version)
+                .zip(other.fields_in_version(version))
+                .all(|(a, b)| a.decodes_like(b, version))
     }
 
     /// The fields that a record version has.
-    pub(crate) fn fields_in(&self, version: i16) -> impl Iterator<Item = &Field> {
+    pub(crate) fn fields_in_version(&self, version: i16) -> impl Iterator<Item = &Field> {
         self.fields.iter().filter(move |field| field.versions.contains(version))
     }
 
@@ -176,7 +179,7 @@ impl Struct {
     }
 
     /// The tagged field with this tag at any version.
-    pub(crate) fn tagged(&self, tag: u32) -> Option<(usize, &Field)> {
+    pub(crate) fn field_by_tag(&self, tag: u32) -> Option<(usize, &Field)> {
         self.fields.iter().enumerate().find(|(_, f)| f.tag == Some(tag))
     }
 }
@@ -189,35 +192,35 @@ pub struct Field {
     /// The key in Kafka's JSON: the name with its first letter lowered.
     pub json_name: String,
     /// The JSON prefix for any field but the first, such as `,"leaderEpoch":`.
-    pub json_key: String,
+    pub json_key_prefix: String,
     /// The type of its value.
     pub kind: Type,
     /// The record versions that have it.
     pub versions: Versions,
     /// The record versions at which it may be null.
-    pub nullable: Versions,
+    pub nullable_versions: Versions,
     /// The record versions at which it is a tagged field.
-    pub tagged: Versions,
+    pub tagged_versions: Versions,
     /// Its tag, below 32, for a field that is tagged at some version.
     pub tag: Option<u32>,
     /// The value of an absent field.
     pub default: Default,
     /// Kafka's entity type for an int or string, such as `brokerId` or `topicName`.
-    pub entity: Option<String>,
+    pub entity_type: Option<String>,
     /// Whether the field identifies its struct within a list.
-    pub map_key: bool,
+    pub is_map_key: bool,
 }
 
 impl Field {
     /// Whether its value is among the tagged fields at a version.
     pub fn is_tagged(&self, version: i16) -> bool {
-        self.tagged.contains(version)
+        self.tagged_versions.contains(version)
     }
 
     fn decodes_like(&self, other: &Self, version: i16) -> bool {
         self.name == other.name
             && self.kind.decodes_like(&other.kind, version)
-            && self.nullable.contains(version) == other.nullable.contains(version)
+            && self.nullable_versions.contains(version) == other.nullable_versions.contains(version)
             && self.is_tagged(version) == other.is_tagged(version)
             && (!self.is_tagged(version) || self.tag == other.tag)
             && self.default == other.default

@@ -52,13 +52,13 @@ pub(super) struct RawField {
     pub(super) name: Token,
     pub(super) kind: Token,
     pub(super) versions: Token,
-    pub(super) nullable: Option<Token>,
-    pub(super) tagged: Option<Token>,
-    pub(super) flexible: Option<Token>,
+    pub(super) nullable_versions: Option<Token>,
+    pub(super) tagged_versions: Option<Token>,
+    pub(super) flexible_versions: Option<Token>,
     pub(super) tag: Option<u32>,
     pub(super) default: Option<Token>,
-    pub(super) entity: Option<String>,
-    pub(super) map_key: bool,
+    pub(super) entity_type: Option<String>,
+    pub(super) is_map_key: bool,
     pub(super) fields: Vec<RawField>,
 }
 
@@ -68,7 +68,7 @@ pub(super) enum Document {
     /// Schemas of metadata records.
     Records(Vec<RawRecord>),
     /// Other JSON, with a description of it.
-    Other(String),
+    NotASchema(String),
 }
 
 /// Parses a schema file.
@@ -98,13 +98,13 @@ pub(super) fn parse(text: &str) -> NotationResult<Document> {
     })?;
     match parsed.value {
         Some(Value::Object(object)) => match describe_non_schema(&object) {
-            Some(message) => Ok(Document::Other(message)),
+            Some(message) => Ok(Document::NotASchema(message)),
             None => Ok(Document::Records(vec![parse_record(&object)?])),
         },
         Some(Value::Array(list)) => {
             let is_record_object = |item: &Value<'_>| matches!(item, Value::Object(o) if is_record(o));
             if list.elements.is_empty() || !list.elements.iter().all(is_record_object) {
-                return Ok(Document::Other("a list".to_owned()));
+                return Ok(Document::NotASchema("a list".to_owned()));
             }
             let mut records = Vec::with_capacity(list.elements.len());
             for item in &list.elements {
@@ -112,8 +112,8 @@ pub(super) fn parse(text: &str) -> NotationResult<Document> {
             }
             Ok(Document::Records(records))
         }
-        Some(_) => Ok(Document::Other("a single value".to_owned())),
-        None => Ok(Document::Other("nothing".to_owned())),
+        Some(_) => Ok(Document::NotASchema("a single value".to_owned())),
+        None => Ok(Document::NotASchema("nothing".to_owned())),
     }
 }
 
@@ -294,13 +294,13 @@ fn parse_field(object: &Object<'_>) -> NotationResult<RawField> {
         name: keys.required("name")?,
         kind: keys.required("type")?,
         versions: keys.required("versions")?,
-        nullable: keys.optional("nullableVersions")?,
-        tagged: keys.optional("taggedVersions")?,
-        flexible: keys.optional("flexibleVersions")?,
+        nullable_versions: keys.optional("nullableVersions")?,
+        tagged_versions: keys.optional("taggedVersions")?,
+        flexible_versions: keys.optional("flexibleVersions")?,
         tag: keys.number("tag")?,
         default: keys.optional("default")?,
-        entity: keys.optional("entityType")?.map(|token| token.text),
-        map_key: keys.flag("mapKey")?,
+        entity_type: keys.optional("entityType")?.map(|token| token.text),
+        is_map_key: keys.flag("mapKey")?,
         fields: keys.fields()?,
     })
 }

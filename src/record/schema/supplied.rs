@@ -44,7 +44,8 @@ impl SuppliedSchemas {
     pub fn load(path: &Path) -> Result<Self> {
         let jar = find_metadata_jar(path);
         let path = jar.as_deref().unwrap_or(path);
-        let options = ArchiveOptions { mmap: false, budget: MAX_EXPANDED_BYTES, classifier: retain_policy };
+        let options =
+            ArchiveOptions { mmap: false, decompression_budget: MAX_EXPANDED_BYTES, classifier: retain_policy };
         let files = Files::for_path(path, &ArchiveCache::default(), options)?;
         let in_jar = path.join(JAR_SCHEMA_DIR);
         let path = if files.archive().is_some() && files.is_dir(&in_jar) { &in_jar } else { path };
@@ -60,7 +61,7 @@ impl SuppliedSchemas {
             }
             let found = match load(&text(&files, &file)?) {
                 Ok(SchemaFile::Records(found)) => found,
-                Ok(SchemaFile::Other(message)) => {
+                Ok(SchemaFile::NotASchema(message)) => {
                     skipped.push(SkippedFile { path: file, reason: message });
                     continue;
                 }
@@ -153,7 +154,7 @@ impl Schemas {
             });
             overridden.extend(versions.map(|version| (record.key, version)));
         }
-        Self { supplied, overridden, ..self.clone() }
+        Self { supplied, overridden_versions: overridden, ..self.clone() }
     }
 
     /// Returns the version ranges of `supplied` that the built-in schemas lack or decode differently, as

@@ -14,12 +14,12 @@ pub(crate) const VERSION: u32 = 2;
 struct Document<'a, T> {
     version: u32,
     #[serde(flatten)]
-    answer: &'a T,
+    body: &'a T,
 }
 
 /// Prints an answer as one document.
 pub(crate) fn print(answer: &impl Serialize, out: &mut dyn Write) -> io::Result<()> {
-    serde_json::to_writer_pretty(&mut *out, &Document { version: VERSION, answer })?;
+    serde_json::to_writer_pretty(&mut *out, &Document { version: VERSION, body: answer })?;
     writeln!(out)
 }
 
@@ -37,7 +37,7 @@ pub(crate) struct JsonStream {
 impl JsonStream {
     /// Writes the fields of `head`, and opens the list `key`.
     pub(crate) fn begin(head: &impl Serialize, key: &str, out: &mut dyn Write) -> io::Result<Self> {
-        let head = serde_json::to_string(&Document { version: VERSION, answer: head })?;
+        let head = serde_json::to_string(&Document { version: VERSION, body: head })?;
         write!(out, "{},\"{key}\":[", head.strip_suffix('}').unwrap_or(&head))?;
         Ok(Self { separator: "\n" })
     }

@@ -1,6 +1,6 @@
 //! Changes field by field, for `history`, `diff -v` and the browser.
 
-use crate::base::text::Clock;
+use crate::base::text::ShortUtc;
 use crate::diff::Action;
 use crate::history::{ObjectEvent, ObjectEventKind};
 use crate::image::METADATA_VERSION;
@@ -61,8 +61,10 @@ pub(crate) fn event_tone(event: &ObjectEvent<'_>) -> Option<Tone> {
     let is_offline = event.fields.iter().any(|field| field.name == "leader" && field.after == Some(Value::Null));
     use ObjectEventKind as K;
     match event.kind {
-        K::Removed | K::Refused | K::Untrusted | K::Undecoded | K::Missing | K::Truncated => Some(Tone::Error),
-        K::Aborted | K::Pending | K::AppliedWithWarning => Some(Tone::Warning),
+        K::Removed | K::Refused | K::InDamagedBatch | K::Undecoded | K::MissingOffsets | K::Truncated => {
+            Some(Tone::Error)
+        }
+        K::Aborted | K::InOpenTransaction | K::AppliedWithWarning => Some(Tone::Warning),
         _ => is_offline.then_some(Tone::Error),
     }
 }
@@ -77,7 +79,7 @@ pub(crate) fn event_summary(event: &ObjectEvent<'_>, reveal: bool) -> String {
     let has_stable = event.fields.iter().any(|field| !field.is_volatile);
     let is_unset = |field: &FieldChange| [&field.before, &field.after].into_iter().flatten().eq([&Value::Bool(false)]);
     let fields = event.fields.iter().filter(|f| f.is_volatile != has_stable && f.name != "name" && !is_unset(f));
-    let rows = field_rows(event.about.id.as_ref(), fields, reveal);
+    let rows = field_rows(event.subject.id.as_ref(), fields, reveal);
     let phrase =
         |row: &Row| if row.label == "value" { row.text.clone() } else { format!("{} {}", row.label, row.text) };
     let mut parts: Vec<String> = rows.iter().take(MAX_FIELDS).map(phrase).collect();
@@ -88,7 +90,7 @@ pub(crate) fn event_summary(event: &ObjectEvent<'_>, reveal: bool) -> String {
     }
     parts.extend(event.note.clone());
     let separator = if parts.is_empty() { "" } else { ": " };
-    format!("{} {}{separator}{}", event.about.describe(), event.kind.label(), parts.join("; "))
+    format!("{} {}{separator}{}", event.subject.describe(), event.kind.label(), parts.join("; "))
 }
 
 impl Page {
@@ -102,9 +104,9 @@ impl Page {
         // A snapshot does not say when its objects were set.
         let before = if event.kind == ObjectEventKind::InSnapshot { "before " } else { "" };
         let time = event.time.filter(|time| time.0 >= 0);
-        let time = time.map_or_else(String::new, |time| format!("{before}{}  ", Clock(time)));
-        self.line(format!("{time}{} {} (offset {})", event.about.describe(), event.kind.label(), event.offset), tone);
-        let mut rows = field_rows(event.about.id.as_ref(), &event.fields, reveal);
+        let time = time.map_or_else(String::new, |time| format!("{before}{}  ", ShortUtc(time)));
+        self.line(format!("{time}{} {} (offset {})", event.subject.describe(), event.kind.label(), event.offset), tone);
+        let mut rows = field_rows(event.subject.id.as_ref(), &event.fields, reveal);
         if rows.is_empty() && event.kind == ObjectEventKind::Changed {
             rows.push(Row::new("note", "same value as before"));
         }
@@ -112,17 +114,17 @@ impl Page {
         if let Some(origin) = &event.origin {
             let file = origin.file.file_name().unwrap_or_default().to_string_lossy();
             let leader = event.leader.map_or_else(String::new, |leader| format!(", leader {leader}"));
-            let (record, byte) = (event.record.unwrap_or("record"), origin.position);
+            let (record, byte) = (event.record_type.unwrap_or("record"), origin.position);
             let text = format!("{record} at byte {byte} of {file} (epoch {}{leader})", origin.epoch);
             rows.push(Row::new("record", text).with_tone(Tone::Dim));
         }
-        if event.kind == ObjectEventKind::Removed && event.about.kind == Some(Kind::Topic) {
-            rows.push(Row::new("by whom", DELETED_BY_UNKNOWN));
+        if event.kind == ObjectEventKind::Removed && event.subject.kind == Some(Kind::Topic) {
+            rows.push(Row::new("by whom", UNKNOWN_DELETER_NOTE));
         }
         self.rows(rows);
     }
 }
 
 /// The answer to "who deleted the topic".
-pub(crate) const DELETED_BY_UNKNOWN: &str =
+pub(crate) const UNKNOWN_DELETER_NOTE: &str =
     "The metadata does not record the user; check kafka-authorizer.log on the controllers.";

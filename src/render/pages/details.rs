@@ -1,6 +1,6 @@
 //! An object as a person wants to see it, for `cat` and the browser.
 
-use crate::base::text::{Thousands, Utc, counted, format_config_unit};
+use crate::base::text::{Thousands, Utc, counted, humanize_config_value};
 use crate::image::{Image, Partition, Resource, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::analysis::EventTime;
@@ -19,7 +19,7 @@ const MAX_CHANGES: usize = 5;
 /// a broker with its dynamic configs; these rows link to their objects.
 ///
 /// `verbose` adds the fields that are empty, derived or about the record's position, and lifts the limit on rows. Times that
-/// only a snapshot has read "before ...", unless `derived` is `DerivedState::with_history` and the log has the record.
+/// only a snapshot has read "before ...", unless `derived` is `DerivedState::with_full_replay` and the log has the record.
 pub fn details<'a>(tree: &Tree<'a>, node: &Node, derived: &DerivedState<'a>, verbose: bool) -> Page {
     let mut details = DetailsBuilder { tree, derived, verbose, page: Page::default(), changes: Vec::new() };
     let fields = tree.fields(node, derived);
@@ -74,7 +74,7 @@ fn is_shown_by_default(field: &Field, value: &Value) -> bool {
             field.is_default_column
                 || field.value_type == FieldType::Time
                 || field.name == "life"
-                || !(field.is_derived() || field.volatile)
+                || !(field.is_derived() || field.is_volatile)
         }
     }
 }
@@ -82,7 +82,7 @@ fn is_shown_by_default(field: &Field, value: &Value) -> bool {
 /// `86400000 (1 day)`, for the value of a config or quota.
 fn format_setting(key: &str, value: &Value) -> String {
     let text = value.inline();
-    match format_config_unit(key, &text) {
+    match humanize_config_value(key, &text) {
         Some(readable) => format!("{text} ({readable})"),
         None if text.is_empty() => "\"\"".to_owned(),
         None => text,
@@ -93,7 +93,7 @@ fn format_setting(key: &str, value: &Value) -> String {
 fn humanize(NamedValue { name, value }: NamedValue, id: &Id) -> NamedValue {
     let value = match (value, id) {
         (Value::Time(time), _) if time.0 >= 0 => Value::Text(Utc(time).to_string()),
-        (Value::Before(time), _) if time.0 >= 0 => Value::Text(format!("before {}", Utc(time))),
+        (Value::AtOrBefore(time), _) if time.0 >= 0 => Value::Text(format!("before {}", Utc(time))),
         (Value::List(steps), _) if name == "life" => Value::Fields(
             (1..).zip(steps).map(|(n, value)| NamedValue { name: format!("{n}.").into(), value }).collect(),
         ),
@@ -131,7 +131,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
         self.changes.extend(self.derived.written_at(object, |object| object.set_by()).map(|since| (since, what)));
     }
 
-    fn limit(&self) -> usize {
+    fn row_limit(&self) -> usize {
         if self.verbose { usize::MAX } else { MAX_ROWS }
     }
 
@@ -151,7 +151,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
     fn add_configs(&mut self, kind: ConfigResourceType, name: &str) {
         let resource = Resource { kind: kind.0, name: name.into() };
         let mut rows = Vec::new();
-        for NamedValue { name: key, value } in self.tree.fields(&Node::Resource(resource.clone()), self.derived) {
+        for NamedValue { name: key, value } in self.tree.fields(&Node::ConfigResource(resource.clone()), self.derived) {
             let id = Id::Config(resource.clone(), key.as_ref().into());
             if let Some(config) = self.derived.object(id.clone()) {
                 self.track_last_change(&config, format!("{key} set"));
@@ -168,11 +168,13 @@ impl<'a> DetailsBuilder<'_, 'a> {
             Object::new(log, Id::Partition(topic.id(), partition.id()), ObjectData::Partition(Some(topic), partition))
         };
         let mut listed: Vec<&Partition> = topic.partitions().iter().collect();
-        if listed.len() > self.limit() {
+        if listed.len() > self.row_limit() {
             listed.sort_by_key(|partition| Reverse((partition.is_offline(), partition.is_under_replicated())));
         }
-        let rows =
-            listed.into_iter().take(self.limit()).map(|partition| self.partition_row(&object(partition), partition));
+        let rows = listed
+            .into_iter()
+            .take(self.row_limit())
+            .map(|partition| self.partition_row(&object(partition), partition));
         let rows = rows.collect();
         self.add_section("Partitions", rows, topic.partitions().len());
 
@@ -213,7 +215,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
     fn add_acls(&mut self, topic: &Topic) {
         let ids = self.derived.topic_acl_ids(topic.name());
         let (count, mut rows) = (ids.len(), Vec::new());
-        for acl in ids.into_iter().take(self.limit()).filter_map(|id| self.derived.object(Id::Acl(id))) {
+        for acl in ids.into_iter().take(self.row_limit()).filter_map(|id| self.derived.object(Id::Acl(id))) {
             let text = |field| acl.get(field).map(|value| value.inline()).unwrap_or_default();
             let (principal, operation, name, host) =
                 (text("principal"), text("operation"), text("resourceName"), text("host"));
@@ -261,7 +263,7 @@ pub(crate) fn stopped_cluster_note(image: &Image) -> Option<String> {
     }
     let left = brokers
         .values()
-        .map(|broker| if broker.in_controlled_shutdown { broker.shutdown_by } else { broker.fenced_by });
+        .map(|broker| if broker.in_controlled_shutdown { broker.shutdown_record } else { broker.fencing_record });
     let last = left
         .zip(brokers.values())
         .filter_map(|(record, broker)| Some((EventTime::from(image.log().origin(record)?), broker)));

@@ -1,6 +1,6 @@
 //! What `info -v` adds: each node's files, and what the state holds.
 
-use super::summary::formatted_level;
+use super::summary::bootstrap_level;
 use crate::base::ids::Timestamp;
 use crate::base::problem::Code;
 use crate::base::text::{ByteSize, Thousands, Utc, counted, join_and};
@@ -79,7 +79,7 @@ fn file_rows(node: &Node) -> Vec<Row> {
         rows.push(Row::new("state", format!("up to offset {offset}, epoch {epoch}{}", time_suffix(time))));
     }
     rows.extend(log.snapshot().map(|file| {
-        let content = match file.kind().end() {
+        let content = match file.kind().snapshot_end() {
             Some(end) if end.0 <= 0 => "bootstrap records, not yet the state of a cluster".to_owned(),
             Some(end) => format!("up to offset {}", end.plus(-1)),
             None => "its name has no end offset".to_owned(),
@@ -101,14 +101,14 @@ fn file_rows(node: &Node) -> Vec<Row> {
     }
     rows.push(Row::new("as a backup", BackupStatus::from_state(state).describe()));
     // `--at` also reads the files that Kafka was about to delete.
-    let history = log.reopen(None, BaseSnapshot::History);
+    let history = log.reopen(None, BaseSnapshot::EarliestWithDeleted);
     let ranges = history.as_ref().unwrap_or(log).available_offsets().into_iter().filter(|run| run.last.0 >= 0);
     let point = |offset, time| format!("offset {offset}{}", time_suffix(time));
     let ranges = ranges.map(|run| point(run.first, run.first_time) + " to " + &point(run.last, run.last_time));
     rows.extend(limited_rows("--at takes", MAX_ROWS, ranges));
     let ignored = log.ignored_files().iter().map(|file| format!("{}: {}", file_name(&file.path), file.reason));
     rows.extend(limited_rows("ignored", MAX_ROWS, ignored));
-    let large = log.batches().filter(Batch::is_applicable).filter_map(|batch| describe_large(&batch));
+    let large = log.batches().filter(Batch::is_applicable).filter_map(|batch| describe_oversized_batch(&batch));
     rows.extend(limited_rows("large", MAX_ROWS, large));
     let schemas = log.schemas().supplied().iter().flat_map(|record| {
         log.schemas().added_versions(record).into_iter().map(move |(first, last, overrides)| {
@@ -121,7 +121,7 @@ fn file_rows(node: &Node) -> Vec<Row> {
 }
 
 /// Describes a batch that is larger than any that Kafka writes.
-fn describe_large(batch: &Batch<'_>) -> Option<String> {
+fn describe_oversized_batch(batch: &Batch<'_>) -> Option<String> {
     let header = batch.header();
     let limit = if header.length > MAX_BATCH_BYTES {
         format!("a leader writes at most {MAX_BATCH_BYTES} bytes")
@@ -165,7 +165,8 @@ fn quorum_rows(image: &Image) -> Vec<Row> {
         Row::new("quorum-state", format!("{leader}, epoch {}{voted}", file.leader_epoch))
     }));
     let describe = |voter: &Voter| {
-        let directory = directory_name(voter.directory).map_or_else(|| voter.directory.to_string(), str::to_owned);
+        let directory =
+            directory_name(voter.directory_id).map_or_else(|| voter.directory_id.to_string(), str::to_owned);
         let endpoints = voter.endpoints.iter().map(|e| format!("{} {}:{}", e.name, e.host, e.port)).collect::<Vec<_>>();
         format!("{}  {directory}  {}", voter.id, join_and(&endpoints))
     };
@@ -173,7 +174,8 @@ fn quorum_rows(image: &Image) -> Vec<Row> {
     let voters = quorum.voters().into_iter().flat_map(|set| &set.voters);
     rows.extend(limited_rows("voters", MAX_NODES, voters.map(|voter| describe(voter) + note(voter))));
     let removed = quorum.voter_history().windows(2).flat_map(|sets| {
-        let is_kept = |old: &Voter| sets[1].voters.iter().any(|new| (new.id, new.directory) == (old.id, old.directory));
+        let is_kept =
+            |old: &Voter| sets[1].voters.iter().any(|new| (new.id, new.directory_id) == (old.id, old.directory_id));
         let gone = sets[0].voters.iter().filter(move |old| !is_kept(old));
         gone.map(|old| format!("{}{}", describe(old), since_suffix(log, sets[1].record)))
     });
@@ -204,7 +206,7 @@ fn describe_features(state: &State) -> String {
     let level = |level: i16| format!("{} ({level})", level_name(level));
     let is_missing = state.defects().counts().any(|(code, ..)| code == Code::NoMetadataVersion);
     let has_data = [state.snapshot_tally(), state.log_tally()].iter().any(|tally| tally.metadata().next().is_some());
-    let formatted = formatted_level(state).filter(|_| !has_data && !state.defects().is_damaged());
+    let formatted = bootstrap_level(state).filter(|_| !has_data && !state.defects().has_damage_errors());
     let version = match (features.metadata_version(), formatted) {
         (Some((own, _)), _) => level(own),
         _ if is_missing => "not recorded: Kafka 3.x assumes 3.0-IV1 (1), a controller of 4.x stops on it".to_owned(),
@@ -214,7 +216,7 @@ fn describe_features(state: &State) -> String {
         _ if state.open_transaction().is_some() => "not set yet: a transaction is open that may set it".to_owned(),
         _ => "unknown: the record that sets it is missing or unreadable".to_owned(),
     };
-    let others = features.others().map(|(name, level, _)| format!(", {name} {level}"));
+    let others = features.non_metadata_features().map(|(name, level, _)| format!(", {name} {level}"));
     format!("metadata.version {version}{}", others.collect::<String>())
 }
 
@@ -265,10 +267,13 @@ fn object_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
     rows.extend((!others.is_empty()).then(|| Row::new("also", others)));
     rows.extend(state.open_transaction().map(|open| {
         let name = open.name.as_ref().map_or_else(String::new, |name| format!("{} ", quote(name)));
-        let pending = counted(Thousands(open.records as u64), "record", "records");
-        Row::new("transaction", format!("{name}open{}: {pending} pending", since_suffix(image.log(), open.begin)))
+        let pending = counted(Thousands(open.record_count as u64), "record", "records");
+        Row::new(
+            "transaction",
+            format!("{name}open{}: {pending} pending", since_suffix(image.log(), open.begin_record)),
+        )
     }));
-    rows.extend(image.migration().map(|(code, record)| {
+    rows.extend(image.zk_migration().map(|(code, record)| {
         let (name, since) = (ZkMigrationState(code).readable(), since_suffix(image.log(), record));
         Row::new("ZooKeeper", format!("migration state {name} ({code}){since}"))
     }));
@@ -282,7 +287,7 @@ fn record_table(state: &State) -> Vec<Vec<String>> {
         let data = tally.metadata().map(|(key, count)| (false, Some(key), count));
         let control = tally.control().map(|(key, count)| (true, Some(key), count));
         for (is_control, key, count) in
-            data.chain(control).chain([(false, None, tally.unframed())]).filter(|row| row.2.records > 0)
+            data.chain(control).chain([(false, None, tally.unknown_type())]).filter(|row| row.2.records > 0)
         {
             types.entry(state.image().log().schemas().type_name(is_control, key)).or_default()[column] = count;
         }

@@ -1,7 +1,7 @@
 //! The nodes of a cluster side by side: their logs for `compare`, their files and log directories for `verify`.
 
 use crate::base::text::{ByteSize, Thousands, counted, join_and};
-use crate::evidence::{Cluster, CommitProof, NodeRef, state_changes};
+use crate::evidence::{Cluster, CommitProof, NodeRef, state_changing_records};
 use crate::plan::Assessment;
 use crate::predict::replicas::DirClass;
 use crate::render::{Page, Row, Tone};
@@ -19,8 +19,11 @@ pub(crate) fn describe_agreement(cluster: &Cluster) -> String {
     } else if is_one_node && cluster.nodes.iter().all(|node| node.log_end() == best.log_end()) {
         format!("These {count} copies of one node end at the same offset.")
     } else if is_one_node {
-        format!("These are {count} copies of one node, and {} is the newest intact one.", cluster.label(cluster.best))
-    } else if !cluster.unconnected.is_empty() {
+        format!(
+            "These are {count} copies of one node, and {} is the newest intact one.",
+            cluster.path_label(cluster.best_node_ref)
+        )
+    } else if !cluster.non_overlapping_pairs.is_empty() {
         format!("No differences were found between the {count} copies, but some have no offset in common.")
     } else if cluster.forks.is_empty() {
         format!("The {count} copies agree.")
@@ -34,7 +37,7 @@ impl Page {
     pub(crate) fn log_table(&mut self, Assessment { cluster, .. }: &Assessment) {
         let nodes = cluster.histories.iter().flat_map(|history| &history.nodes);
         let mut rows: Vec<Row> = nodes.map(|&node| log_row(cluster, node)).collect();
-        let history = cluster.history_of(cluster.best);
+        let history = cluster.history_of(cluster.best_node_ref);
         rows.extend(history.commit_proof.map(|proof| {
             let why = match proof {
                 CommitProof::Snapshot => "a snapshot has them",
@@ -68,7 +71,7 @@ impl Page {
                 };
                 rows.push(Row::new("at start", format!("Kafka loads everything{needs}")));
             }
-            for (dir, classifications) in node.log_dirs.iter().zip(&diagnosis.disks[index].classifications) {
+            for (dir, classifications) in node.log_dirs.iter().zip(&diagnosis.disk_reports[index].classifications) {
                 let mut classes: BTreeMap<DirClass, u64> = BTreeMap::new();
                 classifications
                     .iter()
@@ -92,7 +95,7 @@ impl Page {
                 rows.extend((!renamed.is_empty()).then(|| Row::new("set aside", join_and(&renamed))));
             }
             self.blank_line();
-            self.line_if((cluster.nodes.len() > 1).then(|| cluster.label(index)), Some(Tone::Dim));
+            self.optional_line((cluster.nodes.len() > 1).then(|| cluster.path_label(index)), Some(Tone::Dim));
             self.rows(rows);
         }
     }
@@ -113,7 +116,7 @@ fn log_row(cluster: &Cluster, index: NodeRef) -> Row {
         (Some(newest), _) => {
             parts.push(format!("{} behind", counted(newest.0.saturating_sub(end.0), "offset", "offsets")))
         }
-        (None, Some(second)) => parts.push(match state_changes(&node.log, second).count() as u64 {
+        (None, Some(second)) => parts.push(match state_changing_records(&node.log, second).count() as u64 {
             0 => "no change that is only here".to_owned(),
             count => format!("{} that no other copy has", counted(Thousands(count), "change", "changes")),
         }),
@@ -121,7 +124,7 @@ fn log_row(cluster: &Cluster, index: NodeRef) -> Row {
     }
     let is_other_history = !cluster.agrees_with_best(index) && cluster.damaged_headers.is_empty();
     let is_older_copy =
-        node.id().is_some() && node.metadata_dir().is_some() && !cluster.current_nodes().contains(&index);
+        node.id().is_some() && node.metadata_dir().is_some() && !cluster.startable_nodes().contains(&index);
     let quorum = cluster.best_node().state().image().quorum();
     let mut former = quorum.voter_history().iter().flat_map(|set| &set.voters).map(|voter| voter.id);
     let is_removed = former.any(|id| node.id() == Some(id) && !quorum.voter_ids().contains(&id));
@@ -132,7 +135,7 @@ fn log_row(cluster: &Cluster, index: NodeRef) -> Row {
         (is_removed, "removed from the voters"),
     ];
     parts.extend(notes.into_iter().filter(|(applies, _)| *applies).map(|(_, note)| note.to_owned()));
-    Row::new(cluster.name(index), parts.join("; ")).with_tone(is_damaged.then_some(Tone::Error))
+    Row::new(cluster.node_name(index), parts.join("; ")).with_tone(is_damaged.then_some(Tone::Error))
 }
 
 fn describe_class(class: DirClass) -> &'static str {

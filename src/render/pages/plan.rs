@@ -16,9 +16,12 @@ pub(crate) fn loss_rows(Assessment { plan, .. }: &Assessment) -> Vec<Row> {
 }
 
 /// The numbered steps. The advice of a single problem is included if `shows` accepts the index of its cause.
-pub(crate) fn step_rows(Assessment { cluster, plan, .. }: &Assessment, shows: &dyn Fn(usize) -> bool) -> Vec<Row> {
+pub(crate) fn step_rows(
+    Assessment { cluster, plan, .. }: &Assessment,
+    shows_cause: &dyn Fn(usize) -> bool,
+) -> Vec<Row> {
     let steps = plan.steps.iter().filter(|step| match step.action {
-        Action::Fix { cause, .. } => shows(cause),
+        Action::Fix { cause, .. } => shows_cause(cause),
         _ => true,
     });
     numbered_steps(steps.map(|step| (step.describe(cluster), step.action.command())))

@@ -1,7 +1,7 @@
 //! The page of `preflight`: yes or no, what blocks it, and what to type.
 
 use super::plan::numbered_steps;
-use super::whatif::first_rows;
+use super::whatif::capped_rows;
 use crate::base::problem::Fix;
 use crate::base::text::{Rfc3339, Thousands, join_and};
 use crate::kafka::features::KRAFT_VERSION;
@@ -10,7 +10,7 @@ use crate::model::analysis::EventTime;
 use crate::plan::upgrade::{Preflight, RemedyAction, VariantAnswer};
 use crate::predict::upgrade::{
     Blocker, BlockerCause, BlockingNode, Condition, ConfigProblem, FIRST_KRAFT_UPGRADE_RELEASE, FeatureVerdict,
-    KafkaVariant, NodeStatus, RangeSource, RetireKind, Retirement, VoterSource, find_gains, name_nodes,
+    KafkaVariant, NodeStatus, RangeSource, RetireKind, Retirement, VoterSource, format_nodes, gained_capabilities,
 };
 use crate::query::tree::level_name;
 use crate::render::{Page, Row, Tone};
@@ -20,7 +20,7 @@ use std::collections::BTreeMap;
 pub(crate) fn preflight(preflight: &Preflight, verbose: bool) -> Page {
     let mut page = Page::default();
     let Some((answer, others)) = preflight.variants.split_first() else { return page };
-    let layout = Layout { preflight, answer };
+    let layout = Layout { preflight, deciding_answer: answer };
     let (headline, is_about_nodes) = layout.headline();
     page.line(headline, if preflight.is_yes() { Tone::Heading } else { Tone::Error });
 
@@ -30,17 +30,17 @@ pub(crate) fn preflight(preflight: &Preflight, verbose: bool) -> Page {
         [all] => page.line(format!("{} {}.", if all.len() == 1 { "It" } else { "They" }, describe_blockers(all)), None),
         groups => {
             let row = |group: &Vec<&Blocker>| Row::new(name_blockers(group.iter().copied()), describe_blockers(group));
-            rows.extend(first_rows(groups.iter().map(row)));
+            rows.extend(capped_rows(groups.iter().map(row)));
         }
     }
     rows.extend(layout.refused_configs());
-    rows.extend(others.iter().filter_map(|other| layout.dissent(other)));
+    rows.extend(others.iter().filter_map(|other| layout.other_variant_row(other)));
     let describe = |fix: &Fix| fix.when.map_or_else(|| fix.action.clone(), |when| format!("{when}: {}", fix.action));
     rows.extend(numbered_steps(preflight.steps.iter().map(|fix| (describe(fix), fix.command.as_ref()))));
     let effects = preflight.retirements.iter().filter(|retirement| retirement.is_accepted() && !retirement.is_unsafe());
     rows.extend(effects.map(|retirement| Row::new("effect", &retirement.message)));
     if preflight.is_yes() {
-        rows.extend(layout.effects());
+        rows.extend(layout.effect_rows());
     }
     rows.extend(layout.notes());
     if !rows.is_empty() {
@@ -48,7 +48,7 @@ pub(crate) fn preflight(preflight: &Preflight, verbose: bool) -> Page {
         page.rows(rows);
     }
     if verbose {
-        layout.details(&mut page);
+        layout.add_details(&mut page);
     }
     page
 }
@@ -56,23 +56,26 @@ pub(crate) fn preflight(preflight: &Preflight, verbose: bool) -> Page {
 struct Layout<'a> {
     preflight: &'a Preflight,
     /// The answer that determines the result.
-    answer: &'a VariantAnswer,
+    deciding_answer: &'a VariantAnswer,
 }
 
 impl Layout<'_> {
     /// The first line, and whether it is about the blocking nodes.
     fn headline(&self) -> (String, bool) {
-        let Self { preflight, answer } = self;
+        let Self { preflight, deciding_answer: answer } = self;
         let retirements = &preflight.retirements;
         let headline = if preflight.accepted.is_none() {
             "Unknown: some records could not be applied, and they may change the answer.".to_owned()
         } else if let Some(refused) = retirements.iter().find(|retirement| !retirement.is_accepted()) {
             let Retirement { kind, id, message, .. } = refused;
-            format!("No: {} refuses to {kind} controller {id}, because {message}.", variant_for(*kind))
+            format!("No: {} refuses to {kind} controller {id}, because {message}.", kafka_variant_label(*kind))
         } else if let Some(voter) = retirements.iter().find(|retirement| retirement.is_unsafe()) {
             let Retirement { kind, id, message, .. } = voter;
-            format!("Accepted, but unsafe: {} would {kind} controller {id}, although {message}.", variant_for(*kind))
-        } else if let Some(obstacle) = self.obstacle() {
+            format!(
+                "Accepted, but unsafe: {} would {kind} controller {id}, although {message}.",
+                kafka_variant_label(*kind)
+            )
+        } else if let Some(obstacle) = self.unconditional_refusal() {
             format!("No: {obstacle}.")
         } else if !preflight.configs.refused.is_empty() && answer.blockers.iter().all(is_only_outdated) {
             let refused: Vec<_> = preflight.configs.refused.iter().collect();
@@ -87,18 +90,19 @@ impl Layout<'_> {
     }
 
     /// Why the request fails whatever the nodes run.
-    fn obstacle(&self) -> Option<String> {
+    fn unconditional_refusal(&self) -> Option<String> {
         let cluster = &self.preflight.cluster;
         if self.preflight.has_no_effect() {
             return Some(describe_condition(Condition::NoEffect));
         }
-        let remedy = self.answer.remedy.as_ref()?;
+        let remedy = self.deciding_answer.remedy.as_ref()?;
         let first = remedy.actions.iter().find_map(|action| match action {
             RemedyAction::FinishMigration if cluster.left_behind.is_empty() => {
                 Some("the migration from ZooKeeper is not finished, and Kafka 4.x cannot finish it".to_owned())
             }
             RemedyAction::FinishMigration => {
-                let left = name_nodes(&Vec::from_iter(cluster.left_behind.iter().map(|id| BlockingNode::Broker(*id))));
+                let left =
+                    format_nodes(&Vec::from_iter(cluster.left_behind.iter().map(|id| BlockingNode::Broker(*id))));
                 Some(format!("the migration left {left} in ZooKeeper mode, which Kafka 4.x does not have"))
             }
             RemedyAction::RaiseFirst { .. } => {
@@ -107,18 +111,20 @@ impl Layout<'_> {
             }
             _ => None,
         });
-        let is_decisive = self.answer.blockers.is_empty() || remedy.actions.is_empty() || remedy.turns_into_downgrade();
-        let mut verdicts = self.answer.verdicts.iter().filter(|_| is_decisive);
+        let is_decisive =
+            self.deciding_answer.blockers.is_empty() || remedy.actions.is_empty() || remedy.turns_into_downgrade();
+        let mut verdicts = self.deciding_answer.verdicts.iter().filter(|_| is_decisive);
         first.or_else(|| verdicts.find_map(FeatureVerdict::describe_refusal))
     }
 
     fn blocked_headline(&self) -> String {
-        let blockers = &self.answer.blockers;
-        let (nodes, target) = (name_blockers(blockers), self.target());
+        let blockers = &self.deciding_answer.blockers;
+        let (nodes, target) = (name_blockers(blockers), self.describe_target());
         let release = |action: &RemedyAction| {
             if let RemedyAction::RunRelease { release, .. } = action { Some(*release) } else { None }
         };
-        let releases: Option<Vec<_>> = self.answer.remedy.iter().flat_map(|r| &r.actions).map(release).collect();
+        let releases: Option<Vec<_>> =
+            self.deciding_answer.remedy.iter().flat_map(|r| &r.actions).map(release).collect();
         match releases.and_then(|releases| releases.into_iter().max()) {
             Some(needed) if self.preflight.request.release.is_some() && blockers.iter().all(is_only_outdated) => {
                 format!("Not yet: first run Kafka {needed} on {nodes}, then raise the cluster to {target}.")
@@ -128,22 +134,22 @@ impl Layout<'_> {
     }
 
     fn accepted_headline(&self) -> String {
-        let (retirements, verdicts) = (&self.preflight.retirements, &self.answer.verdicts);
+        let (retirements, verdicts) = (&self.preflight.retirements, &self.deciding_answer.verdicts);
         let retire = |kind: RetireKind| {
             let ids: Vec<_> =
                 retirements.iter().filter(|r| r.kind == kind).map(|r| BlockingNode::Controller(r.id)).collect();
-            (!ids.is_empty()).then(|| format!("{} can {kind} {}", variant_for(kind), name_nodes(&ids)))
+            (!ids.is_empty()).then(|| format!("{} can {kind} {}", kafka_variant_label(kind), format_nodes(&ids)))
         };
         let mut parts: Vec<String> = RetireKind::ALL.into_iter().filter_map(retire).collect();
         let then = if parts.is_empty() { "" } else { "then " };
         match verdicts.first() {
             None => {}
             Some(_) if verdicts.iter().all(FeatureVerdict::changes_nothing) && parts.is_empty() => {
-                return format!("Yes, but nothing would change: the cluster is already at {}", self.target());
+                return format!("Yes, but nothing would change: the cluster is already at {}", self.describe_target());
             }
             Some(first) => {
                 let back = if first.change.level < first.from { "back " } else { "" };
-                parts.push(format!("{then}the cluster can go {back}to {}", self.target()));
+                parts.push(format!("{then}the cluster can go {back}to {}", self.describe_target()));
             }
         }
         let is_sure = retirements.iter().all(|retirement| retirement.voter.is_some());
@@ -151,9 +157,9 @@ impl Layout<'_> {
     }
 
     /// The requested target, or the part of it that is refused.
-    fn target(&self) -> String {
-        let is_relevant = |verdict: &&FeatureVerdict| self.answer.accepted || !verdict.is_accepted();
-        let verdicts: Vec<&FeatureVerdict> = self.answer.verdicts.iter().filter(is_relevant).collect();
+    fn describe_target(&self) -> String {
+        let is_relevant = |verdict: &&FeatureVerdict| self.deciding_answer.accepted || !verdict.is_accepted();
+        let verdicts: Vec<&FeatureVerdict> = self.deciding_answer.verdicts.iter().filter(is_relevant).collect();
         // People know a release by its metadata.version.
         match verdicts.iter().find(|verdict| verdict.change.feature == METADATA_VERSION) {
             Some(main) if self.preflight.request.release.is_some() => name_change(main),
@@ -173,28 +179,28 @@ impl Layout<'_> {
             let message = format!("change {key}={value} in {source}: {}", reason.as_deref().unwrap_or_default());
             Row::new(name_config_owners(&problems), message).with_tone(Tone::Error)
         });
-        first_rows(rows)
+        capped_rows(rows)
     }
 
     /// What the other variant of Kafka does, if it decides otherwise.
-    fn dissent(&self, other: &VariantAnswer) -> Option<Row> {
-        if other.accepted == self.answer.accepted {
+    fn other_variant_row(&self, other: &VariantAnswer) -> Option<Row> {
+        if other.accepted == self.deciding_answer.accepted {
             return None;
         }
         let text = match group_blockers(&other.blockers).first() {
             Some(group) => format!("refuses it: {} {}", name_blockers(group.iter().copied()), describe_blockers(group)),
             None => {
                 let skipped: Vec<_> = other.skipped.iter().map(|id| BlockingNode::Controller(*id)).collect();
-                format!("accepts it: it ignores decommissioned {}", name_nodes(&skipped))
+                format!("accepts it: it ignores decommissioned {}", format_nodes(&skipped))
             }
         };
         Some(Row::new(other.variant.label(), text))
     }
 
     /// What an accepted request brings and loses, and whether it can be undone.
-    fn effects(&self) -> Vec<Row> {
+    fn effect_rows(&self) -> Vec<Row> {
         let Preflight { cluster, request, losses, .. } = self.preflight;
-        let gains = Some(find_gains(cluster, request)).filter(|gains| !gains.is_empty());
+        let gains = Some(gained_capabilities(cluster, request)).filter(|gains| !gains.is_empty());
         let mut rows: Vec<Row> = gains.map(|gains| Row::new("brings", gains.join(", "))).into_iter().collect();
         let from = cluster.level(METADATA_VERSION);
         let raised = request.changes.iter().find(|change| change.feature == METADATA_VERSION && change.level > from);
@@ -220,7 +226,8 @@ impl Layout<'_> {
     fn notes(&self) -> Vec<Row> {
         let Preflight { cluster, configs, notes, request, retirements, .. } = self.preflight;
         let is_pending = |condition: &&Condition| **condition != Condition::NoEffect || self.preflight.is_yes();
-        let conditions = self.answer.verdicts.iter().flat_map(|verdict| &verdict.conditions).filter(is_pending);
+        let conditions =
+            self.deciding_answer.verdicts.iter().flat_map(|verdict| &verdict.conditions).filter(is_pending);
         let mut rows: Vec<Row> = conditions.map(|c| Row::new("condition", describe_condition(*c))).collect();
 
         let mut by_key: BTreeMap<_, Vec<_>> = BTreeMap::new();
@@ -229,7 +236,7 @@ impl Layout<'_> {
             let owners = name_config_owners(&problems);
             Row::new("ignored", format!("Kafka {release} no longer has {key}, set on {owners}"))
         });
-        rows.extend(first_rows(removed));
+        rows.extend(capped_rows(removed));
 
         let are_registered = |ids: &Vec<i32>| ids.iter().all(|id| cluster.controllers.contains_key(id));
         let are_all_voters_checked =
@@ -241,16 +248,16 @@ impl Layout<'_> {
             let text = format!("the active controller runs Kafka {release}; if not, add --release");
             rows.push(Row::new("assumed", text));
         }
-        let lacks_voters = cluster.kraft_version == 0 && cluster.static_voters.source == VoterSource::Nowhere;
+        let lacks_voters = cluster.kraft_version == 0 && cluster.static_voters.source == VoterSource::Unknown;
         if (lacks_voters && cluster.checks_controllers())
             || retirements.iter().any(|r| r.voter.is_none() && r.is_accepted())
         {
             rows.push(Row::new("not checked", "controller.quorum.voters; add --server-properties FILE"));
         }
-        if !configs.unchecked_brokers.is_empty() && !self.answer.commands.is_empty() {
+        if !configs.unchecked_brokers.is_empty() && !self.deciding_answer.commands.is_empty() {
             let brokers: Vec<_> = configs.unchecked_brokers.iter().map(|id| BlockingNode::Broker(*id)).collect();
             let message =
-                format!("the static configs of {}; add --server-properties FILE for each", name_nodes(&brokers));
+                format!("the static configs of {}; add --server-properties FILE for each", format_nodes(&brokers));
             rows.push(Row::new("not checked", message));
         }
         let important = notes.iter().filter(|note| note.is_important());
@@ -258,11 +265,11 @@ impl Layout<'_> {
         rows
     }
 
-    fn details(&self, page: &mut Page) {
+    fn add_details(&self, page: &mut Page) {
         let Preflight { variants, cluster, configs, notes, .. } = self.preflight;
         let head = ["feature", "now", "asked"].into_iter().chain(variants.iter().map(|a| a.variant.label()));
         let mut table = vec![head.map(str::to_owned).collect::<Vec<_>>()];
-        for (index, verdict) in self.answer.verdicts.iter().enumerate() {
+        for (index, verdict) in self.deciding_answer.verdicts.iter().enumerate() {
             let feature = &verdict.change.feature;
             let levels = [verdict.from, verdict.change.level].map(|level| name_level(feature, level));
             let verdicts = variants.iter().filter_map(|answer| answer.verdicts.get(index));
@@ -287,7 +294,7 @@ impl Layout<'_> {
         let (leader, release) = (leader.as_deref().unwrap_or("an unknown controller"), release.as_deref());
         let voters = match cluster.required_voters() {
             [] => "none has to be registered".to_owned(),
-            ids if cluster.checks_live_voters() => format!("{} must be registered", join_and(ids)),
+            ids if cluster.checks_dynamic_voters() => format!("{} must be registered", join_and(ids)),
             ids => format!("{} must be registered ({})", join_and(ids), cluster.static_voters.source.describe()),
         };
         let mut rows = vec![
@@ -301,7 +308,7 @@ impl Layout<'_> {
                 format!("{}, registered {registered} (offset {})", blocker.endpoints.join(", "), registered.offset);
             Some(Row::new(name_blockers([blocker]), message))
         });
-        rows.extend(first_rows(blockers.collect::<Vec<_>>().into_iter()));
+        rows.extend(capped_rows(blockers.collect::<Vec<_>>().into_iter()));
         rows.extend((!configs.files.is_empty()).then(|| Row::new("checked", join_and(&configs.files))));
         rows.extend(notes.iter().filter(|note| !note.is_important()).map(|note| Row::new("note", &note.message)));
         page.blank_line();
@@ -309,7 +316,7 @@ impl Layout<'_> {
     }
 }
 
-fn variant_for(kind: RetireKind) -> &'static str {
+fn kafka_variant_label(kind: RetireKind) -> &'static str {
     if kind == RetireKind::Decommission { KafkaVariant::Patched.label() } else { "Kafka" }
 }
 
@@ -337,7 +344,7 @@ fn name_config_owners(problems: &[&ConfigProblem]) -> String {
     let mut files: Vec<_> = problems.iter().filter(|p| p.node.is_none()).filter_map(|p| p.file.as_ref()).collect();
     files.dedup();
     let files = files.into_iter().map(|file| format!("the node of {file}"));
-    join_and(&(!nodes.is_empty()).then(|| name_nodes(&nodes)).into_iter().chain(files).collect::<Vec<_>>())
+    join_and(&(!nodes.is_empty()).then(|| format_nodes(&nodes)).into_iter().chain(files).collect::<Vec<_>>())
 }
 
 /// Whether a node is in use and merely runs an older release.
@@ -347,7 +354,7 @@ fn is_only_outdated(blocker: &Blocker) -> bool {
 }
 
 fn name_blockers<'a>(blockers: impl IntoIterator<Item = &'a Blocker>) -> String {
-    name_nodes(&blockers.into_iter().map(|blocker| blocker.node).collect::<Vec<_>>())
+    format_nodes(&blockers.into_iter().map(|blocker| blocker.node).collect::<Vec<_>>())
 }
 
 /// Groups the nodes that one sentence can describe.

@@ -17,12 +17,12 @@ impl Page {
     pub(crate) fn cause(&mut self, assessment: &Assessment, index: usize, list: Option<String>) {
         let cause = &assessment.diagnosis.causes[index];
         let list = list.map(|command| Row::command("all of them", command));
-        let kafka = cause.problem.kafka.as_ref().map(|kafka| Row::new("Kafka", kafka));
+        let kafka = cause.problem.kafka_behavior.as_ref().map(|kafka| Row::new("Kafka", kafka));
         self.cause_rows(assessment, index, evidence_rows(cause).into_iter().chain(list).chain(kafka).collect());
     }
 
     /// Like [`Page::cause`], with all the evidence and the first few symptoms.
-    pub(crate) fn cause_in_full(&mut self, assessment: &Assessment, index: usize) {
+    pub(crate) fn verbose_cause(&mut self, assessment: &Assessment, index: usize) {
         const MAX_SYMPTOMS: usize = 10;
         let (cluster, cause) = (&assessment.cluster, &assessment.diagnosis.causes[index]);
         let dir =
@@ -46,7 +46,7 @@ impl Page {
         if assessment.plan.has_only_fixes() || !cause.needs_action() {
             rows.extend(super::plan::fix_rows(assessment, index));
         }
-        self.indented(SEVERITY_WIDTH, rows);
+        self.indented_rows(SEVERITY_WIDTH, rows);
     }
 
     fn add_heading(&mut self, severity: Severity, summary: &str, name: &'static str) {
@@ -114,7 +114,7 @@ fn detail_rows(problem: &Problem, dir: Option<&Path>) -> Vec<Row> {
     }
     let values = [("expected", &problem.expected), ("found", &problem.found)];
     rows.extend(values.into_iter().filter_map(|(label, value)| Some(Row::new(label, value.as_ref()?))));
-    let others = [("against", &problem.conflict), ("because", &problem.because)];
+    let others = [("against", &problem.conflict), ("because", &problem.caused_by)];
     rows.extend(others.into_iter().filter_map(|(label, other)| {
         let (other_location, what) = other.as_ref()?;
         Some(Row::new(label, format!("{what} ({})", location(other_location, dir))))
@@ -131,14 +131,14 @@ fn detail_rows(problem: &Problem, dir: Option<&Path>) -> Vec<Row> {
         rows.push(Row::new("", format!("and {}", counted(more, "more batch", "more batches"))));
     }
     rows.extend(consequence_rows(problem).chain(labeled_details(problem)));
-    rows.extend(problem.kafka.as_ref().map(|kafka| Row::new("Kafka", kafka)));
-    rows.extend(problem.rest_loads.map(|loads| {
+    rows.extend(problem.kafka_behavior.as_ref().map(|kafka| Row::new("Kafka", kafka)));
+    rows.extend(problem.loads_without_record.map(|loads| {
         let not = if loads { "" } else { "also " };
         let does = if loads { "loads" } else { "does not load" };
         Row::new("", format!("{not}without this record the rest {does}"))
     }));
     // The general meaning does not apply to a problem that another one caused.
-    let rule = rule(problem.code).filter(|_| problem.because.is_none());
+    let rule = rule(problem.code).filter(|_| problem.caused_by.is_none());
     rows.extend(rule.map(|rule| Row::new("means", rule.meaning)));
     rows
 }
@@ -150,7 +150,7 @@ fn object_rows(problem: &Problem, max: usize) -> Vec<Row> {
     let mut rows: Vec<Row> = shown
         .filter(|_| !affected.is_in_summary)
         .map(|object| {
-            let location_text = describe_record(&object.location)
+            let location_text = describe_log_offset(&object.location)
                 .map_or_else(String::new, |location_text| format!(" ({location_text})"));
             Row::new(&*object.name, format!("{}{location_text}", object.description)).with_link(&*object.path)
         })
@@ -164,11 +164,11 @@ fn object_rows(problem: &Problem, max: usize) -> Vec<Row> {
 /// `offline   1 partition: orders-1`
 pub(crate) fn consequence_rows(problem: &Problem) -> impl Iterator<Item = Row> {
     problem.consequences.iter().map(|consequence| {
-        let count = counted(Thousands(consequence.partitions), "partition", "partitions");
-        let name = match (&consequence.first, consequence.partitions) {
+        let count = counted(Thousands(consequence.partition_count), "partition", "partitions");
+        let name = match (&consequence.first_partition, consequence.partition_count) {
             (Some(name), 1) => format!(": {name}"),
             (Some(name), _) => format!(", the first is {name}"),
-            (None, _) if consequence.kind == ConsequenceKind::TooFewInSync => {
+            (None, _) if consequence.kind == ConsequenceKind::UnderMinIsr => {
                 ", where writes with acks=all fail".to_owned()
             }
             (None, _) => String::new(),
@@ -188,7 +188,7 @@ fn describe_lost(describe_lost: &DataLoss) -> Option<String> {
 }
 
 /// The offset of a record, unless it is in a snapshot, where all records share one.
-fn describe_record(location: &Location) -> Option<String> {
+fn describe_log_offset(location: &Location) -> Option<String> {
     let name = location.file.as_deref().and_then(Path::file_name);
     let in_snapshot =
         name.and_then(|name| FileKind::from_name(&name.to_string_lossy())).is_some_and(FileKind::is_snapshot);

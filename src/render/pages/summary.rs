@@ -4,7 +4,7 @@ use super::plan::{fix_rows, loss_rows, step_rows};
 use super::problem::evidence_rows;
 use crate::base::problem::Severity;
 use crate::base::text::{Thousands, counted, join_and, sentence};
-use crate::diagnosis::{Situation, name_voters};
+use crate::diagnosis::{Situation, format_voters};
 use crate::evidence::log_dirs::is_controller;
 use crate::evidence::{IdCollision, Node, Relation, short_path};
 use crate::history::activity::StopKind;
@@ -17,7 +17,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// Keeps `max` rows, the last of which counts the others.
-fn shorten(rows: &mut Vec<Row>, max: usize) {
+fn truncate_rows(rows: &mut Vec<Row>, max: usize) {
     if rows.len() > max {
         let more = rows.split_off(max.saturating_sub(1)).len();
         rows.extend((max > 0).then(|| Row::new("", format!("and {more} more"))));
@@ -35,7 +35,7 @@ impl Page {
         );
         let first = diagnosis.problems().next();
         let (next, mut steps) = next_steps(assessment);
-        self.line_if(next.clone(), None);
+        self.optional_line(next.clone(), None);
         let mut loss = loss_rows(assessment);
         // The headline and two empty lines.
         let room = lines.saturating_sub(3 + usize::from(next.is_some()) + loss.len());
@@ -53,9 +53,9 @@ impl Page {
         }
         notes.extend(cluster.best_node().log.trust_note().map(|note| Row::new("read", note).with_tone(Tone::Warning)));
         let room = room.saturating_sub(steps.len());
-        shorten(&mut notes, room.min(3));
+        truncate_rows(&mut notes, room.min(3));
         let mut evidence: Vec<Row> = first
-            .and_then(|cause| cause.problem.kafka.as_ref())
+            .and_then(|cause| cause.problem.kafka_behavior.as_ref())
             .map(|kafka| Row::new("Kafka", kafka))
             .into_iter()
             .collect();
@@ -71,7 +71,7 @@ impl Page {
     }
 
     /// Several clusters, a row each, the worst first.
-    pub(crate) fn summary_of_several(
+    pub(crate) fn multi_cluster_summary(
         &mut self,
         all: &[Assessment],
         collisions: &[IdCollision],
@@ -96,7 +96,7 @@ impl Page {
                 .into_iter()
                 .map(|text| Row::new("note", text).with_tone(Tone::Warning)),
         );
-        shorten(&mut notes, lines / 3);
+        truncate_rows(&mut notes, lines / 3);
         let row = |assessment: &&Assessment| {
             let nodes = assessment.cluster.nodes.len();
             let nodes = if nodes > 1 { format!(" ({nodes} nodes)") } else { String::new() };
@@ -104,11 +104,11 @@ impl Page {
                 .with_tone(assessment.diagnosis.worst_severity().and_then(Tone::from_severity))
         };
         let mut rows: Vec<Row> = sorted.iter().map(row).collect();
-        shorten(&mut rows, lines.saturating_sub(2 + notes.len()));
+        truncate_rows(&mut rows, lines.saturating_sub(2 + notes.len()));
         self.rows([rows, notes].concat());
     }
 
-    pub(crate) fn line_if(&mut self, text: Option<String>, tone: Option<Tone>) {
+    pub(crate) fn optional_line(&mut self, text: Option<String>, tone: Option<Tone>) {
         text.into_iter().for_each(|text| self.line(text, tone));
     }
 }
@@ -182,14 +182,14 @@ fn describe_outlook(assessment: &Assessment) -> Option<String> {
     match diagnosis.situation {
         Situation::NeverStarted | Situation::AwaitingLeader | Situation::FormatFile => {
             let state = cluster.best_node().state();
-            let mut records = vec![format!("metadata.version {}", level_name(formatted_level(state)?))];
+            let mut records = vec![format!("metadata.version {}", level_name(bootstrap_level(state)?))];
             let bootstrap = state.image().log().open_bootstrap().map(|log| State::read(Arc::new(log)));
             let credentials =
                 [Some(state), bootstrap.as_ref()].into_iter().flatten().flat_map(|state| state.image().scram().iter());
             let users: BTreeSet<String> = credentials.map(|((_, user), _)| format!("the SCRAM user {user}")).collect();
             records.extend(users);
             if state.image().quorum().voters().is_some() {
-                records.push(format!("the {}", name_voters(&cluster.voters().ids)));
+                records.push(format!("the {}", format_voters(&cluster.voters().ids)));
                 return Some(format!("The first leader writes {}.", join_and(&records)));
             }
             Some(format!(
@@ -211,7 +211,7 @@ fn describe_outlook(assessment: &Assessment) -> Option<String> {
 }
 
 /// The metadata.version that formatting chose, for a state without records.
-pub(crate) fn formatted_level(state: &State) -> Option<i16> {
+pub(crate) fn bootstrap_level(state: &State) -> Option<i16> {
     let level = |state: &State| state.image().features().metadata_version().map(|(level, _)| level);
     level(state).or_else(|| level(&State::read(Arc::new(state.image().log().open_bootstrap()?))))
 }
@@ -231,7 +231,7 @@ pub(crate) fn fact_rows(assessment: &Assessment, room: usize) -> Vec<Row> {
     if best.has_records() {
         let judged = diagnosis.audited_state.image();
         state = vec![
-            (3, Row::new("quorum", quorum(image))),
+            (3, Row::new("quorum", describe_quorum(image))),
             (2, Row::new("brokers", brokers(judged, &diagnosis.situation))),
         ];
         state.push((4, Row::new("topics", topics(judged, &diagnosis.situation))));
@@ -246,7 +246,7 @@ pub(crate) fn fact_rows(assessment: &Assessment, room: usize) -> Vec<Row> {
         rows.extend(
             cluster
                 .node_refs()
-                .map(|node| (1, Row::new(cluster.label(node), describe_node(&cluster.nodes[node], image)))),
+                .map(|node| (1, Row::new(cluster.path_label(node), describe_node(&cluster.nodes[node], image)))),
         );
     } else {
         let text = format!("{}; this is the state on {}", cluster.nodes.len(), describe_node(best, image));
@@ -262,7 +262,7 @@ pub(crate) fn fact_rows(assessment: &Assessment, room: usize) -> Vec<Row> {
 
 /// What the answer could not take into account.
 pub(crate) fn not_seen_row(Assessment { diagnosis, .. }: &Assessment) -> Option<Row> {
-    (!diagnosis.not_seen.is_empty()).then(|| Row::new("not seen", diagnosis.not_seen.join("; ")))
+    (!diagnosis.evidence_gaps.is_empty()).then(|| Row::new("not seen", diagnosis.evidence_gaps.join("; ")))
 }
 
 /// `controller`, `broker`, both or neither, according to `image`.
@@ -295,7 +295,7 @@ fn describe_node(node: &Node, image: &Image) -> String {
     }
 }
 
-fn quorum(image: &Image) -> String {
+fn describe_quorum(image: &Image) -> String {
     let (voters, leader) = (image.quorum().voter_ids(), image.quorum().leaders().last().map(|last| last.leader));
     let named: Vec<String> = voters
         .iter()

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 const MAX_ROWS: usize = 12;
 
 /// The first rows, and a count of the others, which are not built.
-pub(super) fn first_rows(all: impl ExactSizeIterator<Item = Row>) -> Vec<Row> {
+pub(super) fn capped_rows(all: impl ExactSizeIterator<Item = Row>) -> Vec<Row> {
     let more = all.len().saturating_sub(MAX_ROWS);
     let rest = (more > 0).then(|| Row::new("", format!("and {} more: -o json has them all", Thousands(more as u64))));
     all.take(MAX_ROWS).chain(rest).collect()
@@ -23,7 +23,10 @@ pub(crate) fn add_shutdown_note(page: &mut Page, audit: &Audit) {
     if before.image().cluster().brokers().values().all(|broker| broker.fenced) {
         page.line("The cluster is shut down, and these files do not have its earlier state.", None);
     } else {
-        page.line(format!("This is based on the state before the shutdown at {}.", Utc(shutdown.time)), None);
+        page.line(
+            format!("This is based on the state before the shutdown at {}.", Utc(shutdown.last_event_time)),
+            None,
+        );
     }
 }
 
@@ -47,7 +50,7 @@ pub(crate) fn each_broker_page(all: &BTreeMap<i32, Outage<'_>>, command: impl Fn
         Row::new(format!("broker {id}"), format!("{already}{}", describe_impact(outage)))
             .with_tone(outage.is_harmful().then_some(Tone::Warning))
     });
-    let mut rows = first_rows(rows);
+    let mut rows = capped_rows(rows);
     if let Some(first) = all.values().next() {
         let QuorumOutcome { all: voters, majority: needed, .. } = &first.voters;
         let is_spare = voters.len() > *needed;
@@ -98,7 +101,7 @@ pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
     let tone = if outage.is_harmful() { Tone::Error } else { Tone::Heading };
     page.line(format!("Without {}: {}.", join_and(&outage.failed.components), describe_impact(outage)), tone);
     page.blank_line();
-    let mut rows = first_rows(outage.affected_partitions.iter().map(|affected| partition_row(outage, affected)));
+    let mut rows = capped_rows(outage.affected_partitions.iter().map(|affected| partition_row(outage, affected)));
     let may_lose = |affected: &AffectedPartition<'_>| {
         let is_open = affected.impact == Impact::NoLeader && !outage.unclean_elections.is_known(affected.topic);
         is_open && !outage.predict_election(affected.topic, affected.partition).candidates.unclean.is_empty()
@@ -124,7 +127,7 @@ pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
 /// A partition that is harmed.
 fn partition_row(outage: &Outage<'_>, affected: &AffectedPartition<'_>) -> Row {
     let outcome = outage.predict_election(affected.topic, affected.partition);
-    let complete = &outcome.candidates.inactive;
+    let complete = &outcome.candidates.inactive_complete;
     let text = match affected.leader {
         Some(leader) if affected.impact == Impact::Loss => match complete.as_slice() {
             [] => format!("broker {leader} leads, and may lack records"),

@@ -1,6 +1,6 @@
 //! Breaks batch headers and records down into fields, with their bytes, decoded values and redaction.
 
-use super::redaction::{self, hides_field};
+use super::redaction::{self, should_redact_field};
 use crate::base::text::{Escaped, JavaDouble, counted};
 use crate::log::{Batch, Record};
 use crate::record::Frame;
@@ -106,13 +106,15 @@ fn is_hidden(label: &LabeledSpan<'_>, hides_value: bool, hides_bytes: bool) -> b
     let in_value = label.depth > 0 || label.path == "value";
     match label.field {
         _ if hides_value && in_value => true,
-        Some((data, index)) => !matches!(label.meaning, SpanValue::Value(Value::Null)) && hides_field(&data, index),
-        None => hides_bytes && !matches!(label.meaning, SpanValue::Number(_)),
+        Some((data, index)) => {
+            !matches!(label.value, SpanValue::Value(Value::Null)) && should_redact_field(&data, index)
+        }
+        None => hides_bytes && !matches!(label.value, SpanValue::Number(_)),
     }
 }
 
 fn describe(label: &LabeledSpan<'_>) -> String {
-    match label.meaning {
+    match label.value {
         SpanValue::None => String::new(),
         SpanValue::Number(n) => n.to_string(),
         SpanValue::Unreadable(why) => why.to_owned(),

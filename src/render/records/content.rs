@@ -18,7 +18,7 @@ pub(crate) enum RecordContent<'l> {
     /// A metadata record, or its decoding error.
     Data(Result<ParsedRecord<'l>, ParseError<'l>>),
     /// A metadata record decoded with a user-supplied schema or a layout assumed to be compatible.
-    External(DecodedRecord<'l>),
+    ExternalSchema(DecodedRecord<'l>),
     /// A control record, or its decoding error.
     Control(Result<ParsedControlRecord<'l>, ControlRecordError>),
 }
@@ -35,7 +35,7 @@ impl<'l> RecordContent<'l> {
             match DecodedRecord::decode(batch.log(), record) {
                 DecodedRecord::Typed(parsed) => Self::Data(Ok(parsed)),
                 DecodedRecord::Undecodable(error) => Self::Data(Err(error)),
-                external => Self::External(external),
+                external => Self::ExternalSchema(external),
             }
         }
     }
@@ -44,7 +44,7 @@ impl<'l> RecordContent<'l> {
     pub(crate) fn record(&self) -> Option<&MetadataRecord<'l>> {
         match self {
             Self::Data(Ok(parsed)) => Some(&parsed.record),
-            Self::External(external) => external.record(),
+            Self::ExternalSchema(external) => external.record_even_if_trailing(),
             _ => None,
         }
     }
@@ -52,7 +52,7 @@ impl<'l> RecordContent<'l> {
     /// The record's subject. `epoch` is the epoch of its batch.
     pub(crate) fn subject(&self, names: &TopicNames<'l>, epoch: Epoch) -> Subject<'l> {
         match self {
-            Self::Data(Err(ParseError::Leftover(_, record, _))) => names.record_subject(record),
+            Self::Data(Err(ParseError::TrailingBytes(_, record, _))) => names.record_subject(record),
             Self::Control(Ok(control)) => names.control_subject(&control.record, epoch),
             _ => self.record().map_or_else(Subject::default, |record| names.record_subject(record)),
         }
@@ -65,7 +65,7 @@ impl<'l> RecordContent<'l> {
                 Some(unknown_tags_defect(location(), type_name(parsed.frame.api_key), parsed.unknown_tags))
             }
             Self::Data(Err(error)) => Some(parse_error_defect(location(), error)),
-            Self::External(external) => external.defect(location),
+            Self::ExternalSchema(external) => external.defect(location),
             Self::Control(Err(error)) => Some(Defect::new(Code::BadControlRecord, location(), error.to_string())),
             Self::Control(Ok(ParsedControlRecord { record: ControlRecord::Unknown { type_id }, .. })) => {
                 let summary = format!("control record of type {type_id}, which no release writes");
@@ -124,7 +124,7 @@ pub(crate) fn with_record<'l, T>(
     names: &TopicNames<'l>,
     visit: impl FnOnce(&RecordContext<'_, 'l>) -> T,
 ) -> Option<T> {
-    let (batch, record) = (log.record_batch(handle)?, log.record(handle)?);
+    let (batch, record) = (log.batch_of_record(handle)?, log.record(handle)?);
     let content = RecordContent::decode(&batch, &record);
     let Origin { offset, time, .. } = batch.origin(&record);
     Some(visit(&RecordContext {

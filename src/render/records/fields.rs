@@ -1,6 +1,6 @@
 //! Formats a record's fields on one line. All output is escaped.
 
-use super::redaction::{REDACTED, field_value, hides_field};
+use super::redaction::{REDACTED, field_value, should_redact_field};
 use crate::base::ids::Timestamp;
 use crate::base::text::{Base64, Escaped, JavaDouble, Rfc3339};
 use crate::model::directory_name;
@@ -15,7 +15,7 @@ const MAX_ITEMS: usize = 20;
 pub(crate) struct RecordFields<'f, 'a> {
     pub(crate) data: &'f Struct<'a>,
     /// Schema names of fields that are elsewhere on the line.
-    pub(crate) except: &'f [&'f str],
+    pub(crate) omitted_fields: &'f [&'f str],
     pub(crate) reveal: bool,
 }
 
@@ -25,13 +25,13 @@ impl Display for RecordFields<'_, '_> {
         for view in self.data.fields() {
             let Field::Present(value) = view.value else { continue };
             let name = view.field.name.as_str();
-            if self.except.contains(&name) {
+            if self.omitted_fields.contains(&name) {
                 continue;
             }
             write!(f, "{space}{}=", view.field.json_name)?;
             space = " ";
             match value {
-                _ if !self.reveal && !matches!(value, Value::Null) && hides_field(self.data, view.index) => {
+                _ if !self.reveal && !matches!(value, Value::Null) && should_redact_field(self.data, view.index) => {
                     f.write_str(REDACTED)?
                 }
                 Value::Int(ms) if name.ends_with("Timestamp") => Rfc3339(Timestamp(ms)).fmt(f)?,
@@ -84,7 +84,7 @@ fn write_struct(f: &mut fmt::Formatter<'_>, data: &Struct<'_>, reveal: bool) -> 
     {
         return write!(f, "{} {min} to {max}", Escaped(&name.to_str()));
     }
-    let fields = RecordFields { data, except: &[], reveal };
+    let fields = RecordFields { data, omitted_fields: &[], reveal };
     write!(f, "{{{fields}}}")
 }
 

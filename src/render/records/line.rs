@@ -51,7 +51,7 @@ impl<P: Highlighter> Display for RecordLine<'_, '_, '_, P> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.context.content {
             RecordContent::Data(content) => self.write_data(f, content)?,
-            RecordContent::External(external) => self.write_external(f, external)?,
+            RecordContent::ExternalSchema(external) => self.write_external(f, external)?,
             RecordContent::Control(Ok(parsed)) => self.write_control(f, parsed)?,
             RecordContent::Control(Err(error)) => {
                 self.write_unreadable(f, format!("unreadable: {error}"), self.hides_control_bytes())?
@@ -102,20 +102,20 @@ impl<'l, P: Highlighter> RecordLine<'_, '_, 'l, P> {
             f.write_str(&type_name(self.context.batch.log().schemas(), frame))?;
         }
         let (frame, error) = match content {
-            Ok(_) | Err(ParseError::Leftover(..)) if hidden => return write!(f, "  {REDACTED}"),
+            Ok(_) | Err(ParseError::TrailingBytes(..)) if hidden => return write!(f, "  {REDACTED}"),
             Ok(parsed) => {
                 self.write_record(f, value, &parsed.record)?;
                 let decoded = (parsed.unknown_tags > 0).then(|| dynamic::decode(Schemas::builtin(), value).ok());
-                return decoded.flatten().map_or(Ok(()), |decoded| self.write_tags(f, &decoded, hides_bytes));
+                return decoded.flatten().map_or(Ok(()), |decoded| self.write_unknown_tags(f, &decoded, hides_bytes));
             }
-            Err(ParseError::Leftover(_, record, leftover)) => {
+            Err(ParseError::TrailingBytes(_, record, leftover)) => {
                 self.write_record(f, value, record)?;
                 return self.write_leftover(f, leftover, hides_bytes);
             }
             Err(ParseError::Frame(error)) => (None, format!("not a metadata record: {error}")),
             Err(ParseError::UnknownType(frame)) => (Some(frame), "unknown type".to_owned()),
             Err(ParseError::UnknownVersion(frame)) => (Some(frame), "unknown version".to_owned()),
-            Err(ParseError::Body(frame, error)) => {
+            Err(ParseError::MalformedBody(frame, error)) => {
                 (Some(frame), format!("unreadable at byte {} of its value: {error}", error.position))
             }
         };
@@ -139,15 +139,15 @@ impl<'l, P: Highlighter> RecordLine<'_, '_, 'l, P> {
         }
         let hides_bytes = self.hides_bytes(Some(decoded.frame.api_key));
         match external {
-            DecodedRecord::Assumed(_, _, frame) => {
+            DecodedRecord::AssumedCompatible(_, _, frame) => {
                 let text = format!("of unknown version {}, read as {}", frame.version, decoded.frame.version);
                 write!(f, "  {}", self.warning(text))?;
             }
             DecodedRecord::Incompatible(_, error) => write!(f, "  {}", self.error(format!("not applied: {error}")))?,
-            DecodedRecord::Leftover(_) => self.write_leftover(f, decoded.leftover, hides_bytes)?,
+            DecodedRecord::TrailingBytes(_) => self.write_leftover(f, decoded.leftover, hides_bytes)?,
             _ => {}
         }
-        self.write_tags(f, decoded, hides_bytes)
+        self.write_unknown_tags(f, decoded, hides_bytes)
     }
 
     /// Writes the subject's name. The record type already implies its kind.
@@ -227,7 +227,7 @@ impl<'l, P: Highlighter> RecordLine<'_, '_, 'l, P> {
     }
 
     fn write_fields(&self, f: &mut fmt::Formatter<'_>, decoded: &DynamicRecord<'_>, except: &[&str]) -> fmt::Result {
-        let fields = RecordFields { data: &decoded.data, except, reveal: self.reveal }.to_string();
+        let fields = RecordFields { data: &decoded.data, omitted_fields: except, reveal: self.reveal }.to_string();
         if fields.is_empty() { Ok(()) } else { write!(f, "  {fields}") }
     }
 
@@ -235,7 +235,7 @@ impl<'l, P: Highlighter> RecordLine<'_, '_, 'l, P> {
         write!(f, "  {} {}", self.error(format_args!("{} bytes left over:", bytes.len())), hex(bytes, hidden))
     }
 
-    fn write_tags(&self, f: &mut fmt::Formatter<'_>, decoded: &DynamicRecord<'_>, hidden: bool) -> fmt::Result {
+    fn write_unknown_tags(&self, f: &mut fmt::Formatter<'_>, decoded: &DynamicRecord<'_>, hidden: bool) -> fmt::Result {
         let mut result = Ok(());
         super::unknown_tags::for_each_unknown_tag(&decoded.data, &mut |path, tag, bytes| {
             let location = if path.is_record() { String::new() } else { format!(" in {path}") };
@@ -271,7 +271,8 @@ impl<'l, P: Highlighter> RecordLine<'_, '_, 'l, P> {
                 let key = self.context.record.key().unwrap_or_default();
                 let value = self.context.record.value().unwrap_or_default();
                 if let Ok(Some(control)) = dynamic::decode_control(Schemas::builtin(), key, value) {
-                    let fields = RecordFields { data: &control.data, except: &["Version"], reveal: self.reveal };
+                    let fields =
+                        RecordFields { data: &control.data, omitted_fields: &["Version"], reveal: self.reveal };
                     write!(f, "{gap}{fields}")?;
                 }
             }

@@ -7,11 +7,11 @@ use crate::record::json::RedactFn;
 use crate::record::schema::Schemas;
 use crate::record::{Frame, control_type};
 
-pub(crate) use secrets::{REDACTED, field_value, hides_field};
+pub(crate) use secrets::{REDACTED, field_value, should_redact_field};
 
 /// The redaction callback for a built-in record type, or `None` if nothing needs redacting.
 pub(crate) fn redactor(reveal: bool, api_key: i16) -> Option<RedactFn> {
-    (!reveal && secrets::carries_secrets(api_key)).then_some(hides_field)
+    (!reveal && secrets::carries_secrets(api_key)).then_some(should_redact_field)
 }
 
 /// Whether a user-supplied schema reuses a secret-carrying apiKey for a different record, so that no field rules apply.

@@ -31,7 +31,7 @@ fn directories() -> BTreeSet<PathBuf> {
 /// Collects the subject of every history event into `met`.
 fn collect_subjects(log: &Arc<Log>, selector: Selector, subjects: &mut HashMap<Id, Subject<'static>>) {
     let history = ObjectHistory::new(log, selector, HistoryBounds::default(), |event: &ObjectEvent<'_>| {
-        let Subject { kind, id, topic, .. } = &event.about;
+        let Subject { kind, id, topic, .. } = &event.subject;
         if let Some(id) = id {
             let topic = topic.map(|topic| Text::new(topic.to_str().into_owned().leak().as_bytes()));
             subjects.insert(id.clone(), Subject { kind: *kind, id: Some(id.clone()), topic, ..Subject::default() });
@@ -68,7 +68,7 @@ fn leaf_paths_select_their_objects() {
         let mut all = Vec::new();
         leaves(&Tree::new(&state, Secrets::Masked), &Node::Root, &mut all);
         let mut below: HashMap<_, Vec<_>> = HashMap::new();
-        for (id, parent, path) in all.into_iter().filter(|(id, ..)| id.kind().is_compared()) {
+        for (id, parent, path) in all.into_iter().filter(|(id, ..)| id.kind().appears_in_diffs()) {
             let Some(record) = Object::find(&state, id.clone()).and_then(|object| object.set_by()) else {
                 continue;
             };
@@ -96,6 +96,6 @@ fn leaf_paths_select_their_objects() {
             assert_eq!(is_found, Some(true), "{directory:?} {path}");
         }
     }
-    let all: HashSet<Kind> = Kind::ALL.iter().copied().filter(|kind| kind.is_compared()).collect();
+    let all: HashSet<Kind> = Kind::ALL.iter().copied().filter(|kind| kind.appears_in_diffs()).collect();
     assert_eq!(all.difference(&kinds).collect::<Vec<_>>(), [&Kind::Provenance]);
 }

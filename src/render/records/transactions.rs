@@ -31,7 +31,7 @@ named! {
 #[derive(Debug, Default)]
 pub(crate) struct Transactions {
     all: Vec<TransactionSpan>,
-    begins_open: bool,
+    has_carried_over: bool,
 }
 
 impl Transactions {
@@ -45,8 +45,8 @@ impl Transactions {
     }
 
     /// Whether the first transaction began before the scanned batches.
-    pub(crate) fn begins_open(&self) -> bool {
-        self.begins_open
+    pub(crate) fn has_carried_over(&self) -> bool {
+        self.has_carried_over
     }
 
     /// Finds the transactions in subsequent batches, carrying over one that is still open.
@@ -84,6 +84,6 @@ impl Transactions {
                 _ => {}
             }
         }
-        Self { all: spans, begins_open }
+        Self { all: spans, has_carried_over: begins_open }
     }
 }

@@ -55,5 +55,5 @@ fn visit_struct<'a>(path: &StructPath<'_>, data: &Struct<'a>, visit: &mut dyn Fn
             _ => {}
         }
     }
-    data.unknown_tags(&mut |tag, span| visit(path, tag, data.bytes(span)));
+    data.for_each_unknown_tag(&mut |tag, span| visit(path, tag, data.bytes(span)));
 }

@@ -10,7 +10,7 @@ use super::pages::summary::fact_rows;
 use super::{Page, Row, loss_rows, step_rows};
 use crate::base::ids::Offset;
 use crate::base::problem::Severity;
-use crate::base::text::{Clock, Thousands, Utc, capitalize, counted, escape, sentence};
+use crate::base::text::{ShortUtc, Thousands, Utc, capitalize, counted, escape, sentence};
 use crate::evidence::{IncompleteState, NodeRef};
 use crate::history::{ClusterEvent, ClusterEventKind, ClusterHistory, HistoryBounds};
 use crate::log::ServerProperties;
@@ -134,7 +134,7 @@ impl ClusterReport<'_> {
         let Assessment { cluster, diagnosis, .. } = self.assessment;
         let (state, doubts) = (cluster.best_node().state(), self.doubts(report));
         let (end, derived) = (state.image().provenance(), || DerivedState::with_files(state, &self.server_properties));
-        let objects = |kind| object_table(derived().with_history(), kind);
+        let objects = |kind| object_table(derived().with_full_replay(), kind);
         let timeline =
             |(nodes, history): &(Vec<NodeRef>, _)| Timeline::new(history, &cluster.nodes[nodes[0]].log, self.bounds);
         let timelines: Vec<_> = self.histories.iter().map(timeline).collect();
@@ -179,7 +179,7 @@ impl ClusterReport<'_> {
                 p.kicker { "Metadata report" }
                 h1 { (text(&self.title())) }
                 p.intro {
-                    @if end.time.0 > 0 { "State on " (Clock(end.time)) ", up to offset " (end.offset) ". " }
+                    @if end.time.0 > 0 { "State on " (ShortUtc(end.time)) ", up to offset " (end.offset) ". " }
                     "All times are UTC."
                 }
             }
@@ -208,7 +208,7 @@ impl ClusterReport<'_> {
     /// Says whose records follow, if the copies diverged.
     fn source(&self, nodes: &[NodeRef], from: Option<Offset>) -> Markup {
         html! { @if self.histories.len() > 1 { p.source {
-            "According to " (text(&self.assessment.cluster.names(nodes)))
+            "According to " (text(&self.assessment.cluster.node_names(nodes)))
             @if let Some(offset) = from { ", from offset " (offset) " on" }
         } } }
     }
@@ -222,7 +222,7 @@ impl ClusterReport<'_> {
             diagnosis.causes.iter().enumerate().partition(|(_, cause)| cause.needs_action());
         let card = |index: usize| {
             let mut lines = Page::default();
-            lines.cause_in_full(assessment, index);
+            lines.verbose_cause(assessment, index);
             page(&lines)
         };
         let notes = notes
@@ -246,15 +246,15 @@ impl ClusterReport<'_> {
     fn access_changes(&self, has_history: bool) -> Markup {
         let mut changes: BTreeMap<_, Vec<NodeRef>> = BTreeMap::new();
         for (nodes, history) in &self.histories {
-            for event in history.all_events().into_iter().filter(|event| is_access_change(event)) {
+            for event in history.unfolded_events().into_iter().filter(|event| is_access_change(event)) {
                 changes.entry((event.start, event.summary())).or_default().extend(nodes);
             }
         }
         let head = &["Time", "Offset", "Change", "Recorded on"][..if self.histories.len() > 1 { 4 } else { 3 }];
         let rows = changes.iter().map(|((point, summary), nodes)| {
             html! { tr {
-                td.time { (Clock(point.time)) } td.number { (point.offset) } td.what { (text(&capitalize(summary))) }
-                @if head.len() > 3 { td { (text(&self.assessment.cluster.names(nodes))) } }
+                td.time { (ShortUtc(point.time)) } td.number { (point.offset) } td.what { (text(&capitalize(summary))) }
+                @if head.len() > 3 { td { (text(&self.assessment.cluster.node_names(nodes))) } }
             } }
         });
         html! {
@@ -275,9 +275,10 @@ impl ClusterReport<'_> {
     /// What these files cannot show, a sentence each.
     fn limits(&self) -> Vec<String> {
         let Assessment { cluster, diagnosis, .. } = self.assessment;
-        let mut limits: Vec<String> = diagnosis.not_seen.iter().map(|what| format!("Not seen: {what}.")).collect();
+        let mut limits: Vec<String> = diagnosis.evidence_gaps.iter().map(|what| format!("Not seen: {what}.")).collect();
         for (nodes, history) in &self.histories {
-            let on = if self.histories.len() > 1 { format!("on {}, ", cluster.names(nodes)) } else { String::new() };
+            let on =
+                if self.histories.len() > 1 { format!("on {}, ", cluster.node_names(nodes)) } else { String::new() };
             if let Some((first, _)) = history.range.filter(|(first, _)| first.offset.0 > 0) {
                 let (time, offset) = (Utc(first.time), first.offset);
                 limits.push(sentence(&format!("{on}what happened before {time} (offset {offset}) is unknown")));
@@ -285,8 +286,10 @@ impl ClusterReport<'_> {
             limits.extend(
                 history.range.is_none().then(|| sentence(&format!("{on}the history is unknown: there is no log"))),
             );
-            let missing =
-                history.all_events().into_iter().filter(|event| matches!(event.kind, ClusterEventKind::Missing { .. }));
+            let missing = history
+                .unfolded_events()
+                .into_iter()
+                .filter(|event| matches!(event.kind, ClusterEventKind::MissingOffsets { .. }));
             limits.extend(missing.take(MAX_ROWS).map(|event| sentence(&format!("{on}{}", event.summary()))));
         }
         limits.push("Kafka records what changed and when, but not who asked for it.".to_owned());
@@ -304,7 +307,7 @@ fn describe_unknown_configs(derived: &DerivedState<'_>) -> Option<String> {
 }
 
 fn is_access_change(event: &ClusterEvent) -> bool {
-    event.update().is_some_and(|update| ACCESS_KINDS.iter().any(|(kind, _)| *kind == update.id.kind()))
+    event.object_update().is_some_and(|update| ACCESS_KINDS.iter().any(|(kind, _)| *kind == update.id.kind()))
 }
 
 /// The newest events, folded as in `history`. Changes of access have their own section.
@@ -315,7 +318,7 @@ fn events(history: &ClusterHistory, from: Option<Offset>) -> Markup {
     let events: Vec<_> = history.events.iter().filter(is_listed).collect();
     let rows = events[events.len().saturating_sub(MAX_ROWS)..].iter().map(|event| {
         html! { tr.(markup::severity_class(event.severity())) {
-            td.time { (Clock(event.start.time)) } td.number { (event.start.offset) }
+            td.time { (ShortUtc(event.start.time)) } td.number { (event.start.offset) }
             td.what { (text(&capitalize(&event.summary()))) }
         } }
     });

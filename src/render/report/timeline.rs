@@ -3,7 +3,7 @@
 use super::is_access_change;
 use super::markup::{MAX_ROWS, more_rows, table, text};
 use crate::base::ids::{Offset, Timestamp};
-use crate::base::text::{Clock, capitalize, counted, escape};
+use crate::base::text::{ShortUtc, capitalize, counted, escape};
 use crate::history::{BrokerPhase, ClusterHistory, HistoryBounds, Interval, IntervalKind};
 use crate::log::{Log, Moment};
 use maud::{Markup, html};
@@ -74,7 +74,7 @@ struct Bar<'a> {
 
 impl Span {
     fn length(&self) -> String {
-        let is_cut = self.interval.ongoing || self.interval.began_earlier;
+        let is_cut = self.interval.is_ongoing || self.interval.began_before_log;
         format!("{}{:#}", if is_cut { "≥ " } else { "" }, self.interval.duration())
     }
 }
@@ -123,7 +123,7 @@ impl Timeline {
                 level,
                 interval: interval.clone(),
                 title: interval.title(),
-                cause: cause.map(|event| event.headline()),
+                cause: cause.map(|event| event.title_without_duration()),
             };
             let spans = lanes.entry(lane).or_default();
             let is_same_outage = |last: &&mut Span| {
@@ -133,7 +133,7 @@ impl Timeline {
             };
             match spans.last_mut().filter(is_same_outage) {
                 Some(last) => {
-                    (last.interval.end, last.interval.ongoing) = (interval.end, interval.ongoing);
+                    (last.interval.end, last.interval.is_ongoing) = (interval.end, interval.is_ongoing);
                     if level > last.level
                         || matches!(last.interval.kind, IntervalKind::Broker { state: BrokerPhase::ShuttingDown, .. })
                     {
@@ -143,13 +143,13 @@ impl Timeline {
                 None => spans.push(span),
             }
         }
-        for event in history.all_events().into_iter().filter(|event| is_access_change(event)) {
+        for event in history.unfolded_events().into_iter().filter(|event| is_access_change(event)) {
             let interval = Interval {
                 kind: IntervalKind::Unknown,
                 start: event.start,
                 end: event.start,
-                began_earlier: false,
-                ongoing: false,
+                began_before_log: false,
+                is_ongoing: false,
             };
             lanes.entry(Lane::Access).or_default().push(Span {
                 level: Level::Change,
@@ -170,7 +170,7 @@ impl Timeline {
         let lane_height = if lanes.len() > 20 { 17 } else { 28 };
         let height = AXIS_HEIGHT + lane_height * lanes.len() as i64;
         let is_used = |level: &Level| lanes.iter().any(|(_, spans)| spans.iter().any(|span| span.level == *level));
-        let (from, to) = (Clock(Timestamp(self.from)), Clock(Timestamp(self.to)));
+        let (from, to) = (ShortUtc(Timestamp(self.from)), ShortUtc(Timestamp(self.to)));
         html! {
             h3 { "Timeline " span.intro { "from " (from) " to " (to) } }
             div.scroll { svg viewBox={ "0 0 " (WIDTH) " " (height) } role="img" aria-label="The outages of section 2" {
@@ -202,7 +202,7 @@ impl Timeline {
         let ticks = (self.from / step..=self.to / step).map(|index| index * step);
         let ticks: Vec<i64> = ticks.filter(|time| *time >= self.from && self.x(*time) < WIDTH - 24).collect();
         html! { @for (index, &time) in ticks.iter().enumerate() {
-            @let (x, text) = (self.x(time), Clock(Timestamp(time)).to_string());
+            @let (x, text) = (self.x(time), ShortUtc(Timestamp(time)).to_string());
             @let (day, clock) = text.split_once(' ').unwrap_or_default();
             line x1=(x) x2=(x) y1=(AXIS_HEIGHT - 5) y2=(height) {}
             @if index == 0 || time / DAY != ticks[index - 1] / DAY { text.tick x=(x.min(WIDTH - 36)) y="12" { (day) } }
@@ -261,7 +261,7 @@ impl Timeline {
                 @let (span, width) = (bar.longest, bar.to - bar.from);
                 rect.(span.level.style().0) x=(bar.from) y=(top + margin) width=(width) height=(height - 2 * margin) {
                     title {
-                        (Clock(span.interval.start.time)) " " (escape(&span.title))
+                        (ShortUtc(span.interval.start.time)) " " (escape(&span.title))
                         @if span.level != Level::Change { " (" (span.length()) ")" }
                     }
                 }
@@ -280,9 +280,9 @@ impl Timeline {
         outages.sort_by_key(|span| (span.interval.start.offset, span.cause.is_some()));
         let rows = outages.iter().map(|span| {
             html! { tr.(span.level.style().0) {
-                td.time { @if span.interval.began_earlier { "before " } (Clock(span.interval.start.time)) }
+                td.time { @if span.interval.began_before_log { "before " } (ShortUtc(span.interval.start.time)) }
                 td.number { (span.interval.start.offset) }
-                td.what { (text(&capitalize(&span.title))) @if span.interval.ongoing { ", until the log ends" } }
+                td.what { (text(&capitalize(&span.title))) @if span.interval.is_ongoing { ", until the log ends" } }
                 td.time { (span.length()) }
                 td { (text(span.cause.as_deref().unwrap_or_default())) }
             } }

@@ -1,7 +1,7 @@
 //! Indexes an archive's members when it is opened.
 
 use super::member::DeferredMember;
-use super::retain::{Chunk, RetainPolicy, TOPIC_DATA};
+use super::retain::{Chunk, RetainPolicy, TOPIC_DATA_REASON};
 use super::tar::{self, TarEntryKind, TarInput, TarReader};
 use super::{Archive, ArchiveDamage, FilePermissions, Member, MemberData, resolve_inside, zip};
 use crate::source::{Bytes, fill_until_error};
@@ -10,9 +10,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// The memory cost of a member, in the index and as a potential log file.
-const MEMBER_COST: u64 = 1200;
+const MEMBER_MEMORY_COST: u64 = 1200;
 /// The number of copies of its name: in the index, in listings and with the file.
-const NAME_COPIES: u64 = 4;
+const COPIES_PER_NAME: u64 = 4;
 /// Files up to this size are kept even for data topics, since one contains the topic id.
 const MAX_ALWAYS_RETAINED_SIZE: u64 = 4 << 10;
 
@@ -22,11 +22,11 @@ impl Archive {
         if !self.budget.try_take(member_cost(&name)) {
             let count = self.members.len();
             let message = format!("more than {count} members; the rest are ignored");
-            self.report(ArchiveDamage { position: 0, message });
+            self.report_damage(ArchiveDamage { position: 0, message });
             return false;
         }
-        let duplicates = self.members.get(&name).map_or(0, |earlier| earlier.duplicates.saturating_add(1));
-        self.members.insert(name, Member { size, data, permissions, duplicates });
+        let duplicates = self.members.get(&name).map_or(0, |earlier| earlier.duplicate_count.saturating_add(1));
+        self.members.insert(name, Member { size, data, permissions, duplicate_count: duplicates });
         true
     }
 
@@ -38,7 +38,7 @@ impl Archive {
         // The data partition directory currently being read.
         let mut data_partition: Option<PathBuf> = None;
         while let Some(entry) = tar.next(&mut |damage| damages.push(damage)) {
-            self.credit_stream(tar.position());
+            self.grow_budget_for_stream(tar.position());
             let dir = entry.name.parent().unwrap_or(Path::new(""));
             let data = match entry.kind {
                 TarEntryKind::Ignored => continue,
@@ -64,24 +64,26 @@ impl Archive {
                 TarEntryKind::File
                     if entry.size > MAX_ALWAYS_RETAINED_SIZE && data_partition.as_deref() == Some(dir) =>
                 {
-                    MemberData::Unreadable(TOPIC_DATA.into())
+                    MemberData::Unreadable(TOPIC_DATA_REASON.into())
                 }
-                TarEntryKind::File => match contents.filter(|_| entry.regions.is_none()) {
+                TarEntryKind::File => match contents.filter(|_| entry.sparse_regions.is_none()) {
                     Some(contents) => borrow_member(contents, &entry),
-                    None => match self.retain(&entry.name, entry.size, |consume| tar.read_content(&entry, consume)) {
-                        Ok(retained) if retained.policy == RetainPolicy::TopicData => {
-                            self.budget.add(retained.charged);
-                            self.drop_data_partition(dir);
-                            data_partition = Some(dir.to_owned());
-                            MemberData::Unreadable(TOPIC_DATA.into())
+                    None => {
+                        match self.buffer_member(&entry.name, entry.size, |consume| tar.read_content(&entry, consume)) {
+                            Ok(retained) if retained.policy == RetainPolicy::TopicData => {
+                                self.budget.add(retained.charged_bytes);
+                                self.drop_data_partition(dir);
+                                data_partition = Some(dir.to_owned());
+                                MemberData::Unreadable(TOPIC_DATA_REASON.into())
+                            }
+                            Ok(retained) if retained.policy == RetainPolicy::Discard => {
+                                self.budget.add(retained.charged_bytes);
+                                MemberData::Unreadable("it is ignored inside an archive; unpack it".into())
+                            }
+                            Ok(retained) => retained.into_data(),
+                            Err(reason) => MemberData::Unreadable(reason),
                         }
-                        Ok(retained) if retained.policy == RetainPolicy::Discard => {
-                            self.budget.add(retained.charged);
-                            MemberData::Unreadable("it is ignored inside an archive; unpack it".into())
-                        }
-                        Ok(retained) => retained.into_data(),
-                        Err(reason) => MemberData::Unreadable(reason),
-                    },
+                    }
                 },
             };
             let size = match &data {
@@ -100,7 +102,7 @@ impl Archive {
         // A broken stream repeats its error on every read.
         damages.dedup_by(|a, b| a.message == b.message);
         for damage in damages {
-            self.report(damage);
+            self.report_damage(damage);
         }
         self.resolve_links(links);
     }
@@ -114,7 +116,7 @@ impl Archive {
     /// Frees the files that were kept before the directory turned out to be a data partition.
     fn drop_data_partition(&mut self, dir: &Path) {
         for (_, member) in self.members_in(dir).filter(|(_, member)| member.size > MAX_ALWAYS_RETAINED_SIZE) {
-            member.data = MemberData::Unreadable(TOPIC_DATA.into());
+            member.data = MemberData::Unreadable(TOPIC_DATA_REASON.into());
         }
     }
 
@@ -170,7 +172,7 @@ impl Archive {
     /// Reads a single file, stopping early if it is not metadata.
     pub(super) fn index_single_file(&mut self, name: &Path, mut stream: impl TarInput) {
         let mut damage = None;
-        let retained = self.retain(name, u64::MAX, |consume| {
+        let retained = self.buffer_member(name, u64::MAX, |consume| {
             let mut buffer = vec![0; tar::CHUNK_SIZE];
             let mut position = 0u64;
             loop {
@@ -185,7 +187,7 @@ impl Archive {
             }
         });
         if let Some(damage) = damage {
-            self.report(damage);
+            self.report_damage(damage);
         }
         let (size, data) = match retained {
             Ok(retained) => (retained.bytes.len() as u64, retained.into_data()),
@@ -202,7 +204,7 @@ impl Archive {
             };
             let (size, data) = match entry.data {
                 Ok(stored) => {
-                    let size = if stored.is_stored() { stored.range.len() as u64 } else { entry.size };
+                    let size = if stored.is_uncompressed() { stored.range.len() as u64 } else { entry.size };
                     (size, MemberData::Deferred(Arc::new(DeferredMember::new(Arc::clone(contents), stored, size))))
                 }
                 Err(reason) => (entry.size, MemberData::Unreadable(reason.into())),
@@ -210,7 +212,7 @@ impl Archive {
             self.add_member(name, size, data, None)
         });
         for damage in damages {
-            self.report(damage);
+            self.report_damage(damage);
         }
     }
 }
@@ -225,5 +227,5 @@ fn borrow_member(contents: &Arc<Bytes>, entry: &tar::TarEntry) -> MemberData {
 /// The memory cost of a member with this name.
 fn member_cost(name: &Path) -> u64 {
     let length = name.as_os_str().len() as u64;
-    MEMBER_COST.saturating_add(length.saturating_mul(NAME_COPIES))
+    MEMBER_MEMORY_COST.saturating_add(length.saturating_mul(COPIES_PER_NAME))
 }

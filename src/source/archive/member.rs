@@ -1,6 +1,6 @@
 //! Access to member contents, decompressing on demand.
 
-use super::{Archive, MemberData, OVER_LIMIT, zip};
+use super::{Archive, MemberData, OVER_LIMIT_REASON, zip};
 use crate::source::{Bytes, MemoryBudget};
 use std::io;
 use std::path::Path;
@@ -37,14 +37,14 @@ impl DeferredMember {
     }
 
     /// Whether the member is stored uncompressed.
-    pub(super) fn is_stored(&self) -> bool {
-        self.stored.is_stored()
+    pub(super) fn is_uncompressed(&self) -> bool {
+        self.stored.is_uncompressed()
     }
 
     fn decompress_all(&self, budget: &MemoryBudget) -> MemberContent {
         let decompressed = self.decompressed.get_or_init(|| {
             if !budget.try_take(self.size) {
-                return Err(OVER_LIMIT.into());
+                return Err(OVER_LIMIT_REASON.into());
             }
             let (bytes, damage) = self.stored.decompress(&self.container, self.size, self.size);
             budget.add(self.size.saturating_sub(bytes.len() as u64));
@@ -65,7 +65,7 @@ impl Archive {
             MemberData::Plain(bytes, range, damage) => {
                 Ok((Bytes::Slice(Arc::clone(bytes), range.clone()), damage.clone()))
             }
-            MemberData::Deferred(deferred) if deferred.is_stored() => {
+            MemberData::Deferred(deferred) if deferred.is_uncompressed() => {
                 let bytes = Bytes::Slice(Arc::clone(&deferred.container), deferred.stored.range.clone());
                 let damage = match limit {
                     None => deferred.stored.check_crc(&bytes).map(Into::into),
@@ -74,7 +74,7 @@ impl Archive {
                 Ok((bytes, damage))
             }
             MemberData::Deferred(deferred) => match limit.filter(|limit| *limit < member.size) {
-                Some(limit) if !self.probe_budget.try_take(limit) => Err(OVER_LIMIT.into()),
+                Some(limit) if !self.probe_budget.try_take(limit) => Err(OVER_LIMIT_REASON.into()),
                 Some(limit) => {
                     let (bytes, _) = deferred.stored.decompress(&deferred.container, member.size, limit);
                     Ok((Bytes::Owned(bytes.into()), None))

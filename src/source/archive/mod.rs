@@ -21,7 +21,7 @@ use crate::base::ids::Position;
 use crate::base::problem::{Code, Defect, Defects, Severity};
 use compressed::{Compression, Decompressor};
 use member::DeferredMember;
-pub(crate) use retain::{RetainPolicy, TOPIC_DATA};
+pub(crate) use retain::{RetainPolicy, TOPIC_DATA_REASON};
 use std::collections::BTreeMap;
 use std::io::{self, BufRead, Read as _};
 use std::ops::{Bound, Range};
@@ -70,7 +70,7 @@ pub(crate) struct ArchiveOptions {
     /// Whether a large archive is mapped instead of read.
     pub(crate) mmap: bool,
     /// The decompression budget in bytes for its first 1 MiB.
-    pub(crate) budget: u64,
+    pub(crate) decompression_budget: u64,
     /// Decides from its path and first bytes whether to keep a streamed member.
     pub(crate) classifier: fn(&Path, &[u8]) -> RetainPolicy,
 }
@@ -98,7 +98,7 @@ struct Member {
     data: MemberData,
     permissions: Option<FilePermissions>,
     /// The number of earlier members with the same name.
-    duplicates: u64,
+    duplicate_count: u64,
 }
 
 #[derive(Clone, Debug)]
@@ -119,7 +119,7 @@ enum ArchiveFormat {
     Compressed(Compression),
     Zip,
     /// A single piped file rather than an archive.
-    File,
+    PipedFile,
 }
 
 impl ArchiveFormat {
@@ -156,7 +156,11 @@ pub(super) fn is_archive(path: &Path) -> bool {
 }
 
 impl Archive {
-    fn new(path: &Path, format: ArchiveFormat, ArchiveOptions { budget, classifier, .. }: ArchiveOptions) -> Self {
+    fn new(
+        path: &Path,
+        format: ArchiveFormat,
+        ArchiveOptions { decompression_budget: budget, classifier, .. }: ArchiveOptions,
+    ) -> Self {
         Self {
             path: path.into(),
             format,
@@ -177,7 +181,7 @@ impl Archive {
         let bytes: &[u8] = &contents;
         let format = ArchiveFormat::detect(bytes).ok_or_else(|| io::Error::other("not an archive"))?;
         let mut archive = Self::new(path, format, options);
-        archive.credit_bundle(bytes);
+        archive.grow_budget_for_bundle(bytes);
         archive.grow_budgets(bytes.len() as u64);
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let name = name.strip_suffix(".gz").or(name.strip_suffix(".zst")).unwrap_or("content");
@@ -204,26 +208,26 @@ impl Archive {
         // An empty tar is all zeros.
         let is_empty_tar = head.len() >= 1024 && head.iter().all(|b| *b == 0);
         let format = if is_empty_tar { Some(ArchiveFormat::Tar) } else { ArchiveFormat::detect(head) };
-        let format = format.filter(|format| *format != ArchiveFormat::Zip).unwrap_or(ArchiveFormat::File);
+        let format = format.filter(|format| *format != ArchiveFormat::Zip).unwrap_or(ArchiveFormat::PipedFile);
         let mut archive = Self::new(path, format, options);
-        archive.credit_bundle(head);
+        archive.grow_budget_for_bundle(head);
         archive.index_stream(piped, Path::new(""), MAX_PIPED_TAR_BYTES);
         Ok(archive)
     }
 
     /// Reads the input once, copying the relevant members. A single file gets `name`.
     fn index_stream(&mut self, input: impl BufRead, name: &Path, max_bytes: u64) {
-        use ArchiveFormat::{Compressed, CompressedTar, File, Tar, Zip};
+        use ArchiveFormat::{Compressed, CompressedTar, PipedFile, Tar, Zip};
         match self.format {
             Tar => self.index_tar(TarReader::new(CountingReader::new(input), max_bytes), None),
             CompressedTar(codec) => self.index_tar(TarReader::new(Decompressor::new(codec, input), max_bytes), None),
             Compressed(codec) => self.index_single_file(name, Decompressor::new(codec, input)),
-            Zip | File => self.index_single_file(name, CountingReader::new(input)),
+            Zip | PipedFile => self.index_single_file(name, CountingReader::new(input)),
         }
     }
 
     /// A bundle has no topic data to earn budget with, so its first 1 MiB counts like any other.
-    fn credit_bundle(&mut self, head: &[u8]) {
+    fn grow_budget_for_bundle(&mut self, head: &[u8]) {
         const GZIP_HEADER_BYTES: usize = 10;
         if head.get(GZIP_HEADER_BYTES..).is_some_and(|rest| rest.starts_with(BUNDLE_COMMENT)) {
             (self.is_bundle, self.credited_bytes) = (true, 0);
@@ -239,7 +243,7 @@ impl Archive {
     }
 
     /// Like [`Self::grow_budgets`] for a stream, of which only the first 64 MiB count. That caps the budget at 8 GiB.
-    fn credit_stream(&mut self, read: u64) {
+    fn grow_budget_for_stream(&mut self, read: u64) {
         self.grow_budgets(read.min(64 << 20));
     }
 
@@ -255,13 +259,13 @@ impl Archive {
             ArchiveFormat::CompressedTar(_) => "a compressed tar archive",
             ArchiveFormat::Compressed(_) => "a compressed file",
             ArchiveFormat::Zip => "a zip archive",
-            ArchiveFormat::File => "a stream",
+            ArchiveFormat::PipedFile => "a stream",
         }
     }
 
     /// Whether this is a single piped file rather than an archive.
-    pub(crate) fn is_single_stream(&self) -> bool {
-        self.format == ArchiveFormat::File
+    pub(crate) fn is_piped_file(&self) -> bool {
+        self.format == ArchiveFormat::PipedFile
     }
 
     /// The memory budget for everything derived from its contents.
@@ -274,7 +278,7 @@ impl Archive {
         self.members.keys().map(|name| self.path.join(name))
     }
 
-    fn report(&mut self, damage: ArchiveDamage) {
+    fn report_damage(&mut self, damage: ArchiveDamage) {
         let location = Location::file(Arc::clone(&self.path)).with_position(Position(damage.position));
         let message = format!("the archive is damaged: {}", damage.message);
         self.defects.push(Defect::new(Code::BadArchive, location, message));
@@ -302,7 +306,7 @@ impl Archive {
             MemberData::Plain(..) => {
                 matches!(self.format, ArchiveFormat::CompressedTar(_) | ArchiveFormat::Compressed(_))
             }
-            MemberData::Deferred(deferred) => !deferred.is_stored(),
+            MemberData::Deferred(deferred) => !deferred.is_uncompressed(),
             MemberData::Unreadable(_) => false,
         })
     }
@@ -360,8 +364,8 @@ impl Archive {
         let mut defects = self.defects.clone();
         let relative = path.strip_prefix(&self.path).unwrap_or(path);
         for (name, member) in self.descendants(relative, relative) {
-            if member.duplicates > 0 {
-                let count = member.duplicates.saturating_add(1);
+            if member.duplicate_count > 0 {
+                let count = member.duplicate_count.saturating_add(1);
                 let message = format!("the archive has {count} members of this name; the last is read");
                 let location = Location::file(self.path.join(name));
                 let defect = Defect::new(Code::BadArchive, location, message);
@@ -373,7 +377,8 @@ impl Archive {
 }
 
 /// Why a member that exceeds the memory budget cannot be read.
-pub(crate) const OVER_LIMIT: &str = "it exceeds the decompression limit; unpack the archive and open the directory";
+pub(crate) const OVER_LIMIT_REASON: &str =
+    "it exceeds the decompression limit; unpack the archive and open the directory";
 
 /// Resolves `path` against `dir` without escaping the archive. Returns `None` for the root.
 fn resolve_inside(dir: &Path, path: &Path) -> Option<PathBuf> {

@@ -1,6 +1,6 @@
 //! Decides which streamed files to keep in memory: anything relevant to metadata, and no topic data.
 
-use super::{Archive, MemberData, OVER_LIMIT};
+use super::{Archive, MemberData, OVER_LIMIT_REASON};
 use crate::source::growing::GrowingBuffer;
 use crate::source::{Bytes, MAX_SEGMENT_SIZE};
 use std::path::Path;
@@ -19,7 +19,7 @@ pub(crate) enum RetainPolicy {
 }
 
 /// Why the data of a topic cannot be read.
-pub(crate) const TOPIC_DATA: &str = "it holds a topic's data";
+pub(crate) const TOPIC_DATA_REASON: &str = "it holds a topic's data";
 
 /// A part of a file.
 pub(super) struct Chunk<'a> {
@@ -38,7 +38,7 @@ pub(super) struct RetainedFile {
     pub(super) bytes: Bytes,
     pub(super) policy: RetainPolicy,
     /// Bytes taken from the budget, to be given back if the file is discarded.
-    pub(super) charged: u64,
+    pub(super) charged_bytes: u64,
     damage: Option<Arc<str>>,
 }
 
@@ -53,7 +53,7 @@ impl RetainedFile {
 impl Archive {
     /// Buffers a file of at most `size` bytes, stopping if it is not worth keeping. `read` supplies the chunks and
     /// returns a description of any damage.
-    pub(super) fn retain(
+    pub(super) fn buffer_member(
         &mut self,
         name: &Path,
         size: u64,
@@ -70,12 +70,12 @@ impl Archive {
         let (mut policy, mut next_check) = (RetainPolicy::Undecided, FIRST_CLASSIFY_BYTES);
         let (mut rejection, mut charged) = (None, 0u64);
         let damage = read(&mut |chunk| {
-            self.credit_stream(chunk.archive_position);
+            self.grow_budget_for_stream(chunk.archive_position);
             // The mapping is zero-filled, and untouched pages use no memory.
             let is_blank = chunk.bytes.iter().all(|b| *b == 0);
             let cost = if is_blank { 0 } else { chunk.bytes.len() as u64 };
             if !self.budget.try_take(cost) {
-                rejection = Some(OVER_LIMIT);
+                rejection = Some(OVER_LIMIT_REASON);
                 return false;
             }
             charged = charged.saturating_add(cost);
@@ -111,6 +111,6 @@ impl Archive {
         }
         let bytes =
             if content.len() <= MAX_HEAP_COPY_BYTES { Bytes::Owned(content.into()) } else { Bytes::Growing(buffer) };
-        Ok(RetainedFile { bytes, policy, charged, damage: damage.map(Into::into) })
+        Ok(RetainedFile { bytes, policy, charged_bytes: charged, damage: damage.map(Into::into) })
     }
 }

@@ -61,7 +61,7 @@ pub(super) struct TarEntry {
     pub(super) size: u64,
     pub(super) permissions: Option<FilePermissions>,
     /// Offset and length of each stored region of a sparse file.
-    pub(super) regions: Option<Vec<(u64, u64)>>,
+    pub(super) sparse_regions: Option<Vec<(u64, u64)>>,
 }
 
 /// Reads members.
@@ -266,7 +266,7 @@ impl<S: TarInput> TarReader<S> {
             kind: TarEntryKind::File,
             size: stored,
             permissions: permissions(),
-            regions: None,
+            sparse_regions: None,
         };
         match header.entry_type() {
             EntryType::Symlink | EntryType::Link => {
@@ -406,7 +406,7 @@ impl<S: TarInput> TarReader<S> {
     pub(super) fn read_content(&mut self, entry: &TarEntry, consume: &mut ChunkConsumer<'_>) -> Option<String> {
         let single_region = [(0, entry.size)];
         let mut buffer = vec![0; CHUNK_SIZE.min(usize::try_from(entry.size).unwrap_or(CHUNK_SIZE))];
-        for &(offset, length) in entry.regions.as_deref().unwrap_or(&single_region) {
+        for &(offset, length) in entry.sparse_regions.as_deref().unwrap_or(&single_region) {
             let (mut position, end) = (offset, offset.saturating_add(length));
             while position < end {
                 let left = usize::try_from(end.saturating_sub(position)).unwrap_or(CHUNK_SIZE);
@@ -457,7 +457,7 @@ fn set_sparse_regions(entry: &mut TarEntry, size: Option<u64>, regions: Vec<(u64
     match (size, end) {
         (Some(size), Some(end)) if end <= size && sum == stored => {
             entry.size = size;
-            entry.regions = Some(regions);
+            entry.sparse_regions = Some(regions);
         }
         _ => {
             let message = "a sparse file whose map does not match its content";

@@ -116,7 +116,7 @@ impl StoredData {
     }
 
     /// Whether the member is stored uncompressed.
-    pub(super) fn is_stored(&self) -> bool {
+    pub(super) fn is_uncompressed(&self) -> bool {
         !self.deflated
     }
 

@@ -30,9 +30,9 @@ const MIN_DETAIL_LINES: usize = 4;
 /// Views that are shown together.
 pub(crate) struct Screen {
     pub(crate) panels: Vec<Box<dyn View>>,
-    pub(crate) active: usize,
+    pub(crate) active_panel: usize,
     /// The most lines that details have had here. It never shrinks, so that the layout does not jump with each row.
-    detail_lines: usize,
+    max_detail_lines: usize,
 }
 
 /// A main screen and the stack of screens opened from it.
@@ -46,23 +46,23 @@ struct ScreenStack {
 
 impl ScreenStack {
     fn open(id: ViewId, ctx: &Context) -> Self {
-        let active = if id == ViewId::Overview { overview::FIRST_PANEL } else { 0 };
-        let screen = Screen { panels: (id.entry().open)(ctx), active, detail_lines: 0 };
-        Self { id, screens: vec![screen], fillers: id.open_fillers() }
+        let active = if id == ViewId::Overview { overview::INITIAL_FOCUS_PANEL } else { 0 };
+        let screen = Screen { panels: (id.entry().open)(ctx), active_panel: active, max_detail_lines: 0 };
+        Self { id, screens: vec![screen], fillers: id.open_filler_panels() }
     }
 }
 
 pub(crate) struct Browser {
     pub(crate) ctx: Context,
-    pub(crate) time: TimeTravel,
-    diagnosis: Option<Task<Health>>,
+    pub(crate) time_travel: TimeTravel,
+    diagnosis_task: Option<Task<Health>>,
     /// The diagnosis of the end of the log, kept while other moments are shown.
-    final_health: Option<(Offset, Arc<Health>)>,
-    history: Option<Task<EventLog>>,
+    end_of_log_health: Option<(Offset, Arc<Health>)>,
+    history_task: Option<Task<EventLog>>,
     /// Whether the log has grown since its history was read.
     history_is_stale: bool,
     /// Whether other moments reuse the diagnosis. Only for random keys, where audits would take most of the time.
-    pub(crate) keeps_diagnosis: bool,
+    pub(crate) reuses_diagnosis: bool,
     /// The stacks that were visited, the current one last. Never empty.
     stacks: Vec<ScreenStack>,
     /// Those left with Escape, kept so that they can be resumed.
@@ -75,7 +75,7 @@ pub(crate) struct Browser {
     /// The text above the panels.
     pub(crate) banner: Vec<Line<'static>>,
     /// The path that `cd` led to, unless that is the root.
-    pub(crate) directory: Option<String>,
+    pub(crate) cd_path: Option<String>,
     /// Another copy that the user asked for; the model reads it.
     pub(crate) requested_copy: Option<PathBuf>,
 }
@@ -86,18 +86,18 @@ impl Browser {
             stacks: vec![ScreenStack::open(ViewId::Overview, &ctx)],
             closed_stacks: Vec::new(),
             ctx,
-            time,
-            diagnosis: None,
-            final_health: None,
-            history: None,
+            time_travel: time,
+            diagnosis_task: None,
+            end_of_log_health: None,
+            history_task: None,
             history_is_stale: false,
-            keeps_diagnosis: false,
+            reuses_diagnosis: false,
             detail: None,
             section: Section::Summary,
             details_open: false,
             focus: Focus::View,
             banner: Vec::new(),
-            directory: None,
+            cd_path: None,
             requested_copy: None,
         };
         browser.start_diagnosis();
@@ -107,40 +107,41 @@ impl Browser {
     /// Diagnoses the state, unless that is done.
     fn start_diagnosis(&mut self) {
         let check = |ctx: &Context, progress: &_| Health::check(&ctx.state, ctx.moment.is_end, &ctx.input, progress);
-        self.diagnosis = if self.ctx.health.is_none() { self.ctx.spawn(check) } else { None };
+        self.diagnosis_task = if self.ctx.health.is_none() { self.ctx.spawn(check) } else { None };
     }
 
-    pub(crate) fn is_checking(&self) -> bool {
-        self.diagnosis.is_some()
+    pub(crate) fn is_diagnosing(&self) -> bool {
+        self.diagnosis_task.is_some()
     }
 
     /// How far the history has been read, in percent.
     pub(crate) fn history_progress(&self) -> Option<usize> {
-        self.history.as_ref().map(Task::percent)
+        self.history_task.as_ref().map(Task::percent)
     }
 
     /// Whether anything on the screen waits for a background task.
     pub(crate) fn is_busy(&self) -> bool {
         self.screen().panels.iter().chain(self.fillers()).any(|view| view.progress().is_some())
-            || self.time.progress().is_some()
+            || self.time_travel.progress().is_some()
             || self.detail.as_ref().is_some_and(DetailPane::is_busy)
-            || self.is_checking()
-            || self.history.is_some()
+            || self.is_diagnosing()
+            || self.history_task.is_some()
     }
 
     /// Switches to another state, keeping the position in each view.
     pub(crate) fn set_context(&mut self, mut ctx: Context) {
         if self.ctx.moment.is_end {
-            self.final_health = self.ctx.health.clone().map(|health| (self.ctx.moment.offset, health));
+            self.end_of_log_health = self.ctx.health.clone().map(|health| (self.ctx.moment.offset, health));
         }
         if !Arc::ptr_eq(&ctx.input, &self.ctx.input) || ctx.secrets != self.ctx.secrets {
-            (self.history, self.final_health) = (None, None);
+            (self.history_task, self.end_of_log_health) = (None, None);
         }
-        let is_current = |(offset, _): &(Offset, _)| *offset == ctx.moment.offset && self.time.following.is_none();
-        let cached = self.final_health.clone().filter(is_current);
-        let reused = self.ctx.health.clone().filter(|_| self.keeps_diagnosis);
+        let is_current =
+            |(offset, _): &(Offset, _)| *offset == ctx.moment.offset && self.time_travel.following.is_none();
+        let cached = self.end_of_log_health.clone().filter(is_current);
+        let reused = self.ctx.health.clone().filter(|_| self.reuses_diagnosis);
         ctx.health = ctx.health.or(cached.map(|(_, health)| health)).or(reused);
-        self.history_is_stale |= self.time.following.is_some();
+        self.history_is_stale |= self.time_travel.following.is_some();
         self.ctx = ctx;
         self.detail = None;
         self.start_diagnosis();
@@ -155,7 +156,7 @@ impl Browser {
     }
 
     pub(crate) fn travel(&mut self, to: Destination) {
-        self.time.travel_to(to, &self.ctx.executor);
+        self.time_travel.travel_to(to, &self.ctx.executor);
     }
 
     fn travel_and_show(&mut self, to: Destination) {
@@ -165,9 +166,9 @@ impl Browser {
 
     /// Shows the target of a move in time once it is loaded. Returns a status message.
     pub(crate) fn poll_time_travel(&mut self) -> Option<String> {
-        match self.time.poll(&self.ctx.executor)? {
-            StateUpdate::Idle(state, _) => {
-                (self.ctx.state, self.ctx.moment) = (state, self.time.moment.clone());
+        match self.time_travel.poll(&self.ctx.executor)? {
+            StateUpdate::NoOpsOnly(state, _) => {
+                (self.ctx.state, self.ctx.moment) = (state, self.time_travel.moment.clone());
                 None
             }
             StateUpdate::Changed(loaded, _) => {
@@ -184,8 +185,8 @@ impl Browser {
 
     /// Toggles the mark. Returns a status message.
     pub(crate) fn toggle_mark(&mut self) -> &'static str {
-        let moment = self.time.moment.clone();
-        self.time.is_shown = true;
+        let moment = self.time_travel.moment.clone();
+        self.time_travel.shows_time_bar = true;
         let was_marked = self.ctx.mark.take().is_some_and(|mark| mark.moment.offset == moment.offset);
         self.ctx.mark = (!was_marked).then(|| Mark { state: self.ctx.state.clone(), moment });
         self.reload_views();
@@ -222,25 +223,25 @@ impl Browser {
     }
 
     /// The active view.
-    pub(crate) fn view(&self) -> &dyn View {
-        self.screen().panels[self.screen().active].as_ref()
+    pub(crate) fn active_view(&self) -> &dyn View {
+        self.screen().panels[self.screen().active_panel].as_ref()
     }
 
-    pub(crate) fn view_mut(&mut self) -> (&mut dyn View, &Context) {
+    pub(crate) fn active_view_mut(&mut self) -> (&mut dyn View, &Context) {
         let (screen, ctx) = self.screen_mut();
-        (screen.panels[screen.active].as_mut(), ctx)
+        (screen.panels[screen.active_panel].as_mut(), ctx)
     }
 
     /// The main screen of the current stack.
-    pub(crate) fn current(&self) -> ViewId {
+    pub(crate) fn current_view_id(&self) -> ViewId {
         self.stack().id
     }
 
     /// The titles of the views that led to the active one, and its own.
     pub(crate) fn breadcrumbs(&self) -> String {
         let mut titles: Vec<_> =
-            self.stack().screens.iter().map(|screen| screen.panels[screen.active].title()).collect();
-        if self.current() == ViewId::Overview {
+            self.stack().screens.iter().map(|screen| screen.panels[screen.active_panel].title()).collect();
+        if self.current_view_id() == ViewId::Overview {
             "Overview".clone_into(&mut titles[0]);
         }
         titles.join(" › ")
@@ -248,7 +249,7 @@ impl Browser {
 
     /// Whether the main screen of `id` is shown.
     fn shows_main_screen(&self, id: ViewId) -> bool {
-        self.current() == id && self.stack().screens.len() == 1
+        self.current_view_id() == id && self.stack().screens.len() == 1
     }
 
     /// Switches to a main screen.
@@ -265,29 +266,30 @@ impl Browser {
     /// Handles the number of a tab: the first press shows it, the next ones go through its panels.
     pub(crate) fn select_tab(&mut self, id: ViewId) {
         if self.shows_main_screen(id) && self.focus == Focus::View {
-            self.activate_next(true);
+            self.activate_next_panel(true);
         }
         self.show(id);
     }
 
     /// Activates the next or previous panel. The overview hides its empty ones.
-    fn activate_next(&mut self, forward: bool) {
+    fn activate_next_panel(&mut self, forward: bool) {
         let skips_empty = self.shows_main_screen(ViewId::Overview);
         let (screen, _) = self.screen_mut();
         let count = screen.panels.len();
-        let mut others = (1..count).map(|step| (screen.active + if forward { step } else { count - step }) % count);
-        screen.active =
-            others.find(|index| !skips_empty || screen.panels[*index].height() > 0).unwrap_or(screen.active);
+        let mut others =
+            (1..count).map(|step| (screen.active_panel + if forward { step } else { count - step }) % count);
+        screen.active_panel =
+            others.find(|index| !skips_empty || screen.panels[*index].height() > 0).unwrap_or(screen.active_panel);
     }
 
     /// Moves the focus through the panels and then, except on the overview, to the details.
     pub(crate) fn cycle_focus(&mut self, forward: bool) {
-        let is_last = self.screen().active + 1 == self.screen().panels.len();
+        let is_last = self.screen().active_panel + 1 == self.screen().panels.len();
         let stops_at_details = is_last && self.detail.is_some() && !self.shows_main_screen(ViewId::Overview);
         match (self.focus, forward) {
             (Focus::Detail, false) => {}
             (Focus::View, true) if stops_at_details => return self.focus = Focus::Detail,
-            _ => self.activate_next(forward),
+            _ => self.activate_next_panel(forward),
         }
         self.close_details();
     }
@@ -295,7 +297,7 @@ impl Browser {
     /// Opens a view on top of the current screen.
     pub(crate) fn push(&mut self, view: Box<dyn View>) {
         self.close_details();
-        self.stack_mut().0.screens.push(Screen { panels: vec![view], active: 0, detail_lines: 0 });
+        self.stack_mut().0.screens.push(Screen { panels: vec![view], active_panel: 0, max_detail_lines: 0 });
     }
 
     /// Does what a view asked for. Returns a status message.
@@ -313,26 +315,26 @@ impl Browser {
             Target::Details => (self.details_open, self.focus) = (true, Focus::Detail),
             Target::View(id) => self.show(id),
             Target::Node(node) => self.open_node(node),
-            Target::InTree(node) => self.reveal(ViewId::Tree, &Target::Node(node)),
+            Target::NodeInTree(node) => self.show_and_select(ViewId::Tree, &Target::Node(node)),
             Target::Path(path) => match self.resolve(&path) {
-                Some(node) => self.open_node(self.ctx.by_name(node)),
+                Some(node) => self.open_node(self.ctx.prefer_by_name_node(node)),
                 None => return Some("it does not exist at this point in time".to_owned()),
             },
             Target::Table { kind, title, condition } => self.push(TableView::open_where(kind, &title, condition)),
-            Target::Record(_) => self.reveal(ViewId::Records, &target),
+            Target::Record(_) => self.show_and_select(ViewId::Records, &target),
             Target::RecordAt(offset) => match record_at(self.ctx.state.image().log(), offset) {
                 Some(record) if is_at_offset(&self.ctx, record, offset) => return self.go(Target::Record(record)),
                 // It is in a segment that only an earlier state is built from.
                 _ => {
-                    self.travel(Destination::Typed(offset.to_string()));
+                    self.travel(Destination::UserInput(offset.to_string()));
                     self.show(ViewId::Records);
                 }
             },
-            Target::Moment(offset) => self.travel_and_show(Destination::Offset(offset)),
-            Target::Time(time) => self.travel_and_show(Destination::Typed(Rfc3339(time).to_string())),
+            Target::OverviewAtOffset(offset) => self.travel_and_show(Destination::Offset(offset)),
+            Target::OverviewAtTime(time) => self.travel_and_show(Destination::UserInput(Rfc3339(time).to_string())),
             Target::Changes(from, to) => self.push(diff::open(diff::DiffSource::Offsets(from, to))),
-            Target::Event(_) => self.reveal(ViewId::Timeline, &target),
-            Target::Copy(path) => self.requested_copy = Some(path),
+            Target::TimelineEvent(_) => self.show_and_select(ViewId::Timeline, &target),
+            Target::NodeCopy(path) => self.requested_copy = Some(path),
         }
         None
     }
@@ -349,16 +351,16 @@ impl Browser {
             Node::Object(id) if matches!(id.kind(), Kind::Broker | Kind::Config | Kind::Acl | Kind::Quota) => {
                 TableView::open(id.kind())
             }
-            _ => return self.reveal(ViewId::Tree, &Target::Node(node)),
+            _ => return self.show_and_select(ViewId::Tree, &Target::Node(node)),
         };
         view.reveal(&Target::Node(node), &self.ctx);
         self.push(view);
     }
 
     /// Shows a main screen, and selects something in it.
-    fn reveal(&mut self, id: ViewId, target: &Target) {
+    fn show_and_select(&mut self, id: ViewId, target: &Target) {
         self.show(id);
-        let (view, ctx) = self.view_mut();
+        let (view, ctx) = self.active_view_mut();
         view.reveal(target, ctx);
     }
 
@@ -375,7 +377,7 @@ impl Browser {
 
     /// Whether `q` would close something instead of quitting.
     pub(crate) fn can_close(&self) -> bool {
-        self.focus == Focus::Detail || !self.current().has_tab() || self.stack().screens.len() > 1
+        self.focus == Focus::Detail || !self.current_view_id().has_tab() || self.stack().screens.len() > 1
     }
 
     /// Closes the details, or a screen that was opened from another one. Returns whether there was anything.
@@ -393,7 +395,7 @@ impl Browser {
 
     /// The node that the selection is or describes.
     pub(crate) fn selected_node(&self) -> Option<Node> {
-        match self.view().selected(&self.ctx)? {
+        match self.active_view().selected(&self.ctx)? {
             Selection::Node(node) => Some(node),
             Selection::Custom(details) => self.resolve(&details.path),
             Selection::Record(_) => None,
@@ -413,7 +415,7 @@ impl Browser {
     pub(crate) fn handle_on_selection(&mut self, command: Command) -> Option<String> {
         let section = match command {
             Command::ShowInTree => {
-                return self.go(self.selected_node().map_or(Target::View(ViewId::Tree), Target::InTree));
+                return self.go(self.selected_node().map_or(Target::View(ViewId::Tree), Target::NodeInTree));
             }
             Command::Configs => match self.selected_node().and_then(|node| effective_configs::open(&node, &self.ctx)) {
                 Some(view) => {
@@ -423,16 +425,16 @@ impl Browser {
                 None => return Some("select a broker or a topic first".to_owned()),
             },
             _ if self.detail.is_none() => return Some("nothing is selected".to_owned()),
-            Command::Record => {
+            Command::GoToRecord => {
                 let detail = self.detail.as_ref()?;
-                return match detail.set_at.map(Target::RecordAt).or(detail.record.map(Target::Record)) {
+                return match detail.set_at_offset.map(Target::RecordAt).or(detail.record.map(Target::Record)) {
                     Some(target) => self.go(target),
                     None => Some("it has no record: select something inside it".to_owned()),
                 };
             }
             Command::Bytes => Section::Bytes,
             Command::History => Section::History,
-            Command::ToggleAll => Section::AllFields,
+            Command::ToggleShowAll => Section::AllFields,
             _ => Section::Summary,
         };
         match (self.section == section && self.details_open, section) {
@@ -444,35 +446,35 @@ impl Browser {
     }
 
     /// What Enter does now.
-    pub(crate) fn open_label(&self) -> &'static str {
-        if self.focus == Focus::View { self.view().open_label() } else { "open" }
+    pub(crate) fn enter_key_label(&self) -> &'static str {
+        if self.focus == Focus::View { self.active_view().open_label() } else { "open" }
     }
 
     /// The commands available now, most useful first, except movement.
     pub(crate) fn commands(&self) -> Vec<Command> {
-        let (screen, view) = (self.screen(), self.view());
+        let (screen, view) = (self.screen(), self.active_view());
         let is_object = self.detail.as_ref().is_some_and(|detail| detail.record.is_some());
         let mut commands = vec![Command::Open];
         if self.focus == Focus::Detail {
             commands.push(Command::Back);
-            commands.extend(is_object.then_some(Command::ToggleAll));
+            commands.extend(is_object.then_some(Command::ToggleShowAll));
             commands.push(Command::CopyValue);
         } else {
-            commands.extend((screen.panels.len() > 1).then_some(Command::Focus(true)));
+            commands.extend((screen.panels.len() > 1).then_some(Command::CycleFocus(true)));
             commands.extend(view.filter().map(|_| Command::Filter));
             commands.extend(view.commands());
         }
-        commands.extend((!self.time.moment.is_end).then_some(Command::EndOfLog));
+        commands.extend((!self.time_travel.moment.is_end).then_some(Command::EndOfLog));
         if self.shows_main_screen(ViewId::Overview) {
-            commands.extend((self.ctx.input.copies.len() > 1).then_some(Command::NextCopy));
+            commands.extend((self.ctx.input.copies.len() > 1).then_some(Command::NextNodeCopy));
             commands.push(Command::LastHealthy);
         }
-        if self.time.is_shown {
-            commands.extend([false, true].map(|forward| Command::Step(Stride::Batch, forward)));
+        if self.time_travel.shows_time_bar {
+            commands.extend([false, true].map(|forward| Command::StepInTime(Stride::Batch, forward)));
             commands.extend([Command::Diff, Command::Mark]);
         }
         commands.extend((self.detail.is_some() && self.focus == Focus::View).then_some(Command::Details));
-        commands.extend([Command::History, Command::Record, Command::Bytes].into_iter().filter(|_| is_object));
+        commands.extend([Command::History, Command::GoToRecord, Command::Bytes].into_iter().filter(|_| is_object));
         commands
     }
 
@@ -482,22 +484,22 @@ impl Browser {
         match self.selected_node().filter(|_| self.shows_main_screen(ViewId::Tree)) {
             Some(node) if node.is_directory() => node,
             Some(node) => tree.parent(&node),
-            None => self.directory.as_ref().and_then(|path| tree.find(path).into_iter().next()).unwrap_or(Node::Root),
+            None => self.cd_path.as_ref().and_then(|path| tree.find(path).into_iter().next()).unwrap_or(Node::Root),
         }
     }
 
     pub(crate) fn layout(&self, size: (u16, u16)) -> Option<Layout> {
         let screen = self.screen();
         let mut request = LayoutRequest {
-            lines: screen.panels.iter().map(|view| view.height()).collect(),
+            panel_lines: screen.panels.iter().map(|view| view.height()).collect(),
             filler_lines: self.fillers().iter().map(|view| view.height()).collect(),
-            detail_lines: screen.detail_lines,
-            active: screen.active,
+            detail_lines: screen.max_detail_lines,
+            active_panel: screen.active_panel,
             is_dashboard: self.shows_main_screen(ViewId::Overview),
-            banner: self.banner.len(),
-            placement: screen.panels[0].placement(),
+            banner_lines: self.banner.len(),
+            detail_placement: screen.panels[0].placement(),
             details_open: self.details_open,
-            with_time: self.time.is_shown,
+            has_time_bar: self.time_travel.shows_time_bar,
         };
         let layout = Layout::new(size, &request)?;
         // The focus is never on a hidden pane.
@@ -506,13 +508,13 @@ impl Browser {
     }
 
     /// The command line that prints what is shown, quoted for a shell and safe for a terminal.
-    pub(crate) fn command_line(&self, flags: &[String]) -> String {
+    pub(crate) fn command_line(&self, cli_args: &[String]) -> String {
         let ctx = &self.ctx;
         let detail = self.detail.as_ref().filter(|_| self.focus == Focus::Detail);
         let mut arguments = match detail.and_then(|detail| detail.command_line(ctx)) {
             Some(arguments) => arguments,
             None if self.shows_main_screen(ViewId::Overview) => vec!["info".to_owned()],
-            None => self.view().command_line(ctx),
+            None => self.active_view().command_line(ctx),
         };
         let command = arguments.first().cloned().unwrap_or_default();
         // Of several copies, most commands read only the one that is open.
@@ -531,11 +533,11 @@ impl Browser {
         {
             arguments.extend(["--server-properties".to_owned(), file.path.to_string_lossy().into_owned()]);
         }
-        arguments.extend_from_slice(flags);
+        arguments.extend_from_slice(cli_args);
         arguments.extend((ctx.secrets == Secrets::Revealed).then(|| "--reveal".to_owned()));
         let mut line = arguments.iter().fold("kraftlens".to_owned(), |line, arg| line + " " + &shell_quote(arg));
         // There is no option for a text filter.
-        let filter = self.view().filter().filter(|filter| !filter.is_empty() && command == "records");
+        let filter = self.active_view().filter().filter(|filter| !filter.is_empty() && command == "records");
         if let Some(filter) = filter {
             let option = if filter.negated { "-viE" } else { "-iE" };
             line += &format!(" | grep {option} -e {}", shell_quote(filter.pattern()));
@@ -545,28 +547,28 @@ impl Browser {
 
     /// Collects background results, syncs the details with the selection, and fits the views to their panels.
     pub(crate) fn update(&mut self, size: (u16, u16)) {
-        if let Some(health) = take_result(&mut self.diagnosis) {
+        if let Some(health) = take_result(&mut self.diagnosis_task) {
             self.ctx.health = Some(Arc::new(health));
             self.ctx.revision += 1;
         }
         // The verdict comes first, and only the screens that show events pay for them.
         let has_fillers = self.layout(size).is_some_and(|layout| layout.fillers.iter().any(|area| !area.is_empty()));
-        let shows_events = self.current() == ViewId::Timeline
-            || self.ctx.health.is_some() && (self.current() == ViewId::Overview || has_fillers);
+        let shows_events = self.current_view_id() == ViewId::Timeline
+            || self.ctx.health.is_some() && (self.current_view_id() == ViewId::Overview || has_fillers);
         if shows_events
-            && self.history.is_none()
+            && self.history_task.is_none()
             && (std::mem::take(&mut self.history_is_stale) || self.ctx.events.is_none())
         {
-            self.history = self.ctx.spawn(|ctx, progress| {
-                ctx.with_history(progress, |_| EventLog::load(&ctx.state, ctx.secrets, progress))?
+            self.history_task = self.ctx.spawn(|ctx, progress| {
+                ctx.with_derived_state(progress, |_| EventLog::load(&ctx.state, ctx.secrets, progress))?
             });
         }
-        if let Some(events) = take_result(&mut self.history) {
+        if let Some(events) = take_result(&mut self.history_task) {
             self.ctx.events = Some(Arc::new(events));
             self.ctx.revision += 1;
         }
         let width = usize::from(size.0).saturating_sub(2);
-        let banner = overview::banner(self.current(), &self.ctx).lines(Some(width));
+        let banner = overview::banner(self.current_view_id(), &self.ctx).lines(Some(width));
         self.banner = banner.iter().flat_map(|line| wrap_line(line, width)).collect();
         // Rows and details that arrive change the layout.
         for _ in 0..4 {
@@ -582,12 +584,12 @@ impl Browser {
         let (views, ctx) = self.views_mut();
         let sizes = layout.into_iter().flat_map(Layout::areas).map(content_size).chain(std::iter::repeat((0, 0)));
         views.zip(sizes).for_each(|(view, size)| view.update(ctx, size));
-        let selected = self.view().selected(&self.ctx);
+        let selected = self.active_view().selected(&self.ctx);
         if selected.as_ref() != self.detail.as_ref().map(|detail| &detail.object) {
             self.detail = selected.map(|object| DetailPane::new(object, &self.ctx));
         }
         let Some(detail) = &mut self.detail else {
-            if self.view().has_rows() {
+            if self.active_view().has_rows() {
                 self.close_details();
             }
             return;
@@ -597,7 +599,7 @@ impl Browser {
         }
         let lines = if self.details_open { 0 } else { detail.scroll_extent().1 };
         let (screen, _) = self.screen_mut();
-        screen.detail_lines = screen.detail_lines.max(lines).max(MIN_DETAIL_LINES);
+        screen.max_detail_lines = screen.max_detail_lines.max(lines).max(MIN_DETAIL_LINES);
     }
 }
 

@@ -12,7 +12,7 @@ use crate::tui::views::{Target, View, ViewId, diff, paths};
 use std::path::PathBuf;
 
 /// The commands that take an argument.
-pub(crate) const COMMANDS: [&str; 8] = ["cat", "cd", "diff", "find", "history", "list", "ls", "open"];
+pub(crate) const COMMANDS_WITH_ARGUMENT: [&str; 8] = ["cat", "cd", "diff", "find", "history", "list", "ls", "open"];
 
 /// Where a line led.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,7 +47,7 @@ impl Browser {
             ("diff", path) => return self.open_view(diff::open(diff::DiffSource::Path(path.into()))),
             ("history", text) => {
                 self.show(ViewId::Timeline);
-                self.view_mut().0.set_filter(text);
+                self.active_view_mut().0.set_filter(text);
                 None
             }
             ("list", kind) => match Kind::from_name(kind) {
@@ -103,22 +103,22 @@ impl Browser {
             Err(reason) => return Outcome::Failed(escape(&reason).into_owned()),
         };
         let is_directory = node.is_directory();
-        self.go(Target::InTree(node));
+        self.go(Target::NodeInTree(node));
         if command == "cat" {
             self.go(Target::Details);
         } else if is_directory {
-            let (view, ctx) = self.view_mut();
-            view.handle(Command::Expand, ctx, 1);
+            let (view, ctx) = self.active_view_mut();
+            view.handle(Command::ExpandDirectory, ctx, 1);
         }
         if command == "cd" {
-            self.directory = Some(self.ctx.tree().path(&self.working_directory()));
+            self.cd_path = Some(self.ctx.tree().path(&self.working_directory()));
         }
         Outcome::Done(None)
     }
 
     fn travel_to(&mut self, moment: &str) -> Outcome {
         let is_healthy = moment == "last-healthy";
-        self.travel(if is_healthy { Destination::Healthy } else { Destination::Typed(moment.to_owned()) });
+        self.travel(if is_healthy { Destination::LastHealthy } else { Destination::UserInput(moment.to_owned()) });
         Outcome::Done(None)
     }
 
@@ -140,7 +140,7 @@ impl Browser {
             _ => {
                 let view = ViewId::from_name(line).map(|id| exact(id.entry().name.to_lowercase()));
                 view.or_else(|| tree_paths::complete(&tree, &base, line))
-                    .or_else(|| complete_keyword(COMMANDS.into_iter(), line))
+                    .or_else(|| complete_keyword(COMMANDS_WITH_ARGUMENT.into_iter(), line))
             }
         }
     }

@@ -55,8 +55,8 @@ pub(super) enum Effect {
     /// Give the terminal back until the process is continued.
     Suspend,
 
-    /// Put the last text of [`Model::copied`] on the clipboard.
-    Copy,
+    /// Put the last text of [`Model::copied_texts`] on the clipboard.
+    CopyToClipboard,
 }
 
 /// The focused pane.
@@ -123,7 +123,7 @@ pub(super) struct Model {
     /// What is found for a line at `:`.
     pub(super) search: PromptSearch,
     /// What was copied, escaped.
-    pub(super) copied: Vec<String>,
+    pub(super) copied_texts: Vec<String>,
     /// The input history of `:`, oldest first.
     pub(super) prompt_history: Vec<String>,
     /// Keys typed ahead while loading.
@@ -144,7 +144,7 @@ impl Model {
             settings,
             reloading: false,
             search: PromptSearch::default(),
-            copied: Vec::new(),
+            copied_texts: Vec::new(),
             prompt_history: Vec::new(),
             type_ahead: Vec::new(),
         }
@@ -152,21 +152,21 @@ impl Model {
 
     /// Handles a key, or queues it until the data is loaded.
     pub(super) fn press(&mut self, key: Key) -> Option<Effect> {
-        let command = self.command(key);
+        let command = self.command_for_key(key);
         let must_wait = match &self.mode {
             Mode::Help { .. } | Mode::Sort { .. } => false,
             _ if !self.type_ahead.is_empty() => true,
             Mode::Panes => {
                 let needs_moment = matches!(command, Some(Command::Mark | Command::Diff | Command::ShowCommandLine));
                 self.browser().is_none()
-                    || !self.has_rows() && command.is_some_and(needs_rows)
+                    || !self.has_loaded_rows() && command.is_some_and(needs_rows)
                     || self.is_traveling() && needs_moment
             }
             // Wait for the results of the full input, not of a prefix.
             Mode::Filter { .. } => {
                 use Command::{Accept, NextMatch, PreviousMatch};
                 let selects = matches!(command, Some(Accept | NextMatch | PreviousMatch));
-                selects && !self.has_rows()
+                selects && !self.has_loaded_rows()
             }
             // Enter and the arrows choose among the matches.
             Mode::Prompt { .. } => {
@@ -192,11 +192,11 @@ impl Model {
     }
 
     /// What a key means now.
-    pub(super) fn action(&self, key: Key) -> Option<Action> {
-        self.command(key).map(Action::Command)
+    pub(super) fn action_for_key(&self, key: Key) -> Option<Action> {
+        self.command_for_key(key).map(Action::Command)
     }
 
-    fn command(&self, key: Key) -> Option<Command> {
+    fn command_for_key(&self, key: Key) -> Option<Command> {
         let is_typing = matches!(self.mode, Mode::Filter { .. } | Mode::Prompt { .. });
         keys::command(is_typing, key)
     }
@@ -245,7 +245,7 @@ impl Model {
         };
         let effect = effect.or_else(|| self.load_requested_copy());
         self.refresh();
-        if self.type_ahead.is_empty() || !self.has_rows() || self.is_traveling() || self.search.is_busy() {
+        if self.type_ahead.is_empty() || !self.has_loaded_rows() || self.is_traveling() || self.search.is_busy() {
             return effect;
         }
         let type_ahead = std::mem::take(&mut self.type_ahead).into_iter();
@@ -253,14 +253,14 @@ impl Model {
     }
 
     fn is_traveling(&self) -> bool {
-        self.browser().is_some_and(|browser| browser.time.progress().is_some())
+        self.browser().is_some_and(|browser| browser.time_travel.progress().is_some())
     }
 
     /// Whether the pane with the focus has loaded its rows.
-    fn has_rows(&self) -> bool {
+    fn has_loaded_rows(&self) -> bool {
         self.browser().is_some_and(|browser| {
             let detail = browser.detail.as_ref().filter(|_| browser.focus == Focus::Detail);
-            detail.is_none_or(|detail| !detail.is_loading()) && browser.view().has_rows()
+            detail.is_none_or(|detail| !detail.is_loading()) && browser.active_view().has_rows()
         })
     }
 
@@ -276,7 +276,7 @@ impl Model {
             }
             browser.update(self.size);
         }
-        let last = help::last_top(self);
+        let last = help::max_scroll_top(self);
         match &mut self.mode {
             Mode::Help { top, .. } => *top = (*top).min(last),
             Mode::Sort { columns, list } => list.fit(columns.len(), usize::from(self.size.1) / 2),
@@ -309,8 +309,8 @@ impl Model {
         };
         // A mark survives a reload and a switch to another copy, so that D can compare them.
         ctx.mark = browser.ctx.mark.take().filter(|_| ctx.input.paths == browser.ctx.input.paths);
-        browser.time = time;
-        browser.time.is_shown |= ctx.mark.is_some();
+        browser.time_travel = time;
+        browser.time_travel.shows_time_bar |= ctx.mark.is_some();
         self.message = Some(format!("read {}", escape(&ctx.state.image().log().path().to_string_lossy())));
         browser.set_context(ctx);
         // The rows have changed, so the old selection is gone.
@@ -330,7 +330,7 @@ impl Model {
             },
             (Mode::Sort { list, .. }, Content::Ready(browser), _) => {
                 if command == Command::Open {
-                    browser.view_mut().0.sort(list.cursor());
+                    browser.active_view_mut().0.sort(list.cursor());
                 }
                 if !list.handle(command, 8) {
                     self.mode = Mode::Panes;
@@ -354,14 +354,14 @@ impl Model {
             Command::GoTo => self.open_prompt(),
             Command::Filter => {
                 browser.close_details();
-                let (view, _) = browser.view_mut();
+                let (view, _) = browser.active_view_mut();
                 view.begin_filter();
                 match view.filter() {
                     Some(filter) => self.mode = Mode::Filter { line: Input::new(filter.text().to_owned()) },
                     None => *message = Some("nothing to filter here; : finds any object".to_owned()),
                 }
             }
-            Command::Sort => match browser.view().columns() {
+            Command::Sort => match browser.active_view().columns() {
                 (columns, _) if columns.is_empty() => *message = Some("nothing to sort here".to_owned()),
                 (columns, current) => {
                     let mut list = ListCursor::default();
@@ -370,26 +370,26 @@ impl Model {
                     self.mode = Mode::Sort { columns, list };
                 }
             },
-            Command::Tab(index) => browser.select_tab(VIEWS[index].id),
-            Command::Focus(forward) => browser.cycle_focus(forward),
-            Command::Step(stride, forward) => browser.travel(Destination::Step(stride, forward)),
-            Command::LastHealthy => browser.travel(Destination::Healthy),
-            Command::EndOfLog => browser.travel(Destination::Typed("end".to_owned())),
-            Command::Follow => *message = Some(browser.time.toggle_follow(&browser.ctx.executor).to_owned()),
+            Command::SelectTab(index) => browser.select_tab(VIEWS[index].id),
+            Command::CycleFocus(forward) => browser.cycle_focus(forward),
+            Command::StepInTime(stride, forward) => browser.travel(Destination::Step(stride, forward)),
+            Command::LastHealthy => browser.travel(Destination::LastHealthy),
+            Command::EndOfLog => browser.travel(Destination::UserInput("end".to_owned())),
+            Command::Follow => *message = Some(browser.time_travel.toggle_follow(&browser.ctx.executor).to_owned()),
             Command::Mark => *message = Some(browser.toggle_mark().to_owned()),
-            Command::Diff if !browser.view().commands().contains(&command) => browser.show(ViewId::Changes),
-            Command::Back | Command::Close if browser.time.cancel() => {}
+            Command::Diff if !browser.active_view().commands().contains(&command) => browser.show(ViewId::Changes),
+            Command::Back | Command::Close if browser.time_travel.cancel() => {}
             Command::Close => return (!browser.close()).then_some(Effect::Quit),
             Command::Back if in_details => browser.close_details(),
-            Command::Back if browser.view().filter().is_some_and(|filter| !filter.text().is_empty()) => {
+            Command::Back if browser.active_view().filter().is_some_and(|filter| !filter.text().is_empty()) => {
                 // The selected row stays selected.
-                let (view, _) = browser.view_mut();
+                let (view, _) = browser.active_view_mut();
                 view.begin_filter();
                 view.end_filter(false);
             }
             Command::Back => _ = browser.back(),
-            Command::Reload | Command::NextCopy => {
-                let (input, is_next) = (browser.ctx.input.clone(), command == Command::NextCopy);
+            Command::Reload | Command::NextNodeCopy => {
+                let (input, is_next) = (browser.ctx.input.clone(), command == Command::NextNodeCopy);
                 let index = browser.ctx.copy_index().map(|index| index + usize::from(is_next));
                 let copy = index.and_then(|index| input.copies.iter().cycle().nth(index));
                 if copy.is_some() || !is_next {
@@ -397,9 +397,9 @@ impl Model {
                 }
                 *message = Some("there is one copy here; open a directory that has several nodes".to_owned());
             }
-            Command::ShowCommandLine => *message = Some(browser.command_line(&self.settings.flags)),
+            Command::ShowCommandLine => *message = Some(browser.command_line(&self.settings.cli_args)),
             Command::CopyPath | Command::CopyValue => return self.copy(command),
-            Command::ToggleSecrets if !self.settings.may_reveal => {
+            Command::ToggleSecrets if !self.settings.may_reveal_secrets => {
                 *message = Some("secrets stay masked: start with --reveal to show them".to_owned());
             }
             Command::ToggleSecrets => {
@@ -408,11 +408,11 @@ impl Model {
                 browser.set_context(browser.ctx.with_secrets(self.settings.secrets));
                 *message = Some(if reveal { "secrets are shown" } else { "secrets are masked" }.to_owned());
             }
-            Command::ToggleAll if in_details => *message = browser.handle_on_selection(command),
+            Command::ToggleShowAll if in_details => *message = browser.handle_on_selection(command),
             Command::Details
             | Command::Bytes
             | Command::History
-            | Command::Record
+            | Command::GoToRecord
             | Command::Configs
             | Command::ShowInTree => {
                 *message = browser.handle_on_selection(command);
@@ -426,8 +426,8 @@ impl Model {
                 }
             }
             _ => {
-                let height = layout.map_or(1, |layout| content_size(layout.panels[browser.screen().active]).1);
-                let (view, ctx) = browser.view_mut();
+                let height = layout.map_or(1, |layout| content_size(layout.panels[browser.screen().active_panel]).1);
+                let (view, ctx) = browser.active_view_mut();
                 let response = view.handle(command, ctx, height.max(1));
                 *message = browser.perform(response);
             }
@@ -439,7 +439,7 @@ impl Model {
         let browser = self.browser()?;
         let text = browser.detail.as_ref().map(|detail| match command {
             Command::CopyPath => detail.path.clone(),
-            _ => detail.text(browser.focus == Focus::Detail, &browser.ctx),
+            _ => detail.clipboard_text(browser.focus == Focus::Detail, &browser.ctx),
         });
         let Some(text) = text.filter(|text| !text.is_empty()) else {
             self.message = Some("nothing to copy here".to_owned());
@@ -450,8 +450,8 @@ impl Model {
             Some(first) if fits => format!("copied, and printed when you leave: {}", first.trim()),
             _ => "too long for a clipboard: it is printed when you leave".to_owned(),
         });
-        self.copied.push(text);
-        fits.then_some(Effect::Copy)
+        self.copied_texts.push(text);
+        fits.then_some(Effect::CopyToClipboard)
     }
 
     fn click(&mut self, click: Position, double: bool) -> Option<Effect> {
@@ -465,13 +465,13 @@ impl Model {
             let area = content_area(area);
             area.contains(click).then(|| (usize::from(click.x - area.x), usize::from(click.y - area.y)))
         };
-        if layout.keys.contains(click) {
-            let command = footer::command_at(browser, layout.keys.width, click.x)?;
+        if layout.footer.contains(click) {
+            let command = footer::command_at(browser, layout.footer.width, click.x)?;
             return self.handle_command(command);
         } else if layout.tabs.contains(click) {
-            browser.show(header::tab_at(browser.current(), layout.tabs.width, click.x)?);
-        } else if layout.time.contains(click) {
-            browser.travel(Destination::Offset(time_bar::offset_at(browser, layout.time, click)?));
+            browser.show(header::tab_at(browser.current_view_id(), layout.tabs.width, click.x)?);
+        } else if layout.time_bar.contains(click) {
+            browser.travel(Destination::Offset(time_bar::offset_at(browser, layout.time_bar, click)?));
         } else if let Some(position) = relative(layout.detail) {
             let response = browser.detail.as_mut()?.click(position, double);
             browser.focus = Focus::Detail;
@@ -482,7 +482,7 @@ impl Model {
             let is_filler = index >= layout.panels.len();
             if !is_filler {
                 browser.close_details();
-                browser.screen_mut().0.active = index;
+                browser.screen_mut().0.active_panel = index;
             }
             let (views, ctx) = browser.views_mut();
             let response = { views }.nth(index)?.click(relative(area)?, double || is_filler, ctx);
@@ -513,7 +513,7 @@ impl Model {
 fn needs_rows(command: Command) -> bool {
     use Command as C;
     line_delta(command, 1).is_some()
-        || matches!(command, C::Left | C::Right | C::NextMatch | C::PreviousMatch | C::Unfold | C::Open | C::Diff)
-        || matches!(command, C::Details | C::History | C::Record | C::Bytes | C::Configs | C::ShowInTree)
+        || matches!(command, C::Left | C::Right | C::NextMatch | C::PreviousMatch | C::ToggleFold | C::Open | C::Diff)
+        || matches!(command, C::Details | C::History | C::GoToRecord | C::Bytes | C::Configs | C::ShowInTree)
         || matches!(command, C::CopyPath | C::CopyValue | C::ShowCommandLine)
 }

@@ -23,7 +23,7 @@ impl Model {
         let (Mode::Filter { line }, Content::Ready(browser)) = (&mut self.mode, &mut self.content) else {
             return None;
         };
-        let (view, ctx) = browser.view_mut();
+        let (view, ctx) = browser.active_view_mut();
         match command {
             _ if command == Command::Accept || cancels(command, line) => {
                 let response = view.end_filter(command == Command::Accept);
@@ -52,7 +52,7 @@ impl Model {
                 // A match that was selected with the arrows wins; the best match is the fallback.
                 let found = self.search.selected().cloned();
                 let outcome = match &found {
-                    Some(target) if self.search.is_selected => Outcome::Done(browser.go(target.clone())),
+                    Some(target) if self.search.has_user_selection => Outcome::Done(browser.go(target.clone())),
                     _ => browser.execute(line.value()),
                 };
                 match (outcome, found) {
@@ -79,7 +79,10 @@ impl Model {
             },
             Command::PreviousMatch | Command::NextMatch => {
                 let older = command == Command::PreviousMatch;
-                if *history_index == 0 && !line.value().is_empty() && self.search.select(if older { -1 } else { 1 }) {
+                if *history_index == 0
+                    && !line.value().is_empty()
+                    && self.search.move_selection(if older { -1 } else { 1 })
+                {
                     return None;
                 }
                 *history_index = if older {

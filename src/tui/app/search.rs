@@ -3,7 +3,7 @@
 //! Topics are matched by name, and a number after one leads to a partition: `ord 3`. All else is matched
 //! by its path, which says what it is. `offset 163`, or the number alone, leads to that record of the log.
 
-use super::execute::COMMANDS;
+use super::execute::COMMANDS_WITH_ARGUMENT;
 use crate::base::ids::{Offset, Uuid};
 use crate::base::text::escape;
 use crate::image::Progress as _;
@@ -35,7 +35,7 @@ pub(crate) struct PromptSearch {
     task: Option<Task<Vec<Node>>>,
     pub(crate) list: ListCursor,
     /// Whether one of them was selected by a key.
-    pub(crate) is_selected: bool,
+    pub(crate) has_user_selection: bool,
 }
 
 impl PromptSearch {
@@ -45,7 +45,10 @@ impl PromptSearch {
         *self = Self { text: text.to_owned(), ..Self::default() };
         self.results = ViewId::with_prefix(text).map(|entry: &ViewEntry| Target::View(entry.id)).collect();
         let command = text.split(' ').next().unwrap_or_default();
-        if text.is_empty() || text.starts_with(['/', '@']) || COMMANDS.contains(&command) && text.contains(' ') {
+        if text.is_empty()
+            || text.starts_with(['/', '@'])
+            || COMMANDS_WITH_ARGUMENT.contains(&command) && text.contains(' ')
+        {
             return;
         }
         let text = text.to_owned();
@@ -62,13 +65,13 @@ impl PromptSearch {
     }
 
     /// Selects another one. Returns whether there are any.
-    pub(crate) fn select(&mut self, by: isize) -> bool {
-        match (self.results.is_empty(), self.is_selected) {
+    pub(crate) fn move_selection(&mut self, by: isize) -> bool {
+        match (self.results.is_empty(), self.has_user_selection) {
             (true, _) => return false,
             (false, true) => self.list.step(by),
             (false, false) => self.list.select(if by < 0 { usize::MAX } else { 0 }),
         }
-        self.is_selected = true;
+        self.has_user_selection = true;
         true
     }
 
@@ -76,7 +79,7 @@ impl PromptSearch {
     pub(crate) fn update(&mut self, ctx: &Context) {
         if let Some(found) = take_result(&mut self.task) {
             let views = self.results.len();
-            let nodes = found.into_iter().map(|node| Target::Node(ctx.by_name(node)));
+            let nodes = found.into_iter().map(|node| Target::Node(ctx.prefer_by_name_node(node)));
             self.results.extend(nodes);
             let offset_text = self.text.strip_prefix("offset ").map(str::trim_start);
             let log = ctx.state.image().log();
@@ -104,7 +107,7 @@ impl PromptSearch {
             _ => Default::default(),
         };
         let lines = self.results.iter().skip(self.list.top()).take(MAX_VISIBLE).map(line).collect();
-        (lines, self.is_selected.then(|| self.list.cursor().saturating_sub(self.list.top())))
+        (lines, self.has_user_selection.then(|| self.list.cursor().saturating_sub(self.list.top())))
     }
 }
 

@@ -8,7 +8,7 @@ use crate::tui::widgets::truncate::truncate_end;
 const MAX_CANDIDATES: usize = 20;
 
 /// The most names among which a misspelled one is looked for.
-const MAX_COMPARED: usize = 1000;
+const MAX_SPELLING_CANDIDATES: usize = 1000;
 
 /// The nodes that a path or pattern leads to, at least one. A relative path is tried from `from`, then from the root.
 ///
@@ -36,7 +36,7 @@ fn describe_missing(tree: &Tree<'_>, path: &str) -> String {
             Some(child) => current = child,
             None if is_pattern(&component) => break,
             None => {
-                let names = tree.complete(&current, "", MAX_COMPARED).matches.into_iter();
+                let names = tree.complete(&current, "", MAX_SPELLING_CANDIDATES).matches.into_iter();
                 let nearest = names.filter_map(|(other, _)| Some((edit_distance(name, &other)?, other))).min();
                 let nearest = nearest.map(|(_, other)| format!("; nearest: {other}")).unwrap_or_default();
                 return format!("no {} in {}{nearest}", truncate_end(name, 40), tree.path(&current));
@@ -62,7 +62,7 @@ pub(crate) struct Completion {
 /// Completes the last component of a path.
 pub(crate) fn complete(tree: &Tree<'_>, from: &Node, path: &str) -> Option<Completion> {
     let path = path.trim_start();
-    let cut = last_component(path);
+    let cut = last_component_start(path);
     let (dir, start) = path.split_at_checked(cut)?;
     let relative = !path.starts_with('/');
     let dir_path = if relative { join(tree, from, dir) } else { dir.to_owned() };
@@ -87,7 +87,7 @@ pub(crate) fn complete(tree: &Tree<'_>, from: &Node, path: &str) -> Option<Compl
 }
 
 /// Where the last component begins: after the last slash outside quotes.
-fn last_component(path: &str) -> usize {
+fn last_component_start(path: &str) -> usize {
     let (mut from, mut quoted, mut escaped) = (0usize, false, false);
     for (index, c) in path.char_indices() {
         match c {
@@ -108,10 +108,10 @@ mod tests {
 
     #[test]
     fn last_component_ignores_quoted_slashes() {
-        assert_eq!(last_component("/image/to"), 7);
-        assert_eq!(last_component("/image/"), 7);
-        assert_eq!(last_component("im"), 0);
-        assert_eq!(last_component("/a/\"b/c"), 3);
-        assert_eq!(last_component("/a/\"b/c\"/d"), 9);
+        assert_eq!(last_component_start("/image/to"), 7);
+        assert_eq!(last_component_start("/image/"), 7);
+        assert_eq!(last_component_start("im"), 0);
+        assert_eq!(last_component_start("/a/\"b/c"), 3);
+        assert_eq!(last_component_start("/a/\"b/c\"/d"), 9);
     }
 }

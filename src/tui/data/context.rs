@@ -24,7 +24,7 @@ pub(crate) struct LoadedState {
     pub(crate) state: Arc<State>,
     pub(crate) moment: LogPosition,
     /// The nodes that the last step to it changed, and those above them.
-    pub(crate) changed: Arc<HashSet<Node>>,
+    pub(crate) changed_nodes: Arc<HashSet<Node>>,
     /// A mark that was set on the way.
     pub(crate) mark: Option<Mark>,
     pub(crate) message: Option<&'static str>,
@@ -41,7 +41,7 @@ impl LoadedState {
     pub(crate) fn new(state: Arc<State>) -> Self {
         let moment = LogPosition::end_of(&state);
         let (changed, mark, message, health, input, events) = Default::default();
-        Self { state, moment, changed, mark, message, health, input, events }
+        Self { state, moment, changed_nodes: changed, mark, message, health, input, events }
     }
 
     /// Reads `copy`, or else the newest copy below the paths.
@@ -52,13 +52,13 @@ impl LoadedState {
         progress: &TaskProgress,
     ) -> Result<Self, Error> {
         let (input, point) = Inputs::open(paths, copy, options, progress)?;
-        Ok(Self { input: Some(Arc::new(input)), changed: Arc::default(), ..Self::from_point(point) })
+        Ok(Self { input: Some(Arc::new(input)), changed_nodes: Arc::default(), ..Self::from_point(point) })
     }
 
     /// The state at another moment.
     pub(crate) fn from_point(point: TimelinePoint) -> Self {
-        let changed = Arc::new(Tree::new(&point.state, Secrets::Masked).changed_nodes(&point.changes.first));
-        Self { moment: LogPosition::from_point(&point), changed, ..Self::new(Arc::new(point.state)) }
+        let changed = Arc::new(Tree::new(&point.state, Secrets::Masked).changed_nodes(&point.changes.first_changes));
+        Self { moment: LogPosition::from_point(&point), changed_nodes: changed, ..Self::new(Arc::new(point.state)) }
     }
 }
 
@@ -67,10 +67,10 @@ impl LoadedState {
 pub(crate) struct Settings {
     pub(crate) secrets: Secrets,
     /// Whether a key may show secrets.
-    pub(crate) may_reveal: bool,
+    pub(crate) may_reveal_secrets: bool,
     pub(crate) executor: Executor,
     /// The options that a command needs to read the files as the browser does.
-    pub(crate) flags: Vec<String>,
+    pub(crate) cli_args: Vec<String>,
     /// The current time, if ages are shown.
     pub(crate) now: Option<Timestamp>,
 }
@@ -91,7 +91,7 @@ pub(crate) struct Context {
     /// The position of the state in the log.
     pub(crate) moment: LogPosition,
     /// The nodes that the last step changed, and those above them.
-    pub(crate) changed: Arc<HashSet<Node>>,
+    pub(crate) changed_nodes: Arc<HashSet<Node>>,
     /// The point in time that diffs compare with.
     pub(crate) mark: Option<Mark>,
     /// Grows whenever a background result is added, so that views can catch up.
@@ -99,12 +99,12 @@ pub(crate) struct Context {
     tables: Arc<[OnceLock<Arc<OwnedTable>>; Kind::ALL.len()]>,
     derived: Arc<DerivedCache>,
     /// Held while the log is replayed for `derived`. It is shared with other moments.
-    replay: Arc<Mutex<()>>,
+    replay_lock: Arc<Mutex<()>>,
 }
 
 impl Context {
     pub(crate) fn new(loaded: LoadedState, settings: &Settings) -> Self {
-        let LoadedState { state, moment, changed, mark, health, input, events, .. } = loaded;
+        let LoadedState { state, moment, changed_nodes: changed, mark, health, input, events, .. } = loaded;
         let input = input.unwrap_or_default();
         Self {
             derived: DerivedCache::build(&state, &input),
@@ -115,19 +115,19 @@ impl Context {
             health,
             executor: settings.executor.clone(),
             moment,
-            changed,
+            changed_nodes: changed,
             mark,
             revision: 0,
             tables: Arc::default(),
-            replay: Arc::default(),
+            replay_lock: Arc::default(),
         }
     }
 
     /// Another moment of the same log.
     pub(crate) fn at_moment(&self, loaded: LoadedState) -> Self {
-        let LoadedState { state, moment, changed, mark, health, .. } = loaded;
+        let LoadedState { state, moment, changed_nodes: changed, mark, health, .. } = loaded;
         let (mark, derived) = (mark.or_else(|| self.mark.clone()), DerivedCache::build(&state, &self.input));
-        Self { state, moment, changed, mark, health, tables: Arc::default(), derived, ..self.clone() }
+        Self { state, moment, changed_nodes: changed, mark, health, tables: Arc::default(), derived, ..self.clone() }
     }
 
     pub(crate) fn with_secrets(&self, secrets: Secrets) -> Self {
@@ -144,8 +144,8 @@ impl Context {
     }
 
     /// Whether the cluster was shut down, so that fenced brokers and offline partitions are expected.
-    pub(crate) fn is_stopped(&self) -> bool {
-        self.health.as_ref().is_some_and(|health| health.is_stopped)
+    pub(crate) fn is_cluster_stopped(&self) -> bool {
+        self.health.as_ref().is_some_and(|health| health.is_cluster_stopped)
     }
 
     /// False once the history has shown that there is only a snapshot.
@@ -155,7 +155,7 @@ impl Context {
 
     /// The state of a node, given its annotation.
     pub(crate) fn status(&self, annotation: &Annotation) -> Status {
-        let mark = annotation.status.filter(|mark| !self.is_stopped() || *mark == StatusMark::Decommissioned);
+        let mark = annotation.status.filter(|mark| !self.is_cluster_stopped() || *mark == StatusMark::Decommissioned);
         mark.map_or(Status::Plain, Status::from)
     }
 
@@ -170,7 +170,7 @@ impl Context {
     }
 
     /// Prefers a topic's by-name node to its by-id node.
-    pub(crate) fn by_name(&self, node: Node) -> Node {
+    pub(crate) fn prefer_by_name_node(&self, node: Node) -> Node {
         let topics = self.state.image().topics();
         let is_named = |id| topics.by_id(id).is_some_and(|topic| topics.is_reachable_by_name(topic));
         match node {
@@ -182,20 +182,20 @@ impl Context {
 
     /// Reads values that may need a replay of the log, which then happens once per state. Slow, so call it from a
     /// task. None if canceled.
-    pub(crate) fn with_history<'w, T>(
+    pub(crate) fn with_derived_state<'w, T>(
         &'w self,
         progress: &TaskProgress,
         read: impl for<'a> FnOnce(&'w DerivedState<'a>) -> T,
     ) -> Option<T> {
         // A replay cannot be interrupted, so those of moments that were left meanwhile must not even start. One at a
         // time also bounds the memory.
-        let _guard = self.replay.lock();
-        progress.check().map(|()| self.derived.with_dependent(|_, derived| read(derived)))
+        let _guard = self.replay_lock.lock();
+        progress.check_canceled().map(|()| self.derived.with_dependent(|_, derived| read(derived)))
     }
 
-    /// The past of the nodes; see [`Context::with_history`].
+    /// The past of the nodes; see [`Context::with_derived_state`].
     pub(crate) fn node_history(&self, progress: &TaskProgress) -> Option<&NodeHistory> {
-        self.with_history(progress, |derived| derived.node_history())
+        self.with_derived_state(progress, |derived| derived.node_history())
     }
 
     /// Builds and caches the table of a kind. Slow, so call it from a task.
@@ -218,7 +218,7 @@ impl DerivedCache {
     fn build(state: &Arc<State>, input: &Arc<Inputs>) -> Arc<Self> {
         let owner = (state.clone(), input.clone());
         Arc::new(Self::new(owner, |(state, input)| {
-            DerivedState::with_files(state, &input.server_properties).with_history()
+            DerivedState::with_files(state, &input.server_properties).with_full_replay()
         }))
     }
 }

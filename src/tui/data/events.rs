@@ -18,9 +18,9 @@ pub(crate) struct EventLog {
     pub(crate) rows: Vec<EventRow>,
     pub(crate) intervals: Vec<Interval>,
     /// How many partitions are offline from each point on.
-    pub(crate) offline: Vec<(LogPoint, u64)>,
+    pub(crate) offline_counts: Vec<(LogPoint, u64)>,
     /// The times of all events, unfolded and sorted, in milliseconds.
-    pub(crate) times: Vec<i64>,
+    pub(crate) event_times_ms: Vec<i64>,
     /// The brokers that have a lane.
     pub(crate) brokers: BTreeSet<i32>,
     /// The first and last record; None for a snapshot without a log.
@@ -37,9 +37,9 @@ pub(crate) struct EventRow {
     pub(crate) end: LogPoint,
     pub(crate) status: Status,
     /// The text while it is folded, with its effects.
-    pub(crate) summary: String,
+    pub(crate) folded_text: String,
     /// The text while it is unfolded; None for an effect.
-    pub(crate) title: Option<String>,
+    pub(crate) unfolded_text: Option<String>,
     /// As `kraftlens history` takes it: `broker:2`.
     pub(crate) object: Option<String>,
     /// The kind of object that it is about.
@@ -54,10 +54,10 @@ impl EventLog {
             return Some(Self::default());
         }
         // If the files are gone, the history begins where the state does.
-        let log = Arc::new(own.reopen(None, BaseSnapshot::History).unwrap_or_else(|_| own.up_to(None)));
-        let options = HistoryOptions { reveal: secrets == Secrets::Revealed, ..HistoryOptions::default() };
+        let log = Arc::new(own.reopen(None, BaseSnapshot::EarliestWithDeleted).unwrap_or_else(|_| own.up_to(None)));
+        let options = HistoryOptions { reveals_secrets: secrets == Secrets::Revealed, ..HistoryOptions::default() };
         let history = ClusterHistory::replay(&log, &options, progress)?;
-        let mut times: Vec<i64> = history.all_events().iter().map(|event| event.start.time.0).collect();
+        let mut times: Vec<i64> = history.unfolded_events().iter().map(|event| event.start.time.0).collect();
         times.sort_unstable();
         let mut rows = Vec::new();
         history.events.iter().for_each(|event| flatten(event, 0, &mut rows));
@@ -68,10 +68,10 @@ impl EventLog {
         let brokers = brokers.collect();
         Some(Self {
             rows,
-            times,
+            event_times_ms: times,
             brokers,
             intervals: history.intervals,
-            offline: history.offline_counts,
+            offline_counts: history.offline_counts,
             range: history.range,
         })
     }
@@ -86,11 +86,31 @@ fn flatten(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow>) {
     let (index, start, end, kind) = (rows.len(), event.start, event.end, subject_kind(event));
     let status = event.severity().map_or(Status::Plain, Status::from);
     let (summary, title) = (event.summary(), Some(event.title()));
-    rows.push(EventRow { depth, subtree_end: 0, start, end, status, summary, title, object: event.notation(), kind });
+    rows.push(EventRow {
+        depth,
+        subtree_end: 0,
+        start,
+        end,
+        status,
+        folded_text: summary,
+        unfolded_text: title,
+        object: event.notation(),
+        kind,
+    });
     // The details of a topic's event repeat its children.
-    for summary in event.details().into_iter().filter(|_| event.is_fold() || event.children.is_empty()) {
+    for summary in event.details().into_iter().filter(|_| event.is_aggregate() || event.children.is_empty()) {
         let (depth, subtree_end, status) = (depth + 1, rows.len() + 1, Status::Plain);
-        rows.push(EventRow { depth, subtree_end, start, end, status, summary, title: None, object: None, kind });
+        rows.push(EventRow {
+            depth,
+            subtree_end,
+            start,
+            end,
+            status,
+            folded_text: summary,
+            unfolded_text: None,
+            object: None,
+            kind,
+        });
     }
     event.children.iter().for_each(|child| flatten(child, depth + 1, rows));
     rows[index].subtree_end = rows.len();
@@ -101,9 +121,9 @@ fn subject_kind(event: &ClusterEvent) -> Option<Kind> {
     Some(match &event.kind {
         K::Election { .. } | K::Controller(..) => Kind::Controller,
         K::Broker(..) | K::Restart { .. } | K::RollingRestart => Kind::Broker,
-        K::StaticConfigs { .. } => Kind::Config,
-        K::Topic { .. } | K::Partitions => Kind::Topic,
+        K::StaticConfigChange { .. } => Kind::Config,
+        K::Topic { .. } | K::PartitionChanges => Kind::Topic,
         K::Object(update) => update.id.kind(),
-        K::Group | K::Missing { .. } => subject_kind(event.children.first()?)?,
+        K::Group | K::MissingOffsets { .. } => subject_kind(event.children.first()?)?,
     })
 }

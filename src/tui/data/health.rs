@@ -22,7 +22,7 @@ pub(crate) struct Health {
     /// The most urgent first, including those that need no action.
     pub(crate) problems: Vec<ProblemSummary>,
     /// Whether the cluster was shut down, so that offline partitions are expected.
-    pub(crate) is_stopped: bool,
+    pub(crate) is_cluster_stopped: bool,
     /// Whether the state lacks records that could not be decoded.
     pub(crate) is_incomplete: bool,
 }
@@ -38,10 +38,10 @@ pub(crate) struct ProblemSummary {
 
 impl Health {
     /// None if canceled.
-    pub(crate) fn check(state: &State, is_end: bool, input: &Inputs, progress: &TaskProgress) -> Option<Self> {
+    pub(crate) fn check(state: &State, is_end_of_log: bool, input: &Inputs, progress: &TaskProgress) -> Option<Self> {
         let mut options = DiagnoseOptions::default();
-        options.rules.overrides.is_past_state = !is_end;
-        let assessment = assess(input.cluster(state, is_end), &options, progress)?;
+        options.rules.overrides.is_past_state = !is_end_of_log;
+        let assessment = assess(input.cluster(state, is_end_of_log), &options, progress)?;
         let incomplete = IncompleteState::from_state(state).map(|incomplete| incomplete.summary.join(" "));
         let is_stopped = matches!(assessment.diagnosis.situation, Situation::Stopped { .. });
         let not_seen = not_seen_row(&assessment).map(|row| format!("Not seen: {}.", row.text));
@@ -55,7 +55,7 @@ impl Health {
             verdict: incomplete.unwrap_or_else(|| assessment.headline()),
             next_step: assessment.next_step().unwrap_or_else(|| hints.collect::<Vec<_>>().join(" ")),
             problems: causes.map(|cause| describe(&assessment, cause)).collect(),
-            is_stopped,
+            is_cluster_stopped: is_stopped,
         })
     }
 
@@ -74,7 +74,7 @@ fn describe(assessment: &Assessment, (index, cause): (usize, &Cause)) -> Problem
     let mut rows = evidence_rows(cause);
     let condition = partition_filter_for(problem.code);
     rows.extend(condition.map(|condition| Row::new("all of them", "as a table").with_link(format!("?{condition}"))));
-    rows.extend(problem.kafka.as_ref().map(|kafka| Row::new("Kafka", kafka)));
+    rows.extend(problem.kafka_behavior.as_ref().map(|kafka| Row::new("Kafka", kafka)));
     if plan.has_only_fixes() || !cause.needs_action() {
         rows.extend(fix_rows(assessment, index));
     } else {

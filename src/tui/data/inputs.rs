@@ -48,10 +48,10 @@ pub(crate) struct Inputs {
 pub(crate) struct NodeCopy {
     /// The metadata directory.
     pub(crate) path: PathBuf,
-    pub(crate) node: Option<i32>,
-    pub(crate) cluster: Option<String>,
+    pub(crate) node_id: Option<i32>,
+    pub(crate) cluster_id: Option<String>,
     /// The offset and time of the last record, or why the copy cannot be read.
-    pub(crate) end: Result<(Offset, Timestamp), String>,
+    pub(crate) last_record: Result<(Offset, Timestamp), String>,
 }
 
 impl Inputs {
@@ -70,12 +70,12 @@ impl Inputs {
         for cluster in &evidence.clusters {
             let mut nodes: Vec<_> =
                 cluster.nodes.iter().enumerate().filter(|(_, node)| !node.log.files().is_empty()).collect();
-            nodes.sort_by_key(|(index, node)| Reverse((*index == cluster.best, node.log_end())));
+            nodes.sort_by_key(|(index, node)| Reverse((*index == cluster.best_node_ref, node.log_end())));
             copies.extend(nodes.into_iter().map(|(_, node)| NodeCopy::new(node)));
         }
         copies.extend(evidence.unreadable.iter().filter_map(|error| {
             let path = error.location().file.as_deref()?.to_owned();
-            Some(NodeCopy { path, node: None, cluster: None, end: Err(error.to_string()) })
+            Some(NodeCopy { path, node_id: None, cluster_id: None, last_record: Err(error.to_string()) })
         }));
         let newest = copies.first().map(|copy| &copy.path).or(paths.first()).map_or(Path::new(""), PathBuf::as_path);
         let (timeline, point) = Timeline::open(copy.unwrap_or(newest), options.log.clone(), progress)?;
@@ -115,9 +115,9 @@ impl NodeCopy {
         let time = last.map_or(Timestamp(-1), |last| last.header().max_timestamp);
         Self {
             path: node.log.path().to_owned(),
-            node: node.id().map(|id| id.0),
-            cluster: node.cluster_id().map(str::to_owned),
-            end: Ok((node.log.end().map_or(Offset(-1), |end| end.plus(-1)), time)),
+            node_id: node.id().map(|id| id.0),
+            cluster_id: node.cluster_id().map(str::to_owned),
+            last_record: Ok((node.log.end().map_or(Offset(-1), |end| end.plus(-1)), time)),
         }
     }
 }

@@ -1,7 +1,7 @@
 //! A moment of the log, and the change that led to it.
 
 use crate::base::ids::{NodeId, Offset, Timestamp};
-use crate::base::text::{Clock, Thousands, escape};
+use crate::base::text::{ShortUtc, Thousands, escape};
 use crate::diff::{Action, Difference, diff_change};
 use crate::history::schema_name;
 use crate::image::{State, TimelinePoint};
@@ -25,9 +25,9 @@ pub(crate) struct LogPosition {
     /// How many changes it made.
     pub(crate) change_count: usize,
     /// The name of the record there.
-    pub(crate) record: Option<&'static str>,
+    pub(crate) record_name: Option<&'static str>,
     /// Whether what the record says waits for its transaction to end.
-    pub(crate) is_pending: bool,
+    pub(crate) is_in_open_transaction: bool,
 }
 
 impl LogPosition {
@@ -53,8 +53,8 @@ impl LogPosition {
             leader: leader.map(|leader| leader.leader),
             change_count: point.changes.total,
             first_change: first.map(Arc::new),
-            record: record.and_then(|record| schema_name(log, record)),
-            is_pending: point.state.open_transaction().is_some(),
+            record_name: record.and_then(|record| schema_name(log, record)),
+            is_in_open_transaction: point.state.open_transaction().is_some(),
         }
     }
 
@@ -69,7 +69,7 @@ impl LogPosition {
         let offset = Thousands(self.offset.0.unsigned_abs());
         match self.time {
             _ if self.offset.0 < 0 => "before the first record".to_owned(),
-            Some(time) => format!("{} (offset {offset})", Clock(time)),
+            Some(time) => format!("{} (offset {offset})", ShortUtc(time)),
             None => format!("offset {offset}"),
         }
     }
@@ -90,7 +90,7 @@ impl Mark {
 
 /// The first difference that the step to a moment made.
 fn first_difference(point: &TimelinePoint) -> Option<Difference> {
-    point.changes.first.iter().find_map(|(_, change)| {
+    point.changes.first_changes.iter().find_map(|(_, change)| {
         let mut first = None;
         diff_change(change, point.state.image(), &mut |difference, is_side_effect| {
             first = first.take().or((!is_side_effect).then_some(difference));

@@ -18,10 +18,10 @@ pub(crate) enum Destination {
     /// A step, forward or back.
     Step(Stride, bool),
     /// To a moment as people write it: an offset, a time, `start`, `end`. `A..B` marks A and goes to B.
-    Typed(String),
+    UserInput(String),
     Offset(Offset),
     /// To the last one without a problem.
-    Healthy,
+    LastHealthy,
 }
 
 /// The result of a move, or of polling a followed log. Messages are escaped.
@@ -29,7 +29,7 @@ pub(crate) enum StateUpdate {
     /// Another state. If the log was truncated or replaced, also the offsets that it has now.
     Changed(Box<LoadedState>, Option<(Offset, Offset)>),
     /// Only NoOp records were added.
-    Idle(Arc<State>, LogPosition),
+    NoOpsOnly(Arc<State>, LogPosition),
     /// The followed log cannot be read, perhaps because it is being replaced, or it can be read again.
     Availability { is_readable: bool, message: String },
     /// The move or the following has failed.
@@ -46,9 +46,9 @@ impl StateUpdate {
 pub(crate) struct FollowState {
     task: Option<Task<StateUpdate>>,
     /// Where it began.
-    pub(crate) since: Offset,
+    pub(crate) start_offset: Offset,
     /// How many changes came since then.
-    pub(crate) changes: usize,
+    pub(crate) change_count: usize,
     was_readable: bool,
 }
 
@@ -56,12 +56,12 @@ pub(crate) struct TimeTravel {
     timeline: Option<SharedTimeline>,
     pub(crate) moment: LogPosition,
     /// The offsets that the bar spans.
-    pub(crate) span: (Offset, Offset),
+    pub(crate) offset_range: (Offset, Offset),
     /// What was asked for since `moment`.
-    moves: Vec<Destination>,
+    pending_moves: Vec<Destination>,
     task: Option<Task<StateUpdate>>,
     /// Whether it is on the screen: since the first move.
-    pub(crate) is_shown: bool,
+    pub(crate) shows_time_bar: bool,
     pub(crate) following: Option<FollowState>,
 }
 
@@ -71,10 +71,10 @@ impl TimeTravel {
         let span = timeline.as_ref().and_then(|timeline| span(&*timeline.lock().ok()?));
         Self {
             timeline,
-            is_shown: !moment.is_end,
-            span: span.unwrap_or((moment.offset, moment.offset)),
+            shows_time_bar: !moment.is_end,
+            offset_range: span.unwrap_or((moment.offset, moment.offset)),
             moment,
-            moves: Vec::new(),
+            pending_moves: Vec::new(),
             task: None,
             following: None,
         }
@@ -85,11 +85,11 @@ impl TimeTravel {
         let Some(timeline) = self.timeline.clone() else {
             return;
         };
-        self.is_shown = true;
+        self.shows_time_bar = true;
         // Moving stops following.
         self.following = None;
-        self.moves.push(to);
-        let (moves, from) = (self.moves.clone(), self.moment.clone());
+        self.pending_moves.push(to);
+        let (moves, from) = (self.pending_moves.clone(), self.moment.clone());
         self.task = None;
         self.task = Some(executor.spawn(move |progress| {
             // The task that holds the lock was canceled, and will release it soon.
@@ -106,20 +106,20 @@ impl TimeTravel {
 
     /// Cancels the move. Returns whether there was one.
     pub(crate) fn cancel(&mut self) -> bool {
-        self.moves.clear();
+        self.pending_moves.clear();
         self.task.take().is_some()
     }
 
     /// Takes the result of a move, or newly written records.
     pub(crate) fn poll(&mut self, executor: &Executor) -> Option<StateUpdate> {
         let update = take_result(self.following.as_mut().map_or(&mut self.task, |following| &mut following.task))?;
-        self.moves.clear();
+        self.pending_moves.clear();
         match &update {
             StateUpdate::Changed(loaded, span) => {
-                (self.moment, self.span) = (loaded.moment.clone(), span.unwrap_or(self.span))
+                (self.moment, self.offset_range) = (loaded.moment.clone(), span.unwrap_or(self.offset_range))
             }
             // What changed last stays on the bar.
-            StateUpdate::Idle(_, moment) => (self.moment.offset, self.moment.time) = (moment.offset, moment.time),
+            StateUpdate::NoOpsOnly(_, moment) => (self.moment.offset, self.moment.time) = (moment.offset, moment.time),
             StateUpdate::Availability { .. } => {}
             StateUpdate::Failed(_) => self.following = None,
         }
@@ -127,14 +127,16 @@ impl TimeTravel {
             following.was_readable = !matches!(update, StateUpdate::Availability { is_readable: false, .. });
             match update {
                 // Offsets of the old log no longer apply.
-                StateUpdate::Changed(_, Some(_)) => (following.since, following.changes) = (self.moment.offset, 0),
+                StateUpdate::Changed(_, Some(_)) => {
+                    (following.start_offset, following.change_count) = (self.moment.offset, 0)
+                }
                 // Records that existed before following began are not new.
-                StateUpdate::Changed(..) if self.moment.offset > following.since => {
-                    following.changes += self.moment.change_count
+                StateUpdate::Changed(..) if self.moment.offset > following.start_offset => {
+                    following.change_count += self.moment.change_count
                 }
                 _ => {}
             }
-            self.span.1 = self.span.1.max(self.moment.offset);
+            self.offset_range.1 = self.offset_range.1.max(self.moment.offset);
             self.spawn_poll(executor);
         }
         Some(update)
@@ -145,9 +147,10 @@ impl TimeTravel {
         if self.following.take().is_some() {
             return "no longer following";
         }
-        self.is_shown = true;
+        self.shows_time_bar = true;
         self.cancel();
-        self.following = Some(FollowState { task: None, since: self.moment.offset, changes: 0, was_readable: true });
+        self.following =
+            Some(FollowState { task: None, start_offset: self.moment.offset, change_count: 0, was_readable: true });
         self.spawn_poll(executor);
         "following the log; F stops"
     }
@@ -193,7 +196,7 @@ fn poll_log(timeline: &mut Timeline, at_end: bool, progress: &TaskProgress) -> R
     Ok(match (timeline.poll(progress)?, timeline.last_offset()) {
         (Some((point, Some(divergence))), _) => {
             let span = span(timeline).unwrap_or((point.offset, point.offset));
-            let message = Some(if divergence.is_loss() {
+            let message = Some(if divergence.has_lost_records() {
                 "the node truncated or replaced its log; showing the new contents"
             } else {
                 "the log begins with a snapshot that the node fetched"
@@ -202,7 +205,7 @@ fn poll_log(timeline: &mut Timeline, at_end: bool, progress: &TaskProgress) -> R
         }
         (Some((point, None)), _) if at_end && point.changes.total == 0 => {
             let moment = LogPosition::from_point(&point);
-            Some(StateUpdate::Idle(Arc::new(point.state), moment))
+            Some(StateUpdate::NoOpsOnly(Arc::new(point.state), moment))
         }
         (Some((point, None)), _) => Some(changed(point)),
         // From another moment it goes to the end first.
@@ -248,7 +251,7 @@ fn travel(
                 }
             }
             Destination::Offset(offset) => (target, last) = (*offset, Stride::Batch),
-            Destination::Healthy => {
+            Destination::LastHealthy => {
                 last = Stride::Batch;
                 let log = timeline.log().cloned();
                 match log.and_then(|log| find_last_healthy(&log, progress)) {
@@ -258,7 +261,7 @@ fn travel(
                 }
                 message = Some("this is the last healthy state; E returns to the end of the log");
             }
-            Destination::Typed(text) => {
+            Destination::UserInput(text) => {
                 last = Stride::Record;
                 let (begin, end) = text.split_once("..").unwrap_or(("", text));
                 if !begin.is_empty() {
@@ -293,7 +296,7 @@ fn resolve(
     timeline: &Timeline,
     from: &LogPosition,
     text: &str,
-    from_start: bool,
+    clamps_to_start: bool,
 ) -> Result<(Offset, Option<&'static str>), String> {
     let text = text.trim();
     let ranges = timeline.available_ranges();
@@ -311,7 +314,7 @@ fn resolve(
                 let time = resolve_time(text, from.time.unwrap_or(end), end);
                 let time = time.map_err(|error| error.to_string())?;
                 // Times are shown to the second, so the time of an event must include that event.
-                let is_exact_second = time.0 % 1000 == 0 && text.matches(':').count() == 2 && !from_start;
+                let is_exact_second = time.0 % 1000 == 0 && text.matches(':').count() == 2 && !clamps_to_start;
                 let last = Timestamp(time.0.saturating_add(999)).min(end.max(time));
                 Moment::Time(if is_exact_second { last } else { time })
             }
@@ -321,7 +324,7 @@ fn resolve(
         Moment::Offset(offset) => (offset < first, offset > last),
         Moment::Time(time) => (first_time.is_some_and(|first| time < first), time > end),
     };
-    if early && (from_start || text.starts_with('-')) {
+    if early && (clamps_to_start || text.starts_with('-')) {
         return Ok((first, Some("the log begins after that; showing its start")));
     }
     let offset = timeline.resolve(moment).map_err(|error| describe(&error))?;

@@ -39,9 +39,9 @@ struct HexLayout {
     /// Bytes in a line.
     bytes_per_line: usize,
     /// Lines of bytes.
-    rows: usize,
+    byte_lines: usize,
     /// Lines of fields.
-    fields: usize,
+    field_lines: usize,
 }
 
 #[derive(Clone, Debug)]
@@ -65,9 +65,9 @@ pub(super) struct HexView {
     bytes: Vec<Option<u8>>,
     fields: Vec<DecodedField>,
     /// The selected field.
-    list: ListCursor,
+    field_cursor: ListCursor,
     /// The selected byte, which is one of that field.
-    cursor: usize,
+    selected_byte: usize,
     /// The first line of bytes on the screen.
     top: usize,
     layout: HexLayout,
@@ -77,7 +77,7 @@ impl HexView {
     /// Those of the record at a handle; none when it cannot be read.
     pub(super) fn load(state: &State, record_ref: RecordRef, secrets: Secrets) -> Option<Self> {
         let log = state.image().log();
-        let (batch, found) = (log.record_batch(record_ref)?, log.record(record_ref)?);
+        let (batch, found) = (log.batch_of_record(record_ref)?, log.record(record_ref)?);
         if found.length() > MAX_RECORD_BYTES {
             return None;
         }
@@ -108,36 +108,37 @@ impl HexView {
             batch.is_decompressed().then(|| format!(" of the decompressed batch at byte {}", batch.position()));
         let location = format!("{length} at byte {start}{} of {file}", inside.unwrap_or_default());
         let (list, layout) = Default::default();
-        let mut view = Self { record_ref, location, start, bytes, fields, list, cursor: 0, top: 0, layout };
-        view.list.fit(view.fields.len(), 0);
-        view.list.begin_at(first);
+        let mut view =
+            Self { record_ref, location, start, bytes, fields, field_cursor: list, selected_byte: 0, top: 0, layout };
+        view.field_cursor.fit(view.fields.len(), 0);
+        view.field_cursor.select_at_top(first);
         view.select(first);
         Some(view)
     }
 
     fn select(&mut self, field: usize) {
-        self.list.select(field);
-        let selected = self.fields.get(self.list.cursor());
-        self.cursor = selected.map_or(0, |field| field.span.start);
+        self.field_cursor.select(field);
+        let selected = self.fields.get(self.field_cursor.cursor());
+        self.selected_byte = selected.map_or(0, |field| field.span.start);
     }
 
     /// Goes to a byte, and with it to the field that it belongs to.
     fn select_byte(&mut self, byte: usize) {
-        self.cursor = byte.min(self.bytes.len().saturating_sub(1));
-        let inside = |field: &DecodedField| !field.has_parts && field.span.contains(&self.cursor);
+        self.selected_byte = byte.min(self.bytes.len().saturating_sub(1));
+        let inside = |field: &DecodedField| !field.has_parts && field.span.contains(&self.selected_byte);
         if let Some(field) = self.fields.iter().position(inside) {
-            self.list.select(field);
+            self.field_cursor.select(field);
         }
     }
 
     /// Handles a command. Returns whether it was used.
     pub(super) fn handle(&mut self, command: Command, height: usize) -> bool {
         match command {
-            Command::Left if self.cursor == 0 => return false,
-            Command::Left => self.select_byte(self.cursor - 1),
-            Command::Right => self.select_byte(self.cursor + 1),
+            Command::Left if self.selected_byte == 0 => return false,
+            Command::Left => self.select_byte(self.selected_byte - 1),
+            Command::Right => self.select_byte(self.selected_byte + 1),
             _ => match line_delta(command, height / 2) {
-                Some(by) => self.select(self.list.cursor().saturating_add_signed(by)),
+                Some(by) => self.select(self.field_cursor.cursor().saturating_add_signed(by)),
                 None => return false,
             },
         }
@@ -146,42 +147,42 @@ impl HexView {
 
     /// A click on a field or on a byte.
     pub(super) fn click(&mut self, (column, line): (usize, usize)) {
-        let HexLayout { bytes_per_line, fields, .. } = self.layout;
-        if (1..=fields).contains(&line) && self.list.select_line(line - 1) {
-            self.select(self.list.cursor());
+        let HexLayout { bytes_per_line, field_lines: fields, .. } = self.layout;
+        if (1..=fields).contains(&line) && self.field_cursor.select_screen_line(line - 1) {
+            self.select(self.field_cursor.cursor());
         }
-        let byte = column.checked_sub(self.digits() + GAP).map(|x| x / 3).filter(|byte| *byte < bytes_per_line);
+        let byte = column.checked_sub(self.position_width() + GAP).map(|x| x / 3).filter(|byte| *byte < bytes_per_line);
         if let (Some(byte), Some(row)) = (byte, line.checked_sub(fields + 2)) {
             self.select_byte((self.top + row) * bytes_per_line + byte);
         }
     }
 
     /// Digits of the greatest position.
-    fn digits(&self) -> usize {
+    fn position_width(&self) -> usize {
         (self.start + self.bytes.len() as u64).to_string().len()
     }
 
     /// Shares an area among fields and bytes, and brings what is selected into both.
     pub(super) fn fit(&mut self, (width, height): (usize, usize)) {
-        let fits = |count: &usize| self.digits() + GAP + count * 3 <= width + 1;
+        let fits = |count: &usize| self.position_width() + GAP + count * 3 <= width + 1;
         let bytes_per_line = BYTES_PER_LINE.into_iter().find(fits).unwrap_or(1);
         let all = self.bytes.len().div_ceil(bytes_per_line);
         // Two lines are headings.
         let room = height.saturating_sub(2);
         let left = room.saturating_sub(self.fields.len());
         let rows = all.min(left.max(room / 2)).max(1);
-        self.layout = HexLayout { bytes_per_line, rows, fields: room.saturating_sub(rows) };
-        self.list.fit(self.fields.len(), self.layout.fields);
-        let row = self.cursor / bytes_per_line;
+        self.layout = HexLayout { bytes_per_line, byte_lines: rows, field_lines: room.saturating_sub(rows) };
+        self.field_cursor.fit(self.fields.len(), self.layout.field_lines);
+        let row = self.selected_byte / bytes_per_line;
         let lowest = row.saturating_sub(rows - 1);
         self.top = self.top.clamp(lowest, row).min(all.saturating_sub(rows));
     }
 
     pub(super) fn draw(&self, canvas: &mut Canvas<'_>) {
-        let HexLayout { bytes_per_line, rows, fields } = self.layout;
+        let HexLayout { bytes_per_line, byte_lines: rows, field_lines: fields } = self.layout;
         canvas.line(0).write(&self.location, theme::DIM);
         self.draw_fields(canvas);
-        let span = self.fields.get(self.list.cursor()).map_or(0..0, |field| field.span.clone());
+        let span = self.fields.get(self.field_cursor.cursor()).map_or(0..0, |field| field.span.clone());
         let (length, from) =
             (counted(span.len() as u64, "byte", "bytes"), self.start.saturating_add(span.start as u64));
         let mut pen = canvas.line(fields + 1);
@@ -192,10 +193,10 @@ impl HexView {
         for (row, bytes) in self.bytes.chunks(bytes_per_line).enumerate().skip(self.top).take(rows) {
             let indexes = row * bytes_per_line..row * bytes_per_line + bytes.len();
             let mut pen = canvas.line(fields + 2 + row - self.top);
-            pen.write(&format!("{:>1$}  ", self.start + indexes.start as u64, self.digits()), theme::DIM);
+            pen.write(&format!("{:>1$}  ", self.start + indexes.start as u64, self.position_width()), theme::DIM);
             for (index, byte) in indexes.clone().zip(bytes) {
                 let cursor =
-                    if index == self.cursor { Modifier::BOLD | Modifier::UNDERLINED } else { Modifier::empty() };
+                    if index == self.selected_byte { Modifier::BOLD | Modifier::UNDERLINED } else { Modifier::empty() };
                 let hex = byte.map_or("**".to_owned(), |byte| format!("{byte:02x}"));
                 pen.write(&hex, style(span.contains(&index)).add_modifier(cursor));
                 // The gap belongs to the field when the next byte does.
@@ -214,7 +215,7 @@ impl HexView {
     }
 
     fn draw_fields(&self, canvas: &mut Canvas<'_>) {
-        let shown = self.fields.iter().enumerate().skip(self.list.top()).take(self.layout.fields);
+        let shown = self.fields.iter().enumerate().skip(self.field_cursor.top()).take(self.layout.field_lines);
         let widest = shown.clone().map(|(_, field)| display_width(&field.name)).max();
         let width = widest.unwrap_or(0).min(usize::from(canvas.area.width) / 2);
         for (line, (index, field)) in (1..).zip(shown) {
@@ -222,8 +223,8 @@ impl HexView {
             // Keep the end of a long name.
             pen.write_cell(&truncate_start(&field.name, width), width + GAP, theme::DIM);
             pen.write(&field.value, theme::TEXT);
-            if index == self.list.cursor() {
-                canvas.select(line);
+            if index == self.field_cursor.cursor() {
+                canvas.highlight_line(line);
             }
         }
     }
@@ -236,7 +237,8 @@ pub(super) fn decode_fields(state: &State, record_ref: RecordRef, secrets: Secre
     if length > MAX_RECORD_BYTES {
         return Some(Fields::new().with("bytes", Value::Size(length.into())));
     }
-    let parts = record_fields(&log.record_batch(record_ref)?, &log.record(record_ref)?, secrets == Secrets::Revealed);
+    let parts =
+        record_fields(&log.batch_of_record(record_ref)?, &log.record(record_ref)?, secrets == Secrets::Revealed);
     let mut facts = Fields::new();
     let is_leaf = |part: &ByteField<'_>| !part.has_children && !part.path.ends_with("(count)");
     for part in parts.into_iter().filter(is_leaf) {

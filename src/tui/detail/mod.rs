@@ -42,11 +42,11 @@ pub(super) struct DetailPane {
     section: Option<Section>,
     task: Option<Task<Page>>,
     /// Looks up in older records what the snapshot only knows as "before".
-    refining: Option<Task<(Page, Option<Offset>)>>,
+    exact_times_task: Option<Task<(Page, Option<Offset>)>>,
     /// The offset of the record that set it, if that was found there.
-    pub(super) set_at: Option<Offset>,
+    pub(super) set_at_offset: Option<Offset>,
     pager: Pager,
-    bytes: Option<HexView>,
+    hex_view: Option<HexView>,
     had_focus: bool,
 }
 
@@ -67,16 +67,16 @@ impl DetailPane {
             record,
             section: None,
             task: None,
-            refining: None,
-            set_at: None,
+            exact_times_task: None,
+            set_at_offset: None,
             pager: Pager::default(),
-            bytes: None,
+            hex_view: None,
             had_focus: false,
         }
     }
 
     /// The escaped text for the clipboard: the selected value while the pane has the focus, else the summary.
-    pub(super) fn text(&self, focused: bool, ctx: &Context) -> String {
+    pub(super) fn clipboard_text(&self, focused: bool, ctx: &Context) -> String {
         let node_value = match &self.object {
             Selection::Node(node @ Node::Object(_)) => ctx.tree().object(node).and_then(|object| object.get("value")),
             _ => None,
@@ -91,7 +91,7 @@ impl DetailPane {
     /// The equivalent command without PATH, if there is one.
     pub(super) fn command_line(&self, ctx: &Context) -> Option<Vec<String>> {
         let arguments = match (self.section?, &self.object) {
-            (Section::History, _) => vec!["history".to_owned(), self.subject(ctx)?],
+            (Section::History, _) => vec!["history".to_owned(), self.history_subject(ctx)?],
             (Section::Bytes, _) | (_, Selection::Record(_)) => {
                 // All records of a snapshot share one offset.
                 let origin = ctx.state.image().log().origin(self.record?).filter(|origin| !origin.in_snapshot)?;
@@ -125,7 +125,7 @@ impl DetailPane {
     }
 
     pub(super) fn is_busy(&self) -> bool {
-        self.task.is_some() || self.refining.is_some()
+        self.task.is_some() || self.exact_times_task.is_some()
     }
 
     /// The first line on the screen, and how many there are.
@@ -136,8 +136,8 @@ impl DetailPane {
     /// Loads a section in the background if it is not the current one, and fits it to the pane.
     pub(super) fn update(&mut self, section: Section, focused: bool, ctx: &Context, size: (usize, usize)) {
         if self.section.replace(section) != Some(section) {
-            (self.pager, self.bytes, self.task, self.had_focus) = (Pager::default(), None, None, false);
-            self.refining = None;
+            (self.pager, self.hex_view, self.task, self.had_focus) = (Pager::default(), None, None, false);
+            self.exact_times_task = None;
             self.load(section, ctx);
         }
         if let Some(page) = take_result(&mut self.task) {
@@ -146,19 +146,20 @@ impl DetailPane {
                 && ctx.state.image().log().has_older_history()
             {
                 let (node, all) = (node.clone(), section == Section::AllFields);
-                self.refining = ctx.spawn(move |ctx, progress| summary::refine(&node, all, ctx, progress));
+                self.exact_times_task =
+                    ctx.spawn(move |ctx, progress| summary::describe_with_exact_times(&node, all, ctx, progress));
             }
         }
-        if let Some((page, set_at)) = take_result(&mut self.refining) {
+        if let Some((page, set_at)) = take_result(&mut self.exact_times_task) {
             let list = self.pager.list;
-            (self.pager, self.set_at) = (Pager::new(page), set_at);
+            (self.pager, self.set_at_offset) = (Pager::new(page), set_at);
             self.pager.list = list;
         }
         self.pager.fit(size);
         if self.task.is_none() && focused && !std::mem::replace(&mut self.had_focus, true) {
             self.pager.select_first_link(size.1);
         }
-        if let Some(bytes) = &mut self.bytes {
+        if let Some(bytes) = &mut self.hex_view {
             bytes.fit(size);
         }
     }
@@ -169,12 +170,12 @@ impl DetailPane {
                 let (object, all) = (self.object.clone(), section == Section::AllFields);
                 return self.task = ctx.spawn(move |ctx, _| Some(summary::describe(&object, all, ctx)));
             }
-            (Section::History, _) => match self.subject(ctx).and_then(|subject| parse_query(&subject)) {
+            (Section::History, _) => match self.history_subject(ctx).and_then(|subject| parse_query(&subject)) {
                 Some(query) => return self.task = ctx.spawn(|ctx, progress| history::load(query, ctx, progress)),
                 None => "It has no history: select a single object.",
             },
             (Section::Bytes, Some(record_ref)) => {
-                self.bytes = HexView::load(&ctx.state, record_ref, ctx.secrets);
+                self.hex_view = HexView::load(&ctx.state, record_ref, ctx.secrets);
                 "Too large to show here: see `kraftlens records --raw`."
             }
             (Section::Bytes, None) => "It has no record: select something inside it.",
@@ -185,7 +186,7 @@ impl DetailPane {
     }
 
     /// The object whose history is shown, as `kraftlens history` takes it.
-    fn subject(&self, ctx: &Context) -> Option<String> {
+    fn history_subject(&self, ctx: &Context) -> Option<String> {
         let subject = match &self.object {
             Selection::Node(node) => ctx.tree().path(node),
             Selection::Custom(details) => details.path.clone(),
@@ -202,7 +203,7 @@ impl DetailPane {
 
     /// Handles a command; None if it does not apply.
     pub(super) fn handle(&mut self, command: Command, height: usize) -> Option<Response> {
-        match &mut self.bytes {
+        match &mut self.hex_view {
             Some(bytes) if command == Command::Open => Some(Response::Go(Target::Record(bytes.record_ref))),
             Some(bytes) => bytes.handle(command, height).then_some(Response::Handled),
             None if matches!(command, Command::Open | Command::Right) => {
@@ -215,22 +216,22 @@ impl DetailPane {
     /// A click, in columns and lines from the top left.
     pub(super) fn click(&mut self, position: (usize, usize), double: bool) -> Option<Response> {
         self.had_focus = true;
-        if let Some(bytes) = &mut self.bytes {
+        if let Some(bytes) = &mut self.hex_view {
             bytes.click(position);
             return None;
         }
-        (self.pager.list.select_line(position.1) && double).then(|| self.handle(Command::Open, 1))?
+        (self.pager.list.select_screen_line(position.1) && double).then(|| self.handle(Command::Open, 1))?
     }
 
     pub(super) fn scroll(&mut self, by: isize, height: usize) {
-        match &mut self.bytes {
+        match &mut self.hex_view {
             Some(bytes) => drop(bytes.handle(if by < 0 { Command::Up } else { Command::Down }, height)),
             None => self.pager.list.scroll(by, height),
         }
     }
 
     pub(super) fn draw(&self, canvas: &mut Canvas<'_>) {
-        match &self.bytes {
+        match &self.hex_view {
             Some(bytes) => bytes.draw(canvas),
             None if self.task.is_some() => canvas.line(0).write(" reading …", theme::DIM),
             None => self.pager.draw(canvas),

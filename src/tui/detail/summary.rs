@@ -16,17 +16,17 @@ use crate::tui::views::overview::broker_state;
 const MAX_CHILDREN: usize = 100;
 
 /// `all` adds the empty and derived fields, and the position of the record.
-pub(super) fn describe(object: &Selection, all: bool, ctx: &Context) -> Page {
+pub(super) fn describe(object: &Selection, shows_all_fields: bool, ctx: &Context) -> Page {
     let record = match object {
         Selection::Custom(custom) => return custom.page.clone(),
         Selection::Node(node) => {
             let derived = DerivedState::with_files(&ctx.state, &ctx.input.server_properties);
-            return describe_node(node, all, &derived, ctx);
+            return describe_node(node, shows_all_fields, &derived, ctx);
         }
         Selection::Record(record) => *record,
     };
     let mut fields = decode_fields(&ctx.state, record, ctx.secrets).unwrap_or_default();
-    if let Some(origin) = origin_fields(ctx.state.image(), record).filter(|_| all) {
+    if let Some(origin) = origin_fields(ctx.state.image(), record).filter(|_| shows_all_fields) {
         fields.add("position", origin);
     }
     let mut page = Page::default();
@@ -37,15 +37,23 @@ pub(super) fn describe(object: &Selection, all: bool, ctx: &Context) -> Page {
 }
 
 /// The same with the times of records before the snapshot, and the offset that last set the node. None if canceled.
-pub(super) fn refine(node: &Node, all: bool, ctx: &Context, progress: &TaskProgress) -> Option<(Page, Option<Offset>)> {
-    ctx.with_history(progress, |derived| {
+pub(super) fn describe_with_exact_times(
+    node: &Node,
+    shows_all_fields: bool,
+    ctx: &Context,
+    progress: &TaskProgress,
+) -> Option<(Page, Option<Offset>)> {
+    ctx.with_derived_state(progress, |derived| {
         let object = node.object().and_then(|id| derived.object(id));
         let since = object.and_then(|object| derived.written_at(&object, |object| object.set_by()));
-        (describe_node(node, all, derived, ctx), since.filter(|since| since.is_exact).map(|since| since.offset))
+        (
+            describe_node(node, shows_all_fields, derived, ctx),
+            since.filter(|since| since.is_exact).map(|since| since.offset),
+        )
     })
 }
 
-fn describe_node(node: &Node, all: bool, derived: &DerivedState<'_>, ctx: &Context) -> Page {
+fn describe_node(node: &Node, shows_all_fields: bool, derived: &DerivedState<'_>, ctx: &Context) -> Page {
     let (tree, mut page) = (Tree::new(derived.state(), ctx.secrets), Page::default());
     if node.object().is_none() && node.is_directory() {
         let found = tree.complete(node, "", MAX_CHILDREN);
@@ -63,12 +71,12 @@ fn describe_node(node: &Node, all: bool, derived: &DerivedState<'_>, ctx: &Conte
         return page;
     }
     if let Some(why) = tree.offline_reason(node) {
-        page.line(format!("Offline: {why}."), if ctx.is_stopped() { Tone::Dim } else { Tone::Error });
+        page.line(format!("Offline: {why}."), if ctx.is_cluster_stopped() { Tone::Dim } else { Tone::Error });
     }
-    page.append(details(&tree, node, derived, all));
+    page.append(details(&tree, node, derived, shows_all_fields));
     let related = related(node, ctx).into_iter().filter(|(_, node)| tree.object(node).is_some());
     page.blank_line();
-    page.rows(related.map(|(row, node)| row.with_link(tree.path(&ctx.by_name(node)))).collect());
+    page.rows(related.map(|(row, node)| row.with_link(tree.path(&ctx.prefer_by_name_node(node)))).collect());
     page
 }
 

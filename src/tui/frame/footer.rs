@@ -24,23 +24,23 @@ pub(super) fn has_hint(model: &Model) -> bool {
 /// Returns the column of the cursor when something is typed.
 pub(super) fn draw(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut Buffer) -> Option<u16> {
     let (prompt, message) = match &model.mode {
-        Mode::Filter { line } => (Some(("/", line)), Some(browser.view().filter_hint())),
+        Mode::Filter { line } => (Some(("/", line)), Some(browser.active_view().filter_hint())),
         Mode::Prompt { line, hint, .. } => (Some((":", line)), hint.clone()),
         Mode::Panes | Mode::Help { .. } | Mode::Sort { .. } => (None, model.message.clone()),
     };
     if let Some(message) = message.filter(|message| !message.is_empty()) {
-        let lines = textwrap::wrap(&message, usize::from(layout.keys.width) - 1);
+        let lines = textwrap::wrap(&message, usize::from(layout.footer.width) - 1);
         let height = lines.len().min(MAX_LINES) as u16;
-        let bottom = if layout.time.is_empty() || prompt.is_some() { layout.keys.y } else { layout.time.y };
-        let area = Rect { y: bottom.saturating_sub(height), height, ..layout.keys };
+        let bottom = if layout.time_bar.is_empty() || prompt.is_some() { layout.footer.y } else { layout.time_bar.y };
+        let area = Rect { y: bottom.saturating_sub(height), height, ..layout.footer };
         Clear.render(area, buffer);
         Paragraph::new(Text::from_iter(lines.iter().map(|line| format!(" {line}"))))
             .style(theme::TITLE)
             .render(area, buffer);
     }
-    let mut pen = LineWriter::new(buffer, layout.keys);
+    let mut pen = LineWriter::new(buffer, layout.footer);
     let Some((sign, line)) = prompt else {
-        for (_, key, label) in hints(browser, layout.keys.width) {
+        for (_, key, label) in hints(browser, layout.footer.width) {
             pen.write(&format!(" {key}"), theme::ACCENT);
             pen.write(&format!(" {label} "), theme::TEXT);
         }
@@ -68,8 +68,8 @@ fn hints(browser: &Browser, width: u16) -> Vec<Hint> {
         let binding = binding(command)?;
         let label = match command {
             Command::Close if browser.can_close() => "close",
-            Command::Open => browser.open_label(),
-            _ => binding.label,
+            Command::Open => browser.enter_key_label(),
+            _ => binding.footer_label,
         };
         Some((command, binding.keys.first()?.to_string(), label))
     };

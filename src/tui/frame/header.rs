@@ -7,8 +7,8 @@
 
 use crate::base::ids::Timestamp;
 use crate::base::problem::Severity;
-use crate::base::text::{Clock, counted, display_width, escape};
-use crate::log::Trust;
+use crate::base::text::{ShortUtc, counted, display_width, escape};
+use crate::log::TrustMode;
 use crate::tui::app::browser::Browser;
 use crate::tui::data::context::Context;
 use crate::tui::file_name;
@@ -30,16 +30,17 @@ pub(super) fn draw(browser: &Browser, now: Option<Timestamp>, layout: &Layout, b
         pen.write(" kraftlens ", theme::ACCENT.add_modifier(Modifier::REVERSED));
     }
     // Drop a part rather than truncate it.
-    for (index, (part, style)) in subject(&browser.ctx, now).iter().enumerate() {
+    for (index, (part, style)) in title_parts(&browser.ctx, now).iter().enumerate() {
         if index > 0 && display_width(part) + 3 > pen.remaining() {
             break;
         }
         pen.write(if index == 0 { " " } else { " · " }, theme::DIM);
         pen.write(part, *style);
     }
-    let current = browser.current().has_tab().then_some(browser.current() as usize);
-    let tabs = Tabs::new(titles(browser.current(), layout.tabs.width)).select(current).padding("", "").divider("");
-    tabs.highlight_style(theme::selection(Status::Plain, theme::PaneFocus::Own)).render(layout.tabs, buffer);
+    let current = browser.current_view_id().has_tab().then_some(browser.current_view_id() as usize);
+    let tabs =
+        Tabs::new(tab_titles(browser.current_view_id(), layout.tabs.width)).select(current).padding("", "").divider("");
+    tabs.highlight_style(theme::selection(Status::Plain, theme::PaneFocus::Focused)).render(layout.tabs, buffer);
 }
 
 /// The counts of problems, or why there are none.
@@ -56,9 +57,9 @@ fn verdict(browser: &Browser) -> Vec<(String, Style)> {
             );
         }
     }
-    if browser.is_checking() {
+    if browser.is_diagnosing() {
         parts.push(("checking …".to_owned(), theme::DIM));
-    } else if parts.is_empty() && browser.ctx.is_stopped() {
+    } else if parts.is_empty() && browser.ctx.is_cluster_stopped() {
         parts.push(("■ shut down".to_owned(), theme::TITLE));
     } else if parts.is_empty() {
         parts.push(("● no problem found".to_owned(), theme::GOOD));
@@ -69,17 +70,17 @@ fn verdict(browser: &Browser) -> Vec<(String, Style)> {
 }
 
 /// What is shown, most important first, escaped.
-fn subject(ctx: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
+fn title_parts(ctx: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
     let log = ctx.state.image().log();
     let meta = log.side_files().meta_properties.as_ref();
     let mut parts = match log.trust() {
-        Trust::Checked => Vec::new(),
-        Trust::Untrusted => vec![("UNTRUSTED".to_owned(), Status::Warning.symbol_style())],
-        Trust::AsKafka => vec![("AS KAFKA".to_owned(), Status::Warning.symbol_style())],
+        TrustMode::VerifiedOnly => Vec::new(),
+        TrustMode::AllReadable => vec![("UNTRUSTED".to_owned(), Status::Warning.symbol_style())],
+        TrustMode::AsKafka => vec![("AS KAFKA".to_owned(), Status::Warning.symbol_style())],
     };
     parts.push((file_name(ctx.input.paths.first().map_or(log.path(), |path| path)), theme::TITLE));
     if let Some(time) = ctx.moment.time.filter(|time| time.0 > 0) {
-        parts.push((format!("{} UTC", Clock(time)), if ctx.moment.is_end { theme::TEXT } else { theme::ACCENT }));
+        parts.push((format!("{} UTC", ShortUtc(time)), if ctx.moment.is_end { theme::TEXT } else { theme::ACCENT }));
     }
     let node = meta.and_then(|meta| meta.node_id).map(|id| format!("node {id}"));
     let copies = ctx.input.copies.len();
@@ -96,7 +97,7 @@ fn subject(ctx: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
 }
 
 /// The tabs with their padding: as spacious as fits. On a narrow screen only the current one has a name.
-fn titles(current: ViewId, width: u16) -> Vec<Line<'static>> {
+fn tab_titles(current: ViewId, width: u16) -> Vec<Line<'static>> {
     let with = |[before, between, after]: [&str; 3], all_named: bool| -> Vec<Line<'static>> {
         let tabs = VIEWS.iter().take(TAB_COUNT).zip(1..).map(|(entry, number)| {
             let name =
@@ -113,7 +114,7 @@ fn titles(current: ViewId, width: u16) -> Vec<Line<'static>> {
 /// The view whose tab is at a column.
 pub(crate) fn tab_at(current: ViewId, width: u16, column: u16) -> Option<ViewId> {
     let mut end = 0;
-    let found = titles(current, width).iter().position(|title| {
+    let found = tab_titles(current, width).iter().position(|title| {
         end += title.width();
         usize::from(column) < end
     });
@@ -128,12 +129,12 @@ mod tests {
     /// Whatever the width, each main view can be seen and clicked; at 80 columns all have their names.
     #[test]
     fn every_tab_fits_at_every_width() {
-        let at_80 = titles(ViewId::Overview, 80);
+        let at_80 = tab_titles(ViewId::Overview, 80);
         assert!(at_80.iter().zip(VIEWS).all(|(title, entry)| title.to_string().contains(entry.name)), "{at_80:?}");
         for width in MIN_WIDTH..200 {
             for entry in VIEWS.iter().take(TAB_COUNT) {
                 let mut column = 0;
-                for (title, tab) in titles(entry.id, width).iter().zip(VIEWS) {
+                for (title, tab) in tab_titles(entry.id, width).iter().zip(VIEWS) {
                     assert_eq!(tab_at(entry.id, width, column), Some(tab.id), "{width}");
                     column += title.width() as u16;
                     assert!(column <= width, "{width}");

@@ -23,7 +23,7 @@ const SYMBOLS: [(Status, &str); 5] = [
 ];
 
 /// Commands that work in every view.
-const EVERYWHERE: [Command; 7] = [
+const GLOBAL_COMMANDS: [Command; 7] = [
     Command::GoTo,
     Command::LastHealthy,
     Command::Mark,
@@ -64,7 +64,7 @@ fn lines(model: &Model) -> Vec<Line<'static>> {
         return lines;
     }
     let mut commands = model.browser().map(|browser| browser.commands()).unwrap_or_default();
-    commands.extend(EVERYWHERE);
+    commands.extend(GLOBAL_COMMANDS);
     add("1 to 9", "the tabs; again: the next panel of a tab", theme::ACCENT);
     add("↑  ↓  PgUp  PgDn", "move; g and G: first and last line", theme::ACCENT);
     for (index, command) in commands.iter().enumerate() {
@@ -82,7 +82,7 @@ pub(crate) fn height(size: (u16, u16)) -> usize {
 }
 
 /// The first line when the last one is at the bottom.
-pub(crate) fn last_top(model: &Model) -> usize {
+pub(crate) fn max_scroll_top(model: &Model) -> usize {
     match model.mode {
         Mode::Help { .. } => lines(model).len().saturating_sub(height(model.size)),
         _ => 0,

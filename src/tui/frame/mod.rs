@@ -58,9 +58,9 @@ fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut 
     let screen = browser.screen();
     for (index, (view, area)) in screen.panels.iter().zip(&layout.panels).enumerate() {
         let focus = match browser.focus {
-            _ if index != screen.active => PaneFocus::None,
-            Focus::View => PaneFocus::Own,
-            Focus::Detail => PaneFocus::Details,
+            _ if index != screen.active_panel => PaneFocus::Unfocused,
+            Focus::View => PaneFocus::Focused,
+            Focus::Detail => PaneFocus::OnDetails,
         };
         let is_alone = screen.panels.len() == 1;
         let title = if is_alone { browser.breadcrumbs() } else { view.title() };
@@ -74,24 +74,24 @@ fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut 
             view.as_ref(),
             (&view.title(), ""),
             &browser.ctx,
-            Canvas { buffer, area: *area, focus: PaneFocus::None },
+            Canvas { buffer, area: *area, focus: PaneFocus::Unfocused },
         );
     }
     let (area, focused) = (layout.detail, browser.focus == Focus::Detail);
     match &browser.detail {
         Some(detail) if !area.is_empty() => {
             draw_border((&detail.title(), ""), &detail.path, focused, area, buffer);
-            let focus = if focused { PaneFocus::Own } else { PaneFocus::None };
+            let focus = if focused { PaneFocus::Focused } else { PaneFocus::Unfocused };
             detail.draw(&mut Canvas { buffer, area: content_area(area), focus });
             let (top, len) = detail.scroll_extent();
             draw_scrollbar(top, len, content_area(area).height.into(), area, buffer);
         }
         _ => draw_border(("Details", ""), "", false, area, buffer),
     }
-    if !layout.time.is_empty() {
-        time_bar::draw(browser, layout.time, buffer);
+    if !layout.time_bar.is_empty() {
+        time_bar::draw(browser, layout.time_bar, buffer);
     }
-    let above = Rect { height: layout.keys.y - layout.body.y - u16::from(footer::has_hint(model)), ..layout.body };
+    let above = Rect { height: layout.footer.y - layout.body.y - u16::from(footer::has_hint(model)), ..layout.body };
     match &model.mode {
         Mode::Prompt { .. } => {
             let (lines, selected) = model.search.lines(&browser.ctx);
@@ -104,7 +104,7 @@ fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut 
         }
         Mode::Panes | Mode::Filter { .. } | Mode::Help { .. } => {}
     }
-    footer::draw(model, browser, layout, buffer).map(|column| (column, layout.keys.y))
+    footer::draw(model, browser, layout, buffer).map(|column| (column, layout.footer.y))
 }
 
 /// Draws a view with its border into the area of `canvas`.
@@ -116,11 +116,11 @@ fn draw_panel(view: &dyn View, (title, path): (&str, &str), ctx: &Context, canva
         Some(0) if !view.has_rows() => summary += " …",
         _ => {}
     }
-    draw_border((title, &summary), path, focus == PaneFocus::Own, area, buffer);
+    draw_border((title, &summary), path, focus == PaneFocus::Focused, area, buffer);
     let (content, list) = (content_area(area), view.list());
     if !content.is_empty() {
         view.draw(ctx, &mut Canvas { buffer, area: content, focus });
-        draw_scrollbar(list.top(), list.len(), list.page(content.height.into()), area, buffer);
+        draw_scrollbar(list.top(), list.len(), list.page_height(content.height.into()), area, buffer);
     }
 }
 
@@ -175,6 +175,6 @@ fn draw_menu(title: &str, lines: Vec<(String, String)>, selected: Option<usize>,
         .into_iter()
         .map(|(name, about)| Line::from_iter([Span::raw(format!(" {name}  ")), Span::styled(about, theme::DIM)]));
     let list = List::new(lines).block(block(true).title(format!(" {title} ")));
-    let list = list.highlight_style(theme::selection(theme::Status::Plain, PaneFocus::Own));
+    let list = list.highlight_style(theme::selection(theme::Status::Plain, PaneFocus::Focused));
     StatefulWidget::render(list, over, buffer, &mut ListState::default().with_selected(selected));
 }

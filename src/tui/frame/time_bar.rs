@@ -23,19 +23,19 @@ fn track_area(bar: Rect) -> Rect {
 /// The offset at a position of the track.
 pub(crate) fn offset_at(browser: &Browser, bar: Rect, position: Position) -> Option<Offset> {
     let track = Some(track_area(bar)).filter(|track| track.contains(position))?;
-    let (first, last) = browser.time.span;
+    let (first, last) = browser.time_travel.offset_range;
     let share = f64::from((position.x - track.x).saturating_sub(1)) / f64::from(track.width - 3);
     Some(first.plus((share * last.0.saturating_sub(first.0) as f64) as i64).min(last))
 }
 
 pub(super) fn draw(browser: &Browser, area: Rect, buffer: &mut Buffer) {
-    let moment = &browser.time.moment;
+    let moment = &browser.time_travel.moment;
 
     if area.height > 1 {
         let mut pen = LineWriter::new(buffer, area);
         let mark = browser.ctx.mark.as_ref().map(|mark| mark.moment.offset);
         if let width @ 1.. = track_area(area).width {
-            pen.write_right(&track(browser.time.span, moment.offset, mark, width.into()), theme::ACCENT);
+            pen.write_right(&track(browser.time_travel.offset_range, moment.offset, mark, width.into()), theme::ACCENT);
         }
         pen.write(&format!(" {}", moment.describe()), theme::ACCENT);
         if let Some(leader) = moment.leader {
@@ -49,7 +49,7 @@ pub(super) fn draw(browser: &Browser, area: Rect, buffer: &mut Buffer) {
     }
     let mut pen = LineWriter::new(buffer, Rect { y: area.bottom() - 1, height: 1, ..area });
     pen.skip(1);
-    if let Some(percent) = browser.time.progress() {
+    if let Some(percent) = browser.time_travel.progress() {
         pen.write(&format!("loading … {percent}%  Esc: cancel"), theme::TITLE);
         return;
     }
@@ -60,18 +60,19 @@ pub(super) fn draw(browser: &Browser, area: Rect, buffer: &mut Buffer) {
 }
 
 fn draw_change(browser: &Browser, pen: &mut LineWriter<'_>) {
-    let moment = &browser.time.moment;
-    if let Some(following) = &browser.time.following {
-        let changes = counted(Thousands(following.changes as u64), "change", "changes");
-        let message = format!("following · {changes} since offset {}", Thousands(following.since.0.unsigned_abs()));
+    let moment = &browser.time_travel.moment;
+    if let Some(following) = &browser.time_travel.following {
+        let changes = counted(Thousands(following.change_count as u64), "change", "changes");
+        let message =
+            format!("following · {changes} since offset {}", Thousands(following.start_offset.0.unsigned_abs()));
         pen.write(&format!("{message}  "), theme::GOOD);
     }
     let Some(first) = &moment.first_change else {
-        if browser.time.following.is_some() {
+        if browser.time_travel.following.is_some() {
             return;
         }
-        let message = match moment.record {
-            Some(record) if moment.is_pending => {
+        let message = match moment.record_name {
+            Some(record) if moment.is_in_open_transaction => {
                 format!("{record}: pending until its transaction ends")
             }
             Some("NoOpRecord") => String::new(),
@@ -89,7 +90,7 @@ fn draw_change(browser: &Browser, pen: &mut LineWriter<'_>) {
     let [object, message] = describe_change(first, browser.ctx.secrets);
     pen.write(&object, theme::CHANGED);
     pen.write(&format!("  {message}"), theme::TEXT);
-    if let Some(record) = moment.record
+    if let Some(record) = moment.record_name
         && record.len() + 2 <= pen.remaining()
     {
         pen.write_right(record, theme::DIM);

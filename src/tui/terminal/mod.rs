@@ -37,7 +37,7 @@ impl Screen {
     pub(super) fn open() -> io::Result<Self> {
         // The theme has handled NO_COLOR already.
         style::force_color_output(true);
-        enter()?;
+        enter_full_screen()?;
         let terminal = Terminal::new(CrosstermBackend::new(io::stdout()));
         if terminal.is_err() {
             flush_and_restore();
@@ -54,7 +54,7 @@ impl Screen {
     /// Draws a frame, unless that was the last one.
     pub(super) fn draw(&mut self, view: impl FnOnce(&mut Frame<'_>)) -> io::Result<()> {
         IS_DRAWING.store(true, Ordering::SeqCst);
-        let drawn = if IS_STOPPED.load(Ordering::SeqCst) { Ok(()) } else { self.0.draw(view).map(|_| ()) };
+        let drawn = if IS_DRAWING_STOPPED.load(Ordering::SeqCst) { Ok(()) } else { self.0.draw(view).map(|_| ()) };
         IS_DRAWING.store(false, Ordering::SeqCst);
         drawn
     }
@@ -79,7 +79,7 @@ impl Screen {
     pub(super) fn resume(&mut self) -> io::Result<Action> {
         // Else the terminal counts as raw already.
         let _ = terminal::disable_raw_mode();
-        enter()?;
+        enter_full_screen()?;
         // A new one draws all. `Terminal::clear` would ask for the cursor's position, and the thread that
         // reads the keys would take the answer.
         self.0 = Terminal::new(CrosstermBackend::new(io::stdout()))?;
@@ -120,17 +120,17 @@ impl Drop for Screen {
 }
 
 /// Whether the screen is taken.
-static IS_ACTIVE: AtomicBool = AtomicBool::new(false);
+static IS_SCREEN_TAKEN: AtomicBool = AtomicBool::new(false);
 /// Whether a frame is on its way to the terminal.
 static IS_DRAWING: AtomicBool = AtomicBool::new(false);
 /// Whether drawing has stopped permanently.
-static IS_STOPPED: AtomicBool = AtomicBool::new(false);
+static IS_DRAWING_STOPPED: AtomicBool = AtomicBool::new(false);
 
 /// Stops drawing, and waits briefly for a frame in flight so that it cannot garble the next message. Safe in a signal
 /// handler, even on the drawing thread.
 #[cfg(unix)]
 pub(crate) fn stop_drawing() {
-    IS_STOPPED.store(true, Ordering::SeqCst);
+    IS_DRAWING_STOPPED.store(true, Ordering::SeqCst);
     for _ in 0..30 {
         if !IS_DRAWING.load(Ordering::SeqCst) {
             return;
@@ -139,8 +139,8 @@ pub(crate) fn stop_drawing() {
     }
 }
 
-fn enter() -> io::Result<()> {
-    IS_ACTIVE.store(true, Ordering::SeqCst);
+fn enter_full_screen() -> io::Result<()> {
+    IS_SCREEN_TAKEN.store(true, Ordering::SeqCst);
     let entered = terminal::enable_raw_mode().and_then(|()| {
         execute!(
             io::stdout(),
@@ -172,7 +172,7 @@ pub(crate) fn restore_terminal() -> bool {
     const SEQUENCES: &[u8] = b"\x1b\\\x1b[?2004l\
         \x1b[?1006l\x1b[?1015l\x1b[?1003l\x1b[?1002l\x1b[?1000l\
         \x1b[0m\x1b[?1049l\x1b[?25h";
-    if !IS_ACTIVE.swap(false, Ordering::SeqCst) {
+    if !IS_SCREEN_TAKEN.swap(false, Ordering::SeqCst) {
         return false;
     }
     if let Ok(out) = io::stdout().as_fd().try_clone_to_owned() {
@@ -185,7 +185,7 @@ pub(crate) fn restore_terminal() -> bool {
 /// Restores the terminal if needed, and returns whether it was.
 #[cfg(not(unix))]
 pub(crate) fn give_back() -> bool {
-    let taken = IS_ACTIVE.swap(false, Ordering::SeqCst);
+    let taken = IS_SCREEN_TAKEN.swap(false, Ordering::SeqCst);
     if taken {
         let _ = execute!(
             io::stdout(),
@@ -202,17 +202,17 @@ pub(crate) fn give_back() -> bool {
 /// Sends terminal input, until nobody listens or the terminal is gone.
 pub(super) fn spawn_input_reader(events: Sender<Event>) {
     spawn_thread(events.clone(), move || {
-        forward(&events);
+        forward_input(&events);
         Event::Terminate(None)
     });
 }
 
-fn forward(events: &Sender<Event>) {
+fn forward_input(events: &Sender<Event>) {
     let mut clicks = ClickTracker::default();
     while let Ok(event) = event::read() {
         let converted = match event {
             event::Event::Key(key) if key.is_press() || key.is_repeat() => {
-                split_escape(key).into_iter().flatten().map(Event::Key).collect()
+                split_alt_into_escape(key).into_iter().flatten().map(Event::Key).collect()
             }
             event::Event::Mouse(mouse) => Vec::from_iter(clicks.action(mouse).map(Event::Action)),
             event::Event::Resize(columns, rows) => vec![Event::Action(Action::Resize(columns, rows))],
@@ -227,7 +227,7 @@ fn forward(events: &Sender<Event>) {
 
 /// Escape and the next key look like Alt and that key when they arrive together, as they do over a slow connection.
 /// No binding uses Alt, so they are taken as two keys.
-fn split_escape(mut key: KeyEvent) -> [Option<Key>; 2] {
+fn split_alt_into_escape(mut key: KeyEvent) -> [Option<Key>; 2] {
     let is_prefixed = matches!(key.code, KeyCode::Char(_) | KeyCode::Enter | KeyCode::Tab | KeyCode::Backspace);
     let has_escape = cfg!(unix) && is_prefixed && key.modifiers.contains(KeyModifiers::ALT);
     if has_escape {

@@ -38,7 +38,7 @@ fn sample(path: &str) -> LoadedState {
 }
 
 fn settings(secrets: Secrets) -> Settings {
-    Settings { secrets, may_reveal: secrets == Secrets::Revealed, ..headless::settings(Executor::Inline) }
+    Settings { secrets, may_reveal_secrets: secrets == Secrets::Revealed, ..headless::settings(Executor::Inline) }
 }
 
 fn loading_model(size: (u16, u16)) -> Model {
@@ -60,7 +60,7 @@ fn open_tree(path: &str, size: (u16, u16)) -> Model {
 }
 
 fn press(model: &mut Model, key: Key) -> Option<Effect> {
-    let action = model.action(key)?;
+    let action = model.action_for_key(key)?;
     model.update(action)
 }
 
@@ -77,7 +77,7 @@ fn browser(model: &Model) -> &Browser {
 
 /// The path of the selected object, the row it is on, the top row.
 fn selection(model: &Model) -> (&str, usize, usize) {
-    let list = browser(model).view().list();
+    let list = browser(model).active_view().list();
     (browser(model).detail.as_ref().map_or("", |detail| &detail.path), list.cursor(), list.top())
 }
 
@@ -87,7 +87,7 @@ fn breadcrumbs(model: &Model) -> String {
 
 /// What follows the title of the active view.
 fn summary(model: &Model) -> String {
-    browser(model).view().summary(&browser(model).ctx).unwrap_or_default()
+    browser(model).active_view().summary(&browser(model).ctx).unwrap_or_default()
 }
 
 fn focus(model: &Model) -> Focus {
@@ -233,7 +233,7 @@ fn state_has_color_and_symbol() {
     for tab in 1..=9 {
         keys(&mut model, &tab.to_string());
         let mut terminal = Terminal::new(TestBackend::new(120, 40)).unwrap();
-        terminal.draw(|frame| frame::draw(&model, Theme::Plain, frame)).unwrap();
+        terminal.draw(|frame| frame::draw(&model, Theme::Monochrome, frame)).unwrap();
         assert!(
             terminal.backend().buffer().content().iter().all(|cell| (cell.fg, cell.bg) == (Color::Reset, Color::Reset))
         );

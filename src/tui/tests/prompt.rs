@@ -173,7 +173,7 @@ fn empty_filter_result_shows_hint() {
         ("<Esc>/leader = -1", "19 found"),
     ] {
         keys(&mut model, text);
-        assert_eq!(browser(&model).view().filter_hint(), hint, "after {text}");
+        assert_eq!(browser(&model).active_view().filter_hint(), hint, "after {text}");
     }
 }
 

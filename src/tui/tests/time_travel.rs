@@ -5,7 +5,7 @@ use crate::base::problem::Severity;
 use crate::tui::app::{Content, Model};
 
 fn offset(model: &Model) -> i64 {
-    browser(model).time.moment.offset.0
+    browser(model).time_travel.moment.offset.0
 }
 
 #[test]
@@ -101,10 +101,10 @@ fn live_log_is_followed() {
     // In a test nobody waits for news: whoever asks again has it.
     keys(&mut model, "FF");
     assert_eq!(offset(&model), 235);
-    let following = browser(&model).time.following.as_ref().unwrap();
-    assert!(following.changes > 50, "{}", following.changes);
+    let following = browser(&model).time_travel.following.as_ref().unwrap();
+    assert!(following.change_count > 50, "{}", following.change_count);
     keys(&mut model, "K");
-    assert!(browser(&model).time.following.is_none());
+    assert!(browser(&model).time_travel.following.is_none());
     assert_eq!(offset(&model), 234);
 }
 
@@ -137,10 +137,10 @@ fn following_restarts_after_truncation() {
     keys(&mut model, "F");
     truncate(&segment, 9000);
     keys(&mut model, "FF");
-    let time = &browser(&model).time;
-    assert_eq!((time.moment.offset.0, time.span.0.0, time.span.1.0), (98, 0, 98));
+    let time = &browser(&model).time_travel;
+    assert_eq!((time.moment.offset.0, time.offset_range.0.0, time.offset_range.1.0), (98, 0, 98));
     let following = time.following.as_ref().unwrap();
-    assert_eq!((following.since.0, following.changes), (98, 0));
+    assert_eq!((following.start_offset.0, following.change_count), (98, 0));
     let message = model.message.unwrap();
     assert!(message.contains("truncated"), "{message}");
 }
@@ -181,9 +181,9 @@ fn selection_survives_travel() {
 fn time_bar_names_record_of_shown_change() {
     let mut model = open_tree(DYNAMIC, (120, 40));
     keys(&mut model, "KKK");
-    let here = &browser(&model).time.moment;
+    let here = &browser(&model).time_travel.moment;
     assert!(here.first_change.as_ref().unwrap().describe().starts_with("broker "), "{here:?}");
-    assert_eq!(here.record, Some("BrokerRegistrationChangeRecord"));
+    assert_eq!(here.record_name, Some("BrokerRegistrationChangeRecord"));
 }
 
 #[test]
@@ -207,7 +207,7 @@ fn following_resumes_after_log_returns() {
         // In a test nobody waits for news: this looks again.
         if let Content::Ready(browser) = &mut model.content {
             let work = browser.ctx.executor.clone();
-            browser.time.spawn_poll(&work);
+            browser.time_travel.spawn_poll(&work);
         }
         model.update(crate::tui::app::Action::TaskDone);
         model.message.take().unwrap_or_default()
@@ -221,5 +221,5 @@ fn following_resumes_after_log_returns() {
     std::fs::write(&segment, complete).unwrap();
     poll(&mut model);
     assert_eq!(offset(&model), 235);
-    assert!(browser(&model).time.following.is_some());
+    assert!(browser(&model).time_travel.following.is_some());
 }

@@ -25,29 +25,29 @@ use crate::tui::theme::Status;
 use crate::tui::widgets::grid::Column;
 
 /// The most brokers whose chains the details of a key show.
-const MAX_CHAINS: usize = 6;
+const MAX_BROKERS_IN_DETAILS: usize = 6;
 
 pub(super) fn open() -> Box<dyn View> {
     let columns =
-        vec![Column::subject("key"), Column::text("most brokers"), Column::text("others"), Column::text("in force")];
-    ListView::open("Broker configs", columns, &[Command::ToggleAll], load)
+        vec![Column::full_text("key"), Column::text("most brokers"), Column::text("others"), Column::text("in force")];
+    ListView::open("Broker configs", columns, &[Command::ToggleShowAll], load)
 }
 
 fn load(ctx: &Context, all: bool, progress: &TaskProgress) -> Option<Listing> {
     let image = ctx.state.image();
-    let chains = ConfigChains::new(ctx, progress)?;
+    let chains = ConfigLayerRenderer::new(ctx, progress)?;
     let keys = chains.configs.compare_all();
     let differing = keys.iter().filter(|key| key.agreement <= ConfigAgreement::Overridden).count();
     // With nothing that differs, there is room for the rest.
     let all = all || differing == 0;
     let mut rows = Vec::new();
     for key in keys.iter().take(if all { keys.len() } else { differing }) {
-        progress.check()?;
+        progress.check_canceled()?;
         let status = if key.agreement == ConfigAgreement::Differs { Status::Warning } else { Status::Plain };
-        let groups: Vec<String> = key.groups().iter().map(ToString::to_string).collect();
+        let groups: Vec<String> = key.displayed_groups().iter().map(ToString::to_string).collect();
         let (majority, others) = groups.split_at(groups.len().min(1));
         let row = ListRow::new(status, [&*key.key, &majority.concat(), &others.join(", "), &key.describe_effective()]);
-        rows.push(row.with_details(&*key.key, chains.compare(key), None));
+        rows.push(row.with_details(&*key.key, chains.comparison_page(key), None));
     }
     if !all && keys.len() > differing {
         rows.push(ListRow::new(Status::Inactive, [format!("{} more: a", keys.len() - differing)]));
@@ -58,7 +58,7 @@ fn load(ctx: &Context, all: bool, progress: &TaskProgress) -> Option<Listing> {
     let counts = format!("{differing} of {} {verb}", counted(keys.len(), "key", "keys"));
     let summary = match unknown.len() {
         _ if keys.is_empty() => "unknown".to_owned(),
-        0 if brokers.keys().any(|id| chains.configs.reported(*id).is_none()) => {
+        0 if brokers.keys().any(|id| chains.configs.reported_configs(*id).is_none()) => {
             format!("{counts}; from server.properties")
         }
         0 => counts,
@@ -70,13 +70,13 @@ fn load(ctx: &Context, all: bool, progress: &TaskProgress) -> Option<Listing> {
 }
 
 /// Explains where the values of brokers come from.
-pub(super) struct ConfigChains<'w> {
+pub(super) struct ConfigLayerRenderer<'w> {
     pub(super) configs: BrokerConfigs<'w>,
     history: &'w NodeHistory,
     ctx: &'w Context,
 }
 
-impl<'w> ConfigChains<'w> {
+impl<'w> ConfigLayerRenderer<'w> {
     /// None if canceled.
     pub(super) fn new(ctx: &'w Context, progress: &TaskProgress) -> Option<Self> {
         let configs = BrokerConfigs::new(ctx.state.image(), &ctx.input.server_properties);
@@ -84,29 +84,29 @@ impl<'w> ConfigChains<'w> {
     }
 
     /// A chain for each value, the rarest first.
-    fn compare(&self, key: &KeyComparison) -> Page {
+    fn comparison_page(&self, key: &KeyComparison) -> Page {
         let mut page = Page::default();
-        let overriding = key.overrides.get(&ConfigSource::Broker).into_iter().flatten();
+        let overriding = key.dynamic_brokers.get(&ConfigSource::Broker).into_iter().flatten();
         let mut brokers: Vec<i32> = Vec::new();
-        for broker in overriding.chain(key.groups().iter().rev().filter_map(|group| group.brokers.first())) {
-            if !brokers.contains(broker) && brokers.len() < MAX_CHAINS {
+        for broker in overriding.chain(key.displayed_groups().iter().rev().filter_map(|group| group.brokers.first())) {
+            if !brokers.contains(broker) && brokers.len() < MAX_BROKERS_IN_DETAILS {
                 brokers.push(*broker);
                 page.blank_line();
                 page.line(format!("On broker {broker}"), Tone::Heading);
-                page.rows(self.rows(*broker, &key.key));
+                page.rows(self.layer_rows(*broker, &key.key));
             }
         }
         page
     }
 
     /// The value as it may be shown.
-    pub(super) fn value(&self, setting: &Setting) -> String {
+    pub(super) fn display_value(&self, setting: &Setting) -> String {
         let revealed = setting.value.clone().filter(|value| self.ctx.tree().reveals_secrets() && !value.is_empty());
-        revealed.unwrap_or_else(|| self.configs.value(setting).to_string())
+        revealed.unwrap_or_else(|| self.configs.display_value(setting).to_string())
     }
 
     /// The four places where a broker looks for a key.
-    pub(super) fn rows(&self, broker: i32, key: &str) -> Vec<render::Row> {
+    pub(super) fn layer_rows(&self, broker: i32, key: &str) -> Vec<render::Row> {
         let row = |link: ConfigLayer| {
             let label = format!("{} {}", if link.is_effective { "▶" } else { " " }, link.label());
             let Some(setting) = &link.setting else {
@@ -114,21 +114,21 @@ impl<'w> ConfigChains<'w> {
                 return render::Row::new(label, if is_unknown { "not reported" } else { "not set" })
                     .with_tone(Tone::Dim);
             };
-            let origin = self.origin(broker, setting).map(|origin| format!(", {origin}")).unwrap_or_default();
-            let row = render::Row::new(label, self.value(setting) + &origin)
+            let origin = self.describe_origin(broker, setting).map(|origin| format!(", {origin}")).unwrap_or_default();
+            let row = render::Row::new(label, self.display_value(setting) + &origin)
                 .with_tone(link.is_effective.then_some(Tone::Heading));
             render::Row { link: setting_node(setting, "", broker).map(|node| self.ctx.tree().path(&node)), ..row }
         };
         self.configs.layers(broker, key).map(row).into()
     }
 
-    fn origin(&self, broker: i32, setting: &Setting) -> Option<String> {
+    fn describe_origin(&self, broker: i32, setting: &Setting) -> Option<String> {
         let since = |since: EventTime| describe_since(since, self.ctx);
         Some(match setting.source {
-            ConfigSource::File => format!("in {}", self.configs.file(broker)?.display()),
+            ConfigSource::File => format!("in {}", self.configs.properties_path(broker)?.display()),
             ConfigSource::BrokerStatic => match self.history.static_config_change(broker, &setting.key)? {
                 (when, Some(before)) => {
-                    format!("reported at its start, {}; it was {} before", since(when), self.value(&before))
+                    format!("reported at its start, {}; it was {} before", since(when), self.display_value(&before))
                 }
                 (when, None) => format!("reported since {}", since(EventTime { is_exact: true, ..when })),
             },

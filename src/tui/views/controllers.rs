@@ -15,7 +15,7 @@ use crate::tui::widgets::grid::Column;
 
 /// The brief list is for the overview: it has fewer columns, and Enter leads to the full one.
 pub(crate) fn open(is_brief: bool) -> Box<dyn View> {
-    let mut columns = vec![Column::subject("id"), Column::subject("state"), Column::text("since")];
+    let mut columns = vec![Column::full_text("id"), Column::full_text("state"), Column::text("since")];
     let more: &[&str] = if is_brief { &[""] } else { &["release", "upgrades"] };
     columns.extend(more.iter().copied().map(Column::text));
     ListView::open("Controllers", columns, &[], move |ctx, _, progress| load(is_brief, ctx, progress))
@@ -57,10 +57,10 @@ fn load(is_brief: bool, ctx: &Context, progress: &TaskProgress) -> Option<Listin
         } else {
             cells.extend([
                 life.release().map_or("-".to_owned(), |release| release.to_string()),
-                life.describe_upgrades().unwrap_or_default(),
+                life.describe_blocked_upgrades().unwrap_or_default(),
             ]);
         }
-        let node = Node::Object(if life.ranges.is_some() { Id::Controller(life.id) } else { Id::Voter(life.id) });
+        let node = Node::Object(if life.range_form.is_some() { Id::Controller(life.id) } else { Id::Voter(life.id) });
         let (title, details) = (format!("Controller {}", life.id), describe(life, &node, ctx));
         let row = ListRow::new(status, cells).with_details(title, details, Some((&node, ctx)));
         if is_brief { row.with_target(Target::Node(node)) } else { row }
@@ -71,9 +71,9 @@ fn load(is_brief: bool, ctx: &Context, progress: &TaskProgress) -> Option<Listin
 /// How far a controller's copy is behind the newest, if both were found.
 fn lag(id: i32, ctx: &Context) -> Option<String> {
     let copies = &ctx.input.copies;
-    let (newest, own) = (copies.first()?, copies.iter().find(|copy| copy.node == Some(id))?);
-    let records = newest.end.as_ref().ok()?.0.0.saturating_sub(own.end.as_ref().ok()?.0.0);
-    let is_behind = records > 0 && ctx.moment.is_end && own.cluster == newest.cluster;
+    let (newest, own) = (copies.first()?, copies.iter().find(|copy| copy.node_id == Some(id))?);
+    let records = newest.last_record.as_ref().ok()?.0.0.saturating_sub(own.last_record.as_ref().ok()?.0.0);
+    let is_behind = records > 0 && ctx.moment.is_end && own.cluster_id == newest.cluster_id;
     is_behind.then(|| format!("{} behind", Thousands(records.unsigned_abs())))
 }
 
@@ -87,7 +87,7 @@ fn describe(life: &ControllerLifecycle, node: &Node, ctx: &Context) -> Page {
     let object = ctx.tree().object(node);
     let field = |name| Some(object.as_ref()?.get(name).filter(|value| !value.is_empty())?.inline());
     let facts = [
-        ("upgrades", life.describe_upgrades()),
+        ("upgrades", life.describe_blocked_upgrades()),
         ("next", life.next_step().map(str::to_owned)),
         ("records", lag(life.id, ctx)),
         ("release", life.release().map(|release| release.to_string())),

@@ -32,8 +32,8 @@ pub(crate) enum DiffSource {
 }
 
 pub(crate) fn open(source: DiffSource) -> Box<dyn View> {
-    let columns = vec![Column::subject(""), Column::text("")];
-    ListView::open("Changes", columns, &[Command::ToggleAll], move |ctx, all, progress| {
+    let columns = vec![Column::full_text(""), Column::text("")];
+    ListView::open("Changes", columns, &[Command::ToggleShowAll], move |ctx, all, progress| {
         Some(Listing { command_line: source.command_line(ctx), ..source.load(ctx, all, progress)? })
     })
 }
@@ -43,7 +43,7 @@ type States = (Arc<State>, Arc<State>, String);
 
 impl DiffSource {
     /// None if canceled.
-    fn read(&self, ctx: &Context, progress: &TaskProgress) -> Result<Option<States>, String> {
+    fn read_states(&self, ctx: &Context, progress: &TaskProgress) -> Result<Option<States>, String> {
         let current = Mark { state: ctx.state.clone(), moment: ctx.moment.clone() };
         let shared = ctx.input.timeline.as_ref();
         let timeline = || shared.and_then(|timeline| timeline.lock().ok()).ok_or("there is no log to go back in");
@@ -80,7 +80,7 @@ impl DiffSource {
     }
 
     fn load(&self, ctx: &Context, all: bool, progress: &TaskProgress) -> Option<Listing> {
-        let (before, after, description) = match self.read(ctx, progress) {
+        let (before, after, description) = match self.read_states(ctx, progress) {
             Ok(states) => states?,
             Err(reason) => return Some(Listing::new(Vec::new(), reason).with_summary("")),
         };

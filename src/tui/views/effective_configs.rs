@@ -8,7 +8,7 @@
 //! ```
 
 use super::View;
-use super::broker_configs::{ConfigChains, setting_node};
+use super::broker_configs::{ConfigLayerRenderer, setting_node};
 use super::listing::{ListRow, ListView, Listing};
 use crate::base::text::join_and;
 use crate::image::Resource;
@@ -28,11 +28,11 @@ use std::sync::Arc;
 
 /// None unless the node is or belongs to a broker or topic.
 pub(crate) fn open(node: &Node, ctx: &Context) -> Option<Box<dyn View>> {
-    let columns = vec![Column::subject("name"), Column::text("value"), Column::text("source")];
+    let columns = vec![Column::full_text("name"), Column::text("value"), Column::text("source")];
     Some(match *node {
         Node::Object(Id::Broker(id) | Id::StaticConfig(id, _)) | Node::BrokerStaticConfigs(id) => {
             ListView::open(&format!("Configs of broker {id}"), columns, &[], move |ctx, _, progress| {
-                let chains = ConfigChains::new(ctx, progress)?;
+                let chains = ConfigLayerRenderer::new(ctx, progress)?;
                 let rows = chains.configs.keys(id).iter().map(|key| broker_row(id, key, &chains, ctx)).collect();
                 Some(listing(rows, "effective-configs", &format!("broker = {id}")))
             })
@@ -71,12 +71,12 @@ fn setting_row(key: &str, value: &str, setting: &Setting, kind: ConfigResourceTy
     ListRow::new(Status::Plain, [key, value, source])
 }
 
-fn broker_row(broker: i32, key: &str, chains: &ConfigChains<'_>, ctx: &Context) -> ListRow {
+fn broker_row(broker: i32, key: &str, chains: &ConfigLayerRenderer<'_>, ctx: &Context) -> ListRow {
     let mut details = Page::default();
-    details.rows(chains.rows(broker, key));
+    details.rows(chains.layer_rows(broker, key));
     let setting = chains.configs.effective(broker, key);
     let row = match &setting {
-        Some(setting) => setting_row(key, &chains.value(setting), setting, ConfigResourceType::BROKER),
+        Some(setting) => setting_row(key, &chains.display_value(setting), setting, ConfigResourceType::BROKER),
         None => ListRow::new(Status::Inactive, [key, "-", "not set"]),
     };
     let node = setting.and_then(|setting| setting_node(&setting, "", broker));
@@ -137,7 +137,7 @@ fn topic_row(topic: &str, key: &str, ctx: &Context) -> ListRow {
 fn topic_rows(topic: &Arc<str>, ctx: &Context, progress: &TaskProgress) -> Option<Vec<ListRow>> {
     let own = ctx.state.image().configs().get(&Resource { kind: ConfigResourceType::TOPIC.0, name: topic.clone() });
     let mut keys: BTreeSet<&str> = own.iter().flat_map(|own| own.keys()).map(|key| &**key).collect();
-    let known = configs::all().iter().filter(|config| config.scope == Scope::Topic && config.is_current());
+    let known = configs::all().iter().filter(|config| config.scope == Scope::Topic && config.is_in_latest_release());
     keys.extend(known.map(|config| config.name));
-    keys.into_iter().map(|key| progress.check().map(|()| topic_row(topic, key, ctx))).collect()
+    keys.into_iter().map(|key| progress.check_canceled().map(|()| topic_row(topic, key, ctx))).collect()
 }

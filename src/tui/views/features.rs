@@ -15,7 +15,7 @@ use crate::tui::widgets::grid::Column;
 use crate::{model, render};
 
 pub(super) fn open() -> Box<dyn View> {
-    let columns = vec![Column::subject("feature"), Column::text("level"), Column::text("")];
+    let columns = vec![Column::full_text("feature"), Column::text("level"), Column::text("")];
     ListView::open("Features", columns, &[], |ctx, _, progress| {
         Some(Listing::new(load(ctx, progress)?, "none").with_command("list features"))
     })
@@ -61,7 +61,7 @@ fn describe(answers: &[VariantAnswer]) -> (Status, String) {
     }
     let nodes: Vec<BlockingNode> = stock.blockers.iter().map(|blocker| blocker.node).collect();
     let message =
-        if nodes.is_empty() { "refused".to_owned() } else { format!("blocked by {}", upgrade::name_nodes(&nodes)) };
+        if nodes.is_empty() { "refused".to_owned() } else { format!("blocked by {}", upgrade::format_nodes(&nodes)) };
     if others.iter().any(|other| other.accepted) {
         (Status::Warning, format!("{message}; possible with patched Kafka"))
     } else {

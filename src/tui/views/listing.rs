@@ -20,7 +20,7 @@ use std::sync::Arc;
 pub(super) struct ListRow {
     pub(super) cells: GridRow,
     /// What the details show.
-    object: Option<Selection>,
+    selection: Option<Selection>,
     /// Where Enter leads, if not to the details.
     target: Option<Target>,
 }
@@ -41,7 +41,7 @@ impl ListRow {
     }
 
     pub(super) fn with_node(self, node: Node) -> Self {
-        Self { object: Some(Selection::Node(node)), ..self }
+        Self { selection: Some(Selection::Node(node)), ..self }
     }
 
     /// Adds details under a title; `node` is the object that they are about, if it exists.
@@ -49,7 +49,7 @@ impl ListRow {
         let path = node.map(|(node, ctx)| ctx.tree().path(node)).unwrap_or_default();
         let record = node.and_then(|(node, ctx)| ctx.tree().record(node));
         let details = Arc::new(CustomDetails { title: title.into(), path, record, page });
-        Self { object: Some(Selection::Custom(details)), ..self }
+        Self { selection: Some(Selection::Custom(details)), ..self }
     }
 
     pub(super) fn with_target(self, target: Target) -> Self {
@@ -68,14 +68,14 @@ pub(super) struct Listing {
     /// Follows the title in place of the number of rows. Raw.
     pub(super) summary: Option<String>,
     /// Shown if there are no rows. Raw.
-    pub(super) empty: String,
+    pub(super) empty_message: String,
     /// The closest equivalent command, without PATH.
     pub(super) command_line: Vec<String>,
 }
 
 impl Listing {
     pub(super) fn new(rows: Vec<ListRow>, empty: impl Into<String>) -> Self {
-        Self { rows, empty: empty.into(), ..Self::default() }
+        Self { rows, empty_message: empty.into(), ..Self::default() }
     }
 
     /// `command` has no spaces inside its arguments.
@@ -95,7 +95,7 @@ type LoadFn = dyn Fn(&Context, bool, &TaskProgress) -> Option<Listing> + Send + 
 pub(super) struct ListView {
     title: String,
     load: Arc<LoadFn>,
-    /// Includes [`Command::ToggleAll`] if there are hidden rows.
+    /// Includes [`Command::ToggleShowAll`] if there are hidden rows.
     commands: &'static [Command],
     show_all: bool,
     listing: Listing,
@@ -106,7 +106,7 @@ pub(super) struct ListView {
     revision: Option<usize>,
     matcher: Matcher,
     /// The indexes of the rows that match the filter.
-    shown: Vec<usize>,
+    matching_rows: Vec<usize>,
     /// The path of the row to select once the rows are there.
     pending_selection: Option<String>,
     grid: Grid,
@@ -131,7 +131,7 @@ impl ListView {
             is_stale: true,
             revision: None,
             matcher: Matcher::default(),
-            shown: Vec::new(),
+            matching_rows: Vec::new(),
             pending_selection: None,
             list: ListCursor::with_header(grid.header_height()),
             grid,
@@ -143,20 +143,21 @@ impl ListView {
     }
 
     fn row(&self, line: usize) -> Option<&ListRow> {
-        self.listing.rows.get(*self.shown.get(line)?)
+        self.listing.rows.get(*self.matching_rows.get(line)?)
     }
 
     /// Applies the filter, and selects the row whose first cell is `subject` if there is one.
     fn apply_filter(&mut self, subject: Option<Line<'static>>) {
         let rows = self.listing.rows.iter().enumerate();
-        self.shown = rows.filter(|(_, row)| self.matcher.keeps(row.texts())).map(|(index, _)| index).collect();
-        self.list.fit(self.shown.len(), 0);
+        self.matching_rows =
+            rows.filter(|(_, row)| self.matcher.accepts_row(row.texts())).map(|(index, _)| index).collect();
+        self.list.fit(self.matching_rows.len(), 0);
         let is_same = |line: &usize| self.row(*line).is_some_and(|row| row.cells.cells.first() == subject.as_ref());
-        let found = std::iter::once(self.list.cursor()).chain(0..self.shown.len()).find(is_same);
+        let found = std::iter::once(self.list.cursor()).chain(0..self.matching_rows.len()).find(is_same);
         self.list.select(found.unwrap_or(0));
     }
 
-    fn selected_subject(&self) -> Option<Line<'static>> {
+    fn selected_first_cell(&self) -> Option<Line<'static>> {
         self.row(self.list.cursor())?.cells.cells.first().cloned()
     }
 }
@@ -168,8 +169,8 @@ impl View for ListView {
 
     fn summary(&self, _: &Context) -> Option<String> {
         let all = Thousands(self.listing.rows.len() as u64).to_string();
-        let filter =
-            (!self.matcher.is_empty()).then(|| format!("{} of {all} with {}", self.shown.len(), self.matcher.text()));
+        let filter = (!self.matcher.is_empty())
+            .then(|| format!("{} of {all} with {}", self.matching_rows.len(), self.matcher.text()));
         // The listing's own summary may say that the rows are incomplete, so it stays beside a filter.
         let own = self.listing.summary.clone().or(filter.is_none().then_some(all));
         let parts: Vec<String> = filter.into_iter().chain(own).filter(|part| !part.is_empty()).collect();
@@ -178,7 +179,7 @@ impl View for ListView {
 
     fn height(&self) -> usize {
         match self.listing.rows.len() {
-            0 => usize::from(!self.listing.empty.is_empty()),
+            0 => usize::from(!self.listing.empty_message.is_empty()),
             rows => rows + self.grid.header_height(),
         }
     }
@@ -192,14 +193,14 @@ impl View for ListView {
     }
 
     fn selected(&self, _: &Context) -> Option<Selection> {
-        self.row(self.list.cursor()).filter(|_| !self.is_stale)?.object.clone()
+        self.row(self.list.cursor()).filter(|_| !self.is_stale)?.selection.clone()
     }
 
     fn handle(&mut self, command: Command, _: &Context, height: usize) -> Response {
         match (command, self.row(self.list.cursor())) {
             (Command::Open, Some(ListRow { target: Some(target), .. })) => return Response::Go(target.clone()),
-            (Command::Open, Some(ListRow { object: Some(_), .. })) => return Response::Go(Target::Details),
-            (Command::ToggleAll | Command::Open, _) if self.commands().contains(&Command::ToggleAll) => {
+            (Command::Open, Some(ListRow { selection: Some(_), .. })) => return Response::Go(Target::Details),
+            (Command::ToggleShowAll | Command::Open, _) if self.commands().contains(&Command::ToggleShowAll) => {
                 self.show_all = !self.show_all;
                 self.invalidate();
             }
@@ -216,31 +217,31 @@ impl View for ListView {
             self.task = ctx.spawn(move |ctx, progress| load(ctx, all, progress));
         }
         if let Some(listing) = take_result(&mut self.task) {
-            let subject = self.selected_subject();
+            let subject = self.selected_first_cell();
             (self.listing, self.is_stale) = (listing, false);
-            self.grid.shrink();
+            self.grid.reset_widths();
             self.apply_filter(subject);
         }
         if let Some(path) = self.pending_selection.take_if(|_| !self.is_stale) {
-            let is_wanted = |line: &usize| match self.row(*line).and_then(|row| row.object.as_ref()) {
+            let is_wanted = |line: &usize| match self.row(*line).and_then(|row| row.selection.as_ref()) {
                 Some(Selection::Custom(details)) => details.path == path,
                 _ => false,
             };
-            self.list.select((0..self.shown.len()).find(is_wanted).unwrap_or(0));
+            self.list.select((0..self.matching_rows.len()).find(is_wanted).unwrap_or(0));
         }
-        self.list.fit(self.shown.len(), height);
-        let visible = self.shown.iter().skip(self.list.top()).take(height);
-        self.grid.measure(visible.filter_map(|index| Some(&self.listing.rows.get(*index)?.cells)));
+        self.list.fit(self.matching_rows.len(), height);
+        let visible = self.matching_rows.iter().skip(self.list.top()).take(height);
+        self.grid.widen_to_fit(visible.filter_map(|index| Some(&self.listing.rows.get(*index)?.cells)));
     }
 
     fn draw(&self, _: &Context, canvas: &mut Canvas<'_>) {
-        match (self.shown.is_empty(), self.listing.rows.is_empty()) {
+        match (self.matching_rows.is_empty(), self.listing.rows.is_empty()) {
             (false, _) => {
                 let rows = (self.list.top()..).map_while(|line| Some(&self.row(line)?.cells));
                 self.grid.draw(rows, &self.list, canvas);
             }
             _ if self.is_stale => Grid::draw_empty("reading …", canvas),
-            (true, true) => Grid::draw_empty(&escape(&self.listing.empty), canvas),
+            (true, true) => Grid::draw_empty(&escape(&self.listing.empty_message), canvas),
             (true, false) => Grid::draw_empty("no match", canvas),
         }
     }
@@ -267,10 +268,10 @@ impl View for ListView {
 
     fn set_filter(&mut self, text: &str) {
         let was_empty = std::mem::replace(&mut self.matcher, Matcher::new(text)).is_empty();
-        if was_empty != self.matcher.is_empty() && !self.show_all && self.commands().contains(&Command::ToggleAll) {
+        if was_empty != self.matcher.is_empty() && !self.show_all && self.commands().contains(&Command::ToggleShowAll) {
             self.invalidate();
         }
-        self.apply_filter(self.selected_subject());
+        self.apply_filter(self.selected_first_cell());
     }
 
     fn reveal(&mut self, target: &Target, ctx: &Context) {

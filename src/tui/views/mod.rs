@@ -113,7 +113,7 @@ impl ViewId {
     }
 
     /// The panels that fill the room that a screen leaves: the related events, and the lanes.
-    pub(super) fn open_fillers(self) -> Vec<Box<dyn View>> {
+    pub(super) fn open_filler_panels(self) -> Vec<Box<dyn View>> {
         let kinds: &[Kind] = match self {
             Self::Overview | Self::Timeline | Self::Records => return Vec::new(),
             Self::Topics | Self::Partitions => &[Kind::Topic],
@@ -186,7 +186,7 @@ pub(crate) enum Target {
     Node(Node),
     /// The same by its path or its notation (`broker:2`); it may not exist in this state.
     Path(String),
-    InTree(Node),
+    NodeInTree(Node),
     /// The rows that meet a condition, as `--where` takes it. The title is raw.
     Table {
         kind: Kind,
@@ -196,14 +196,14 @@ pub(crate) enum Target {
     Record(RecordRef),
     RecordAt(Offset),
     /// The overview of the cluster after an offset, or at a time.
-    Moment(Offset),
-    Time(Timestamp),
+    OverviewAtOffset(Offset),
+    OverviewAtTime(Timestamp),
     /// The differences between the states at two offsets.
     Changes(Offset, Offset),
     /// The timeline, at the event that includes an offset.
-    Event(Offset),
+    TimelineEvent(Offset),
     /// Another node's metadata directory.
-    Copy(PathBuf),
+    NodeCopy(PathBuf),
 }
 
 impl Target {
@@ -274,7 +274,7 @@ pub(super) trait View {
     }
 
     fn placement(&self) -> Placement {
-        Placement::Beside { from: 150, percent: 42 }
+        Placement::Beside { min_width: 150, width_percent: 42 }
     }
 
     /// The names of the columns that its rows can be sorted by, and the index of the current one.
@@ -297,7 +297,11 @@ pub(super) trait View {
 
     /// A click, in columns and lines from the top left.
     fn click(&mut self, (_, line): (usize, usize), double: bool, ctx: &Context) -> Response {
-        if self.list_mut().select_line(line) && double { self.handle(Command::Open, ctx, 1) } else { Response::Handled }
+        if self.list_mut().select_screen_line(line) && double {
+            self.handle(Command::Open, ctx, 1)
+        } else {
+            Response::Handled
+        }
     }
 
     /// Moves the window over the lines.

@@ -18,17 +18,17 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 /// The panel that has the focus at first: the problems.
-pub(crate) const FIRST_PANEL: usize = 2;
+pub(crate) const INITIAL_FOCUS_PANEL: usize = 2;
 /// With more brokers than this, those that are up are grouped by rack.
-const MAX_BROKERS: usize = 12;
+const MAX_UNGROUPED_BROKERS: usize = 12;
 const MAX_TOPICS: usize = 100;
 const BAR_WIDTH: usize = 10;
 
 /// The panels, in the order that `layout::dashboard` knows.
 pub(super) fn open() -> Vec<Box<dyn View>> {
-    let mut broker_columns = vec![Column::subject("id"), Column::subject("state"), Column::number("leaders")];
+    let mut broker_columns = vec![Column::full_text("id"), Column::full_text("state"), Column::number("leaders")];
     broker_columns.extend([Column::bar(), Column::text("rack")]);
-    let untitled = || vec![Column::subject(""), Column::text("")];
+    let untitled = || vec![Column::full_text(""), Column::text("")];
     vec![
         ListView::open("Brokers", broker_columns, &[], list_brokers),
         controllers::open(true),
@@ -55,7 +55,7 @@ pub(crate) fn banner(screen: ViewId, ctx: &Context) -> Page {
             page.line("Checking the cluster …", Tone::Dim);
             page.blank_line();
         }
-        (ViewId::Topics | ViewId::Partitions | ViewId::Nodes, _) if ctx.is_stopped() => {
+        (ViewId::Topics | ViewId::Partitions | ViewId::Nodes, _) if ctx.is_cluster_stopped() => {
             page.line("Shut down, so no partition has a leader. Press L to see the state before.", Tone::Warning);
         }
         _ => {}
@@ -68,7 +68,7 @@ fn list_brokers(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listi
     let image = ctx.state.image();
     let mut leaders: HashMap<i32, usize> = HashMap::default();
     for topic in image.topics().iter() {
-        progress.check()?;
+        progress.check_canceled()?;
         topic.partitions().iter().for_each(|partition| *leaders.entry(partition.leader().0).or_default() += 1);
     }
     let brokers = image.cluster().brokers();
@@ -83,7 +83,7 @@ fn list_brokers(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listi
     for broker in brokers.values() {
         let rack = image.broker(broker).and_then(|view| view.registration.rack).map(|rack| rack.to_str().into_owned());
         let (status, state) = broker_state(broker, ctx);
-        if brokers.len() > MAX_BROKERS && status < Status::Warning {
+        if brokers.len() > MAX_UNGROUPED_BROKERS && status < Status::Warning {
             racks.entry((rack, status, state)).or_default().push(broker);
             continue;
         }
@@ -99,7 +99,7 @@ fn list_brokers(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listi
         rows.push(row.with_target(Target::Table { kind: Kind::Broker, title: format!("Rack {rack}"), condition }));
     }
     let up = brokers.values().filter(|broker| !broker.fenced).count();
-    let summary = if ctx.is_stopped() || up == brokers.len() {
+    let summary = if ctx.is_cluster_stopped() || up == brokers.len() {
         brokers.len().to_string()
     } else {
         format!("{up} of {} up", brokers.len())
@@ -111,7 +111,7 @@ fn list_brokers(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listi
 pub(crate) fn broker_state(broker: &Broker, ctx: &Context) -> (Status, String) {
     match broker.state() {
         BrokerState::Active => (Status::Good, "up".to_owned()),
-        _ if ctx.is_stopped() => (Status::Inactive, "stopped".to_owned()),
+        _ if ctx.is_cluster_stopped() => (Status::Inactive, "stopped".to_owned()),
         BrokerState::ShuttingDown => (Status::Warning, "shutting down".to_owned()),
         BrokerState::Fenced | BrokerState::Unregistered => {
             let offset = ctx.moment.offset;
@@ -125,10 +125,13 @@ pub(crate) fn broker_state(broker: &Broker, ctx: &Context) -> (Status, String) {
             });
             let since = match last_interval {
                 Some((BrokerPhase::Starting, _)) => return (Status::Warning, "starting".to_owned()),
-                Some((_, interval)) => Some((interval.start.time, interval.began_earlier)),
-                None => {
-                    ctx.state.image().log().origin(broker.fenced_by).map(|origin| (origin.time, origin.in_snapshot))
-                }
+                Some((_, interval)) => Some((interval.start.time, interval.began_before_log)),
+                None => ctx
+                    .state
+                    .image()
+                    .log()
+                    .origin(broker.fencing_record)
+                    .map(|origin| (origin.time, origin.in_snapshot)),
             };
             let since = since.filter(|(time, _)| time.0 >= 0).zip(ctx.moment.time);
             let since = since.map(|((time, is_bound), now)| (now.0.saturating_sub(time.0), is_bound));
@@ -148,8 +151,8 @@ fn list_topics(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listin
     let topics = ctx.state.image().topics();
     let mut ranked: Vec<(Reverse<[usize; 3]>, &Topic)> = Vec::with_capacity(topics.len());
     for topic in topics.iter() {
-        progress.check()?;
-        let counted_partitions = topic.partitions().iter().filter(|_| !ctx.is_stopped());
+        progress.check_canceled()?;
+        let counted_partitions = topic.partitions().iter().filter(|_| !ctx.is_cluster_stopped());
         let offline = counted_partitions.clone().filter(|partition| partition.is_offline()).count();
         let lagging = counted_partitions.filter(|partition| partition.is_under_replicated()).count();
         ranked.push((Reverse([offline, lagging, topic.partitions().len()]), topic));
@@ -166,7 +169,7 @@ fn list_topics(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listin
             (0, _) => (Status::Warning, format!("{} of {} out of sync", count(lagging), count(size))),
             _ => (Status::Error, format!("{} of {} offline", count(offline), count(size))),
         };
-        let node = ctx.by_name(Node::Topic(TopicsBy::Id, topic.id()));
+        let node = ctx.prefer_by_name_node(Node::Topic(TopicsBy::Id, topic.id()));
         let row = ListRow::new(status, [&**topic.name(), &note]);
         row.with_node(node.clone()).with_target(Target::Node(node))
     });

@@ -18,7 +18,7 @@ pub(crate) fn open(
     recursive: bool,
     find_roots: impl Fn(&Tree<'_>) -> Result<Vec<Node>, String> + Send + Sync + 'static,
 ) -> Box<dyn View> {
-    ListView::open(title, vec![Column::subject(""), Column::text("")], &[], move |ctx, _, progress| {
+    ListView::open(title, vec![Column::full_text(""), Column::text("")], &[], move |ctx, _, progress| {
         let tree = ctx.tree();
         let roots = match find_roots(&tree) {
             Ok(roots) => roots,
@@ -39,13 +39,13 @@ fn load(mut pending: Vec<Node>, recursive: bool, ctx: &Context, progress: &TaskP
             let summary = format!("the first {}; give a longer path", Thousands(MAX_LISTED as u64));
             return Some(Listing::new(rows, "").with_summary(summary));
         }
-        progress.check()?;
+        progress.check_canceled()?;
         if recursive && node.is_directory() {
             pending.extend(tree.children(&node).into_iter().rev().map(|child| child.node));
         }
         let note = tree.annotation(&node);
         let row = ListRow::new(ctx.status(&note), [tree.path(&node), note.text]).styled(1, theme::DIM);
-        rows.push(row.with_node(node.clone()).with_target(Target::InTree(node)));
+        rows.push(row.with_node(node.clone()).with_target(Target::NodeInTree(node)));
     }
     Some(Listing::new(rows, "none"))
 }

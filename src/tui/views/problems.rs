@@ -11,30 +11,30 @@ use crate::tui::theme;
 use crate::tui::widgets::grid::Column;
 
 /// The full list also has the codes, and the notes on request.
-pub(super) fn open(is_full: bool) -> Box<dyn View> {
-    let columns = std::iter::once(Column::subject("")).chain(is_full.then(|| Column::text(""))).collect();
-    let commands: &[Command] = if is_full { &[Command::ToggleAll] } else { &[] };
-    ListView::open("Problems", columns, commands, move |ctx, all, _| {
-        Some(load(ctx, is_full, all).with_command("audit"))
+pub(super) fn open(shows_notes: bool) -> Box<dyn View> {
+    let columns = std::iter::once(Column::full_text("")).chain(shows_notes.then(|| Column::text(""))).collect();
+    let commands: &[Command] = if shows_notes { &[Command::ToggleShowAll] } else { &[] };
+    ListView::open("Problems", columns, commands, move |ctx, expands_notes, _| {
+        Some(load(ctx, shows_notes, expands_notes).with_command("audit"))
     })
 }
 
-fn load(ctx: &Context, is_full: bool, all: bool) -> Listing {
+fn load(ctx: &Context, shows_notes: bool, expands_notes: bool) -> Listing {
     let Some(health) = &ctx.health else {
         return Listing::new(Vec::new(), "checking …").with_summary("");
     };
     let (notes, serious) =
         (health.count(Severity::Info), health.count(Severity::Error) + health.count(Severity::Warning));
     // With nothing worse to show, the tab has room for the notes.
-    let all = all || is_full && serious == 0;
-    let shown = health.problems.iter().filter(|problem| all || problem.severity > Severity::Info);
+    let expands_notes = expands_notes || shows_notes && serious == 0;
+    let shown = health.problems.iter().filter(|problem| expands_notes || problem.severity > Severity::Info);
     let rows = shown.map(|problem| {
         let row = ListRow::new(problem.severity.into(), [&problem.message, problem.code]).styled(1, theme::DIM);
         row.with_details(problem.code, problem.details.clone(), None)
     });
-    let hint = if all { "" } else { " (a shows them)" };
+    let hint = if expands_notes { "" } else { " (a shows them)" };
     let summary = match counted(notes, "note", "notes") {
-        notes_text if is_full && notes > 0 => format!("{serious}, and {notes_text}{hint}"),
+        notes_text if shows_notes && notes > 0 => format!("{serious}, and {notes_text}{hint}"),
         _ => serious.to_string(),
     };
     Listing::new(rows.collect(), "No problem found.").with_summary(summary)

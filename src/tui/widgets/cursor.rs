@@ -34,7 +34,7 @@ impl ListCursor {
     }
 
     /// The lines that fit below the header.
-    pub(crate) fn page(&self, height: usize) -> usize {
+    pub(crate) fn page_height(&self, height: usize) -> usize {
         height.saturating_sub(self.header_lines)
     }
 
@@ -58,7 +58,7 @@ impl ListCursor {
     }
 
     /// Selects a line and has the window begin with it.
-    pub(crate) fn begin_at(&mut self, line: usize) {
+    pub(crate) fn select_at_top(&mut self, line: usize) {
         self.select(line);
         self.top = self.cursor;
     }
@@ -69,7 +69,7 @@ impl ListCursor {
     }
 
     /// Selects a line by its index on the screen. Returns whether there is one.
-    pub(crate) fn select_line(&mut self, line: usize) -> bool {
+    pub(crate) fn select_screen_line(&mut self, line: usize) -> bool {
         let below = line.checked_sub(self.header_lines);
         let line = below.map(|line| self.top + line);
         let inside = line.filter(|line| *line < self.len);
@@ -79,7 +79,7 @@ impl ListCursor {
 
     /// Moves the window, the cursor only as far as it must to stay inside.
     pub(crate) fn scroll(&mut self, by: isize, height: usize) {
-        let height = self.page(height);
+        let height = self.page_height(height);
         let last_top = self.len.saturating_sub(height);
         self.top = self.top.saturating_add_signed(by).min(last_top);
         let last = self.top + height.saturating_sub(1);
@@ -93,7 +93,7 @@ impl ListCursor {
 
     /// Moves the window so that it also shows some lines after the cursor, as far as the cursor stays inside.
     pub(crate) fn show_after(&mut self, lines: usize, height: usize) {
-        self.top = self.top.max((self.cursor + lines + 1).saturating_sub(self.page(height))).min(self.cursor);
+        self.top = self.top.max((self.cursor + lines + 1).saturating_sub(self.page_height(height))).min(self.cursor);
     }
 
     /// Adjusts for lines added or removed above, so that the view does not jump.
@@ -104,7 +104,7 @@ impl ListCursor {
 
     /// Clamps the cursor and the window to a new length and height.
     pub(crate) fn fit(&mut self, len: usize, height: usize) {
-        let height = self.page(height);
+        let height = self.page_height(height);
         self.len = len;
         self.select(self.cursor);
         if height == 0 {
@@ -131,11 +131,11 @@ mod tests {
         }
         list.scroll(-3, 4);
         assert_eq!((list.cursor(), list.top()), (6, 3));
-        assert!(list.select_line(1));
+        assert!(list.select_screen_line(1));
         assert_eq!(list.cursor(), 4);
         list.fit(2, 4);
         assert_eq!((list.cursor(), list.top()), (1, 0));
-        assert!(!list.select_line(2));
+        assert!(!list.select_screen_line(2));
         list.fit(0, 4);
         assert_eq!((list.cursor(), list.top()), (0, 0));
     }

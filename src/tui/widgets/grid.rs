@@ -27,11 +27,11 @@ const MIN_TEXT_WIDTH: usize = 10;
 
 /// What happens to a column that lacks room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Overflow {
+enum ColumnKind {
     /// It is cut, also to leave room for later columns.
     Text,
     /// It is cut only by the edge of the pane.
-    Subject,
+    FullText,
     /// It is dropped, since a part would mislead.
     Bar,
     /// The same, and right-aligned.
@@ -41,28 +41,28 @@ enum Overflow {
 #[derive(Clone, Debug)]
 pub(crate) struct Column {
     pub(crate) title: String,
-    fit: Overflow,
+    kind: ColumnKind,
     /// The widest cell so far. Columns never shrink while one scrolls.
     width: usize,
 }
 
 impl Column {
     pub(crate) fn text(title: &str) -> Self {
-        Self { title: title.to_owned(), fit: Overflow::Text, width: display_width(title) }
+        Self { title: title.to_owned(), kind: ColumnKind::Text, width: display_width(title) }
     }
 
     /// A column that is never cut.
-    pub(crate) fn subject(title: &str) -> Self {
-        Self { fit: Overflow::Subject, ..Self::text(title) }
+    pub(crate) fn full_text(title: &str) -> Self {
+        Self { kind: ColumnKind::FullText, ..Self::text(title) }
     }
 
     /// A right-aligned column.
     pub(crate) fn number(title: &str) -> Self {
-        Self { fit: Overflow::Number, ..Self::text(title) }
+        Self { kind: ColumnKind::Number, ..Self::text(title) }
     }
 
     pub(crate) fn bar() -> Self {
-        Self { fit: Overflow::Bar, ..Self::text("") }
+        Self { kind: ColumnKind::Bar, ..Self::text("") }
     }
 }
 
@@ -79,9 +79,9 @@ pub(crate) struct GridRow {
 pub(crate) struct Grid {
     pub(crate) columns: Vec<Column>,
     /// How many columns after the first are scrolled out.
-    skipped: usize,
+    scrolled_columns: usize,
     /// The column that rows are sorted by, and whether the greatest come first.
-    pub(crate) sorted: Option<(usize, bool)>,
+    pub(crate) sort_order: Option<(usize, bool)>,
 }
 
 impl Grid {
@@ -95,7 +95,7 @@ impl Grid {
     }
 
     /// Widens the columns for some rows.
-    pub(crate) fn measure<'r>(&mut self, rows: impl IntoIterator<Item = &'r GridRow>) {
+    pub(crate) fn widen_to_fit<'r>(&mut self, rows: impl IntoIterator<Item = &'r GridRow>) {
         for row in rows {
             for (column, cell) in self.columns.iter_mut().zip(&row.cells) {
                 column.width = column.width.max(cell.width());
@@ -104,33 +104,35 @@ impl Grid {
     }
 
     /// Forgets the widths of the rows seen so far.
-    pub(crate) fn shrink(&mut self) {
+    pub(crate) fn reset_widths(&mut self) {
         self.columns.iter_mut().for_each(|column| column.width = display_width(&column.title));
     }
 
     /// Scrolls horizontally.
     pub(crate) fn scroll(&mut self, right: bool) {
         let last = self.columns.len().saturating_sub(2);
-        self.skipped = if right { last.min(self.skipped + 1) } else { self.skipped.saturating_sub(1) };
+        self.scrolled_columns =
+            if right { last.min(self.scrolled_columns + 1) } else { self.scrolled_columns.saturating_sub(1) };
     }
 
     fn title(&self, index: usize, column: &Column) -> String {
-        let arrow = self.sorted.filter(|(by, _)| *by == index).map_or("", |(_, down)| if down { "▼" } else { "▲" });
+        let arrow = self.sort_order.filter(|(by, _)| *by == index).map_or("", |(_, down)| if down { "▼" } else { "▲" });
         format!("{}{arrow}", column.title)
     }
 
     /// The visible columns with their indexes and widths.
-    fn fit(&self, width: usize) -> Vec<(usize, &Column, usize)> {
+    fn visible_columns(&self, width: usize) -> Vec<(usize, &Column, usize)> {
         let mut remaining = (width + GAP).saturating_sub(SYMBOL_WIDTH + 1);
         let mut visible = Vec::new();
-        for (index, column) in self.columns.iter().enumerate().filter(|(index, _)| *index == 0 || *index > self.skipped)
+        for (index, column) in
+            self.columns.iter().enumerate().filter(|(index, _)| *index == 0 || *index > self.scrolled_columns)
         {
             let (room, title) = (remaining.saturating_sub(GAP), display_width(&self.title(index, column)));
             let wanted =
-                column.width.min(if column.fit == Overflow::Text { MAX_TEXT_WIDTH } else { usize::MAX }).max(title);
+                column.width.min(if column.kind == ColumnKind::Text { MAX_TEXT_WIDTH } else { usize::MAX }).max(title);
             if wanted > room
                 && index > 0
-                && (matches!(column.fit, Overflow::Bar | Overflow::Number) || room < MIN_TEXT_WIDTH.max(title))
+                && (matches!(column.kind, ColumnKind::Bar | ColumnKind::Number) || room < MIN_TEXT_WIDTH.max(title))
             {
                 break;
             }
@@ -149,7 +151,7 @@ impl Grid {
     /// The index of the column at a position of a line.
     pub(crate) fn column_at(&self, x: usize, width: usize) -> Option<usize> {
         let mut end = SYMBOL_WIDTH;
-        let found = self.fit(width).into_iter().find(|(.., width)| {
+        let found = self.visible_columns(width).into_iter().find(|(.., width)| {
             end += width + GAP;
             x < end
         });
@@ -163,10 +165,10 @@ impl Grid {
         list: &ListCursor,
         canvas: &mut Canvas<'_>,
     ) {
-        let visible = self.fit(canvas.area.width.into());
+        let visible = self.visible_columns(canvas.area.width.into());
         let to_row = |symbol: Span<'static>, cell: &dyn Fn(usize, &Column) -> Line<'static>| {
             let cells = visible.iter().map(|(index, column, width)| {
-                let alignment = if column.fit == Overflow::Number { Alignment::Right } else { Alignment::Left };
+                let alignment = if column.kind == ColumnKind::Number { Alignment::Right } else { Alignment::Left };
                 truncate(cell(*index, column), *width).alignment(alignment)
             });
             // The symbol is one space from its row, where cells are two apart.
@@ -189,7 +191,7 @@ impl Grid {
             visible.iter().map(|(index, _, width)| (width + if *index == 0 { SYMBOL_WIDTH } else { 0 }) as u16);
         let mut table = Table::new(rows, widths.map(Constraint::Length)).column_spacing(GAP as u16);
         if self.header_height() > 0 {
-            let before = Span::raw(if self.skipped > 0 { " ‹ " } else { "   " });
+            let before = Span::raw(if self.scrolled_columns > 0 { " ‹ " } else { "   " });
             table = table.header(to_row(before, &|index, column| self.title(index, column).into()).style(theme::DIM));
         }
         table.row_highlight_style(highlight).render(

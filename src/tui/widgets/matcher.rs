@@ -5,7 +5,7 @@ use regex::{Regex, RegexBuilder};
 use std::ops::Range;
 
 /// The limit on a compiled expression, in bytes.
-const MAX_REGEX: usize = 1 << 20;
+const MAX_REGEX_BYTES: usize = 1 << 20;
 
 /// Ignores case unless the text has an uppercase letter. The empty text matches everything.
 #[derive(Clone, Debug, Default)]
@@ -33,7 +33,7 @@ impl Matcher {
         let pattern = matcher.pattern();
         let compile = |regex: &str| {
             let any_case = !pattern.contains(char::is_uppercase);
-            RegexBuilder::new(regex).case_insensitive(any_case).size_limit(MAX_REGEX).build().ok()
+            RegexBuilder::new(regex).case_insensitive(any_case).size_limit(MAX_REGEX_BYTES).build().ok()
         };
         let is_regex = pattern.contains(['|', '^', '$', '(', '[', '+', '\\']) || pattern.contains(".*");
         if !pattern.is_empty() {
@@ -70,7 +70,7 @@ impl Matcher {
     }
 
     /// Whether a row with these cells is shown.
-    pub(crate) fn keeps(&self, cells: impl IntoIterator<Item = impl AsRef<str>>) -> bool {
+    pub(crate) fn accepts_row(&self, cells: impl IntoIterator<Item = impl AsRef<str>>) -> bool {
         self.is_empty() || cells.into_iter().any(|cell| self.find(cell.as_ref()).is_some()) != self.negated
     }
 }
@@ -96,7 +96,7 @@ mod tests {
             ("*s", "orders Payments"),
         ] {
             let matcher = Matcher::new(text);
-            let kept: Vec<&str> = names.into_iter().filter(|name| matcher.keeps([name])).collect();
+            let kept: Vec<&str> = names.into_iter().filter(|name| matcher.accepts_row([name])).collect();
             assert_eq!(kept.join(" "), expected, "{text}");
         }
     }

@@ -82,7 +82,7 @@ impl Pager {
             line
         });
         Paragraph::new(lines.collect::<Vec<_>>()).render(canvas.area, canvas.buffer);
-        canvas.select(self.list.cursor().saturating_sub(top));
+        canvas.highlight_line(self.list.cursor().saturating_sub(top));
     }
 }
 

@@ -16,7 +16,7 @@ fn flipped_bit_loses_one_batch() {
     assert_eq!(lost.bytes, Some(169), "{}", case.context("size of the batch"));
     assert_eq!(lost.records, Some(2), "{}", case.context("records"));
     assert_eq!(lost.offsets, Some((Offset(6), Offset(7))), "{}", case.context("offsets"));
-    assert!(fault.kafka.as_deref().unwrap().contains("truncates"), "{}", case.context("Kafka"));
+    assert!(fault.kafka_behavior.as_deref().unwrap().contains("truncates"), "{}", case.context("Kafka"));
     let trusted: Vec<_> = case.batches().iter().map(|b| b.1).collect();
     assert_eq!(trusted, [true, true, false, true, true, true], "{}", case.context("batches"));
     let batch = case.log.batches().nth(2).unwrap();

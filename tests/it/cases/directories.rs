@@ -47,7 +47,7 @@ fn formatted_node_reports_never_started() {
     let formatted = Case::open_log("snapshots/healthy-control-records/formatted");
     formatted.assert_no_problems();
     assert_eq!(formatted.state.image().provenance().offset, Offset(-1), "{}", formatted.context("offset"));
-    let time = formatted.log.snapshot().unwrap().header_time().unwrap();
+    let time = formatted.log.snapshot().unwrap().last_contained_time().unwrap();
     let time = kraftlens::internal::base::text::Rfc3339(time).to_string();
     assert_eq!(time, "2026-01-01T00:00:00Z", "{}", formatted.context("time of the header"));
     formatted.assert_info_shows(&["never started", "bootstrap records"]);
@@ -146,7 +146,7 @@ fn dir_is_snapshot_plus_later_log() {
         case.assert_no_problems();
         case.assert_provenance(20, 2, "2026-01-01T00:00:03.250Z");
         let snapshot = case.log.snapshot().unwrap().kind();
-        let used = FileKind::Snapshot { end: Offset(16), epoch: Epoch(2) };
+        let used = FileKind::Snapshot { snapshot_end: Offset(16), epoch: Epoch(2) };
         assert_eq!(snapshot, used, "{}", case.context("snapshot that is used"));
         let ignored: Vec<_> = case
             .log
@@ -206,7 +206,7 @@ fn log_with_deleted_old_segments_is_complete() {
     let case = Case::open("segments/old-segments-deleted/node");
     case.assert_no_problems();
     case.assert_provenance(57_054_846, 12, "2026-01-01T00:00:30Z");
-    let base = FileKind::Snapshot { end: Offset(57_054_787), epoch: Epoch(12) };
+    let base = FileKind::Snapshot { snapshot_end: Offset(57_054_787), epoch: Epoch(12) };
     assert_eq!(case.log.snapshot().unwrap().kind(), base, "{}", case.context("checkpoint"));
     assert_eq!(case.state.log_tally().records(), 60, "{}", case.context("log records"));
     let no_ops = case.state.log_tally().metadata().find(|(key, _)| *key == 20).unwrap().1;
@@ -258,7 +258,7 @@ fn log_start_above_zero_needs_covering_snapshot() {
     let hole = b.problems(Severity::Error)[0].lost.as_ref().unwrap();
     assert_eq!(hole.records, Some(50), "{}", b.context("how many are missing"));
     assert_eq!(hole.offsets, Some((Offset(50), Offset(99))), "{}", b.context("which are missing"));
-    let kafka = b.problems(Severity::Error)[0].kafka.as_deref().unwrap();
+    let kafka = b.problems(Severity::Error)[0].kafka_behavior.as_deref().unwrap();
     assert!(contains_all(kafka, &["ignores", "refuses to start"]), "{}", b.context("what Kafka does"));
     b.assert_info_codes(&["state-before-unknown"]);
     b.assert_info_shows_error(&[" 50 to 99 "]);
@@ -277,7 +277,7 @@ fn log_start_above_zero_needs_covering_snapshot() {
     let d = Case::open_log("segments/log-starts-above-zero/d");
     let ahead = d.sole_problem(Code::SnapshotAhead, Severity::Info);
     assert!(ahead.summary.contains("120 to 139"), "{}", d.context("only in the snapshot"));
-    assert!(ahead.kafka.as_deref().unwrap().contains(" 140"), "{}", d.context("where Kafka begins again"));
+    assert!(ahead.kafka_behavior.as_deref().unwrap().contains(" 140"), "{}", d.context("where Kafka begins again"));
     assert_eq!(only_cluster(&["verify", arg(&input(&d.name))])["nodes"][0]["atStart"][0]["effect"], "drops-log");
     let p = d.state.image().provenance();
     assert_eq!((p.offset, p.epoch), (Offset(139), Epoch(2)), "{}", d.context("state as of"));

@@ -9,7 +9,7 @@ fn kafka_3_0_log_has_no_metadata_version() {
     let case = Case::open_log("records/old-formats/a-release-3-0");
     let level = case.sole_problem(Code::NoMetadataVersion, Severity::Warning);
     assert!(level.summary.contains("not recorded"), "{}", case.context("not recorded"));
-    let kafka = level.kafka.as_deref().unwrap();
+    let kafka = level.kafka_behavior.as_deref().unwrap();
     assert!(contains_all(kafka, &["3.0-IV1", "stops", "unknown metadata version"]), "{}", case.context("Kafka"));
     let recorded = case.field("/image/features/metadataVersion", "level");
     assert_eq!(recorded, Value::Null, "{}", case.context("never a level as if recorded"));

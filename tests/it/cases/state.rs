@@ -18,7 +18,7 @@ fn duplicate_topic_name_keeps_both_ids() {
     assert_eq!(case.batch_position(twice), 3479, "{}", case.context("position of the second"));
     let (first, _) = case.log.locate(other).unwrap();
     assert_eq!(first.position().0, 1050, "{}", case.context("position of the first"));
-    assert!(twice.kafka.as_deref().unwrap().contains("controller stops"), "{}", case.context("Kafka"));
+    assert!(twice.kafka_behavior.as_deref().unwrap().contains("controller stops"), "{}", case.context("Kafka"));
     case.assert_children("/image/topics/byId", &[b, a], "both by id");
     for (id, partitions, name_taken) in [(a, 2, true), (b, 1, false)] {
         let topic = case.fields(&format!("/image/topics/byId/{id}"));

@@ -37,7 +37,7 @@ fn rule_reference_is_current() {
         let _ = write!(
             page,
             "\n## {id}\n\n**{title}** ({severity})\n\n{}\n\nWhat to do: {}\n\nKafka: {}\n",
-            rule.meaning, rule.advice, rule.kafka
+            rule.meaning, rule.advice, rule.kafka_references
         );
     }
     page.push_str(

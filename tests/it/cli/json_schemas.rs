@@ -368,7 +368,7 @@ fn differences_fit_their_schema() {
             }
         }
     }
-    let all = kraftlens::internal::model::Kind::ALL.iter().filter(|kind| kind.is_compared());
+    let all = kraftlens::internal::model::Kind::ALL.iter().filter(|kind| kind.appears_in_diffs());
     let missing: Vec<_> = all.map(|kind| kind.name()).filter(|kind| !kinds.contains(*kind)).collect();
     // No sample holds a token.
     assert_eq!(missing, ["token"]);

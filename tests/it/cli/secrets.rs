@@ -81,7 +81,7 @@ pub(crate) fn write_secrets(dir: &Path) {
     let mut cut = config(4, "2", "ssl.keystore.password", UNREAD[0]).to_bytes().unwrap();
     cut.truncate(cut.len() - 1);
     values.push(cut);
-    let leftover = config(4, "3", "log.cleaner.threads", "1").leftover(UNREAD[1].as_bytes());
+    let leftover = config(4, "3", "log.cleaner.threads", "1").trailing_bytes(UNREAD[1].as_bytes());
     values.push(leftover.to_bytes().unwrap());
     let mut broken = record("UserScramCredentialRecord", 0)
         .set("Name", "bob")

@@ -160,7 +160,7 @@ fn offline_partition_gets_matching_fix() {
     let answer = assess("partitions/offline");
     let problem = |code: &str| find(&answer, code).unwrap();
     let offline = problem("broker-down").consequences.iter().find(|all| all.kind == ConsequenceKind::Offline).unwrap();
-    assert_eq!((offline.partitions, offline.first.as_deref()), (1, Some("orders-0")));
+    assert_eq!((offline.partition_count, offline.first_partition.as_deref()), (1, Some("orders-0")));
     assert_eq!(answer.diagnosis.offline_count(), 3);
     let stuck = problem("offline-partition");
     let named: Vec<_> = stuck.affected.as_ref().unwrap().objects.iter().map(|object| &*object.name).collect();
@@ -179,11 +179,11 @@ fn offline_partition_gets_matching_fix() {
 fn symptoms_are_counted_under_cause() {
     let answer = assess("partitions/elr-cleared/after-both");
     let cause = &answer.diagnosis.causes[0].problem;
-    let out_of_sync = cause.consequences.iter().find(|all| all.kind == ConsequenceKind::OutOfSync).unwrap();
-    assert_eq!((cause.code.as_str(), out_of_sync.partitions), ("under-min-isr", 2));
+    let out_of_sync = cause.consequences.iter().find(|all| all.kind == ConsequenceKind::UnderReplicated).unwrap();
+    assert_eq!((cause.code.as_str(), out_of_sync.partition_count), ("under-min-isr", 2));
     let effect = find(&answer, "under-replicated-partition").unwrap();
     assert_eq!(effect.severity, Severity::Info);
-    assert_eq!(effect.because.as_ref().unwrap().0, cause.location);
+    assert_eq!(effect.caused_by.as_ref().unwrap().0, cause.location);
 }
 
 /// Kafka loads the newer one, which has 5 of the 16 topics in one case and all of them in the other.
@@ -193,7 +193,7 @@ fn fuller_of_two_unfinished_snapshots_is_used() {
         let answer = assess(&format!("snapshots/two-unfinished/{case}"));
         let message = format!("{case}{}", describe(&answer));
         assert_eq!(answer.diagnosis.audited_state.image().topics().len(), 16, "{message}");
-        let kafka = answer.diagnosis.causes[0].problem.kafka.as_deref().unwrap();
+        let kafka = answer.diagnosis.causes[0].problem.kafka_behavior.as_deref().unwrap();
         assert_eq!(crate::support::has_facts(kafka, &["5", "16", "topics"]), loads_fewer, "{kafka}");
         let moves = |offset: &str| {
             let is_it = |path: &PathBuf| path.file_name().unwrap().to_str().unwrap().starts_with(offset);
@@ -300,11 +300,11 @@ fn headline_puts_shutdown_before_earlier_problems() {
 fn cause_counts_its_consequences() {
     let first = |case: &str| assess(case).diagnosis.causes.remove(0).problem;
     let down = first("brokers/cluster-stopped/one-broker-down");
-    let counted: Vec<_> = down.consequences.iter().map(|all| (all.kind, all.partitions)).collect();
+    let counted: Vec<_> = down.consequences.iter().map(|all| (all.kind, all.partition_count)).collect();
     assert_eq!(counted, [(ConsequenceKind::Offline, 1)]);
     assert_eq!(down.affected.unwrap().objects[0].location.offset, Some(Offset(42)));
     let shared = &first("brokers/same-advertised-address/one-address").consequences[0];
-    assert_eq!((shared.kind, shared.partitions), (ConsequenceKind::OutOfSync, 3));
+    assert_eq!((shared.kind, shared.partition_count), (ConsequenceKind::UnderReplicated, 3));
 }
 
 #[test]

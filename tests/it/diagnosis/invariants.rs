@@ -246,7 +246,7 @@ fn shutdown_is_not_reported_at_earlier_offset() {
 #[test]
 fn controller_without_meta_properties_is_not_ready() {
     let node = samples().join("kafka-4.4.0-dynamic/controller-3001");
-    let is_missed = |answer: Assessment| answer.diagnosis.not_seen.contains(&"meta.properties".to_owned());
+    let is_missed = |answer: Assessment| answer.diagnosis.evidence_gaps.contains(&"meta.properties".to_owned());
     assert!(is_missed(assess_changed(&node, |node| fs::remove_file(node.join("meta.properties")).unwrap())));
     assert!(!is_missed(assess_path(&node)));
 }

@@ -45,7 +45,7 @@ fn histories(cluster: &Cluster) -> Vec<Vec<i32>> {
 
 /// The node id of the copy to keep.
 fn best(cluster: &Cluster) -> i32 {
-    ids(cluster, &[cluster.best])[0]
+    ids(cluster, &[cluster.best_node_ref])[0]
 }
 
 /// Below which offset the newest history is committed, and why.
@@ -199,7 +199,7 @@ fn static_sample_is_one_history_with_duplicate_disk() {
     let cluster = assess_paths(&[samples().join("kafka-3.9.2-static")]).cluster;
     assert_eq!(histories(&cluster), [[3001, 1, 3002, 3001]]);
     assert_eq!(last_common(&cluster), [(278, 2), (278, 2), (164, 1)]);
-    assert!(!cluster.current_nodes().contains(&cluster.histories[0].nodes[3]));
+    assert!(!cluster.startable_nodes().contains(&cluster.histories[0].nodes[3]));
     // 279 is the only record of epoch 3, and one of two voters has it; both have all before it.
     assert_eq!(committed(&cluster).0, 279);
 }
@@ -271,7 +271,7 @@ fn snapshots_with_same_id_must_match() {
         let answer = assess_paths(&[one.write(), other.write()]);
         let found = compare_snapshots(&answer.cluster);
         assert_eq!(find(&answer, "snapshots-disagree").is_some(), !found.is_empty());
-        found.into_iter().map(|found| (found.objects, found.paths)).collect::<Vec<_>>()
+        found.into_iter().map(|found| (found.differing_count, found.object_paths)).collect::<Vec<_>>()
     };
     assert_eq!(differing(node(1, 20, 1), node(2, 21, 1)), [(1, vec!["/image/features/metadataVersion".to_owned()])]);
     assert_eq!(differing(node(1, 20, 1), node(2, 20, 1)), []);

@@ -15,7 +15,7 @@ use std::fs;
 
 /// The name and the judgement of each partition directory.
 fn classifications(answer: &Assessment) -> Vec<(&str, Classification)> {
-    let nodes = answer.cluster.nodes.iter().zip(&answer.diagnosis.disks);
+    let nodes = answer.cluster.nodes.iter().zip(&answer.diagnosis.disk_reports);
     let dirs = nodes.flat_map(|(node, disks)| node.log_dirs.iter().zip(&disks.classifications));
     let found = dirs.flat_map(|(dir, classifications)| dir.partitions.iter().zip(classifications));
     found.map(|(found, judgement)| (&*found.name, *judgement)).collect()
@@ -51,7 +51,7 @@ fn dir_without_topic_id_is_only_problem() {
     assert_eq!(codes(&answer), ["warning no-topic-id"]);
     assert_eq!(dirs(&answer), [["orders-0", "expected", "opens"], ["orders-1", "no-topic-id", "renames-to-stray"]]);
     // The id by its name is a guess, and told as one.
-    assert_eq!(classifications(&answer)[1].1.expected_id.unwrap().to_string(), "SLv6ZqGcT4a0qgAT-nhGQQ");
+    assert_eq!(classifications(&answer)[1].1.expected_topic_or_dir_id.unwrap().to_string(), "SLv6ZqGcT4a0qgAT-nhGQQ");
     let summary = &find(&answer, "no-topic-id").unwrap().summary;
     assert!(summary.contains("probably"), "{summary}");
 }
@@ -71,7 +71,7 @@ fn seven_dirs_get_seven_classes() {
             ["test-topic-3", "recreated", "renames-to-stray"],
         ]
     );
-    let missing = answer.diagnosis.disks[0].missing.iter();
+    let missing = answer.diagnosis.disk_reports[0].missing.iter();
     let missing: Vec<String> = missing.map(|replica| format!("{}-{}", replica.topic, replica.partition)).collect();
     assert_eq!(missing.join(" "), "orders-0 orders-1 orders-2 test-topic-0 test-topic-1 test-topic-2 test-topic-3");
     let message = &find(&answer, "recreated-topic").unwrap().summary;
@@ -109,7 +109,7 @@ fn missing_replicas_keep_reserved_directory_id() {
             let text = format!("version=1\nnode.id={node}\ncluster.id=XuKV9HAAQNGKQ3zEPwcnPw\n");
             fs::write(dir.join("meta.properties"), text).unwrap();
         });
-        assert_eq!(answer.diagnosis.disks[0].missing.first().map(|replica| replica.directory), directory);
+        assert_eq!(answer.diagnosis.disk_reports[0].missing.first().map(|replica| replica.directory), directory);
     }
 }
 
@@ -259,7 +259,7 @@ fn empty_replica_may_win_election() {
             }
         }
         let answer = disks.assess();
-        (codes(&answer).join(", "), answer.diagnosis.disks[0].missing[0].recovery.clone())
+        (codes(&answer).join(", "), answer.diagnosis.disk_reports[0].missing[0].recovery.clone())
     };
     let [error, warning] = ["error", "warning"].map(|severity| format!("{severity} missing-replica"));
     let raced = |cause| (error.clone(), ReplicaRecovery::Raced(vec![2], cause));
@@ -405,7 +405,7 @@ fn config_supplies_node_id() {
 fn unregistered_broker_lacks_no_replica() {
     let gone = record("UnregisterBrokerRecord", 0).set("BrokerId", 1).set("BrokerEpoch", 10i64);
     let disks = TestBroker::new(&[gone]);
-    assert_eq!(disks.assess().diagnosis.disks[0].missing, []);
+    assert_eq!(disks.assess().diagnosis.disk_reports[0].missing, []);
 }
 
 #[test]
@@ -469,7 +469,7 @@ fn segments_that_end_before_checkpoint_are_missing_replica() {
     write("replication-offset-checkpoint", "0\n2\nt 0 70\nt 1 70\n");
     let answer = disks.assess();
     assert!(codes(&answer).is_empty(), "a copy of only the small files: {}", describe(&answer));
-    assert!(answer.cluster.nodes[0].log_dirs[0].omits_messages);
+    assert!(answer.cluster.nodes[0].log_dirs[0].is_copy_without_segments);
 
     write(&format!("t-0/{SEGMENT}"), "messages");
     assert_eq!(codes(&disks.assess()), ["warning missing-replica"], "t-1 has no segment, and broker 2 is in sync");
@@ -493,7 +493,7 @@ fn replica_emptied_on_all_brokers_is_lost() {
                 fs::write(root.join(broker).join("orders-0").join(SEGMENT), content).unwrap();
             }
         });
-        let missing = answer.diagnosis.disks.iter().flat_map(|report| &report.missing);
+        let missing = answer.diagnosis.disk_reports.iter().flat_map(|report| &report.missing);
         missing.map(|replica| replica.recovery.clone()).collect::<Vec<_>>()
     };
     assert_eq!(recoveries(&["broker-1"]), [ReplicaRecovery::Copied]);

@@ -52,7 +52,7 @@ fn write_secret_cluster() -> TempDir {
     let values = [
         [&[1, 99, 0], kind.as_bytes()].concat(),
         [&[1, 2, 9], version.as_bytes()].concat(),
-        builder::topic("t", Uuid([7; 16])).tag(9, tag).to_bytes().unwrap(),
+        builder::topic("t", Uuid([7; 16])).raw_tag(9, tag).to_bytes().unwrap(),
         builder::config(2, "t", "retention.ms", Some(crc)).to_bytes().unwrap(),
     ];
     let path = metadata.join(segment_name(Offset(0)));

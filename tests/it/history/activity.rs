@@ -127,8 +127,8 @@ fn buckets_and_types_add_up_to_log_size() {
         assert_eq!(sum_buckets(|step| step.record_count()), growth.record_count(), "{sample}");
         assert_eq!(sum_buckets(|step| step.batch_count), growth.batch_count, "{sample}");
         assert!((1..=21).contains(&growth.buckets.len()), "{sample}");
-        assert!(!growth.types.contains_key(&RecordType::Unknown) || sample == "every-record");
-        let elections = growth.types.get(&RecordType::Control(2)).map_or(0, |t| t.records);
+        assert!(!growth.tallies_by_type.contains_key(&RecordType::Unknown) || sample == "every-record");
+        let elections = growth.tallies_by_type.get(&RecordType::Control(2)).map_or(0, |t| t.records);
         assert_eq!(growth.elections.len() as u64, elections, "{sample}");
     }
 }

@@ -76,7 +76,7 @@ fn no_op() -> RecordBuilder {
 }
 
 fn open(path: &Path) -> Arc<Log> {
-    Arc::new(Log::open(path, &LogOptions { base: BaseSnapshot::History, ..LogOptions::default() }).unwrap())
+    Arc::new(Log::open(path, &LogOptions { base: BaseSnapshot::EarliestWithDeleted, ..LogOptions::default() }).unwrap())
 }
 
 fn read(path: &Path) -> ClusterHistory {
@@ -87,7 +87,9 @@ fn read(path: &Path) -> ClusterHistory {
 fn lines(script: LogScript) -> Vec<String> {
     let history = read(script.write().path());
     let events = history.events.iter().filter(|event| event.start.offset.0 > 6);
-    events.map(|event| format!("{} {}", event.name(), event.notation().unwrap_or_default()).trim().to_owned()).collect()
+    events
+        .map(|event| format!("{} {}", event.kind_name(), event.notation().unwrap_or_default()).trim().to_owned())
+        .collect()
 }
 
 /// The `columns` of each row of `history -o jsonl`.
@@ -182,7 +184,7 @@ fn node_events_keep_order_within_one_second() {
     assert_eq!(lines(flapping), ["broker-down broker:2", "broker-up-again broker:2", "broker-down broker:2"]);
     assert_eq!(lines(LogScript::new().batch_at(10, &[down(1), down(2), up(1), up(2)])), ["group", "group"]);
     let history = read(&samples().join("marked-controllers/static-quorum-log"));
-    let last: Vec<_> = history.events.iter().rev().take(3).map(|event| event.name()).collect();
+    let last: Vec<_> = history.events.iter().rev().take(3).map(|event| event.kind_name()).collect();
     assert_eq!(last, ["controller-decommissioned", "controller-returned", "controller-decommissioned"]);
 }
 
@@ -190,7 +192,7 @@ fn node_events_keep_order_within_one_second() {
 #[test]
 fn clean_shutdown_file_distinguishes_stop_from_crash() {
     let case = crate::support::project().join("tests/cases/brokers/unfinished-shutdown/clean-without-topics");
-    assert_eq!(read(&case).events.last().unwrap().name(), "broker-stopped");
+    assert_eq!(read(&case).events.last().unwrap().kind_name(), "broker-stopped");
 }
 
 #[test]
@@ -329,17 +331,21 @@ fn ongoing_intervals_match_final_state() {
             image.topics().partition_counts().offline as u64,
             "{seed}"
         );
-        let open = || history.intervals.iter().filter(|interval| interval.ongoing);
-        assert_eq!(open().any(|one| one.name() == "offline"), image.topics().partition_counts().offline > 0, "{seed}");
+        let open = || history.intervals.iter().filter(|interval| interval.is_ongoing);
         assert_eq!(
-            open().any(|one| one.name() == "out-of-sync"),
+            open().any(|one| one.kind_name() == "offline"),
+            image.topics().partition_counts().offline > 0,
+            "{seed}"
+        );
+        assert_eq!(
+            open().any(|one| one.kind_name() == "out-of-sync"),
             image.topics().partition_counts().under_replicated > 0,
             "{seed}"
         );
         for (id, broker) in image.cluster().brokers() {
             let own = open().filter(|one| matches!(one.kind, IntervalKind::Broker { id: its, .. } if its == *id));
             let is_up = !broker.fenced && !broker.in_controlled_shutdown;
-            assert_eq!(Vec::from_iter(own.map(|one| one.name() == "broker-up")), [is_up], "{seed}");
+            assert_eq!(Vec::from_iter(own.map(|one| one.kind_name() == "broker-up")), [is_up], "{seed}");
             checked += 1;
         }
         assert!(history.intervals.iter().all(|one| one.start.offset <= one.end.offset), "{seed}");

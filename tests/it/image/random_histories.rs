@@ -97,7 +97,7 @@ fn bulk_replay_matches_record_by_record_replay() {
             assert_eq!(partition.has_preferred_leader(), view.replicas.first().unwrap_or(-1) == partition.leader().0);
             assert_eq!(partition.replica_count(), view.replicas.len());
             for (list, broker) in (0..4).flat_map(|id| [(BrokerList::Replicas, id), (BrokerList::Isr, id)]) {
-                assert_eq!(records.has_broker(partition, list, broker), view.list(list).contains(&broker));
+                assert_eq!(records.is_broker_in_list(partition, list, broker), view.list(list).contains(&broker));
             }
             partitions += 1;
         }

@@ -79,7 +79,7 @@ fn changes_include_control_records() {
     let log = Arc::new(Log::open(&dir, &options).unwrap());
     let (mut leaders, mut voters, mut levels) = (0, 0, 0);
     let state = State::read_with_changes(log, &mut |_, change| match change {
-        Change::Leader { .. } => leaders += 1,
+        Change::QuorumLeader { .. } => leaders += 1,
         Change::Voters { .. } => voters += 1,
         Change::KraftVersion { .. } => levels += 1,
         _ => {}
@@ -177,7 +177,7 @@ fn moments_inside_transactions_and_before_voter_changes() {
     assert_eq!(voters(&state_at(186)), 2);
     let inside = state_at(7);
     assert_eq!(inside.image().features().metadata_version(), None);
-    assert_eq!(inside.open_transaction().unwrap().records, 4);
+    assert_eq!(inside.open_transaction().unwrap().record_count, 4);
     assert_eq!(state_at(11).image().features().level("metadata.version"), 33);
 }
 

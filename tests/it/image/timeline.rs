@@ -79,7 +79,7 @@ fn record_steps_visit_every_change_in_both_directions() {
     State::read_with_changes(log, &mut |_, change| total += usize::from(!matches!(change, Change::None)));
     for offset in forth {
         let stop = visit(&mut timeline, offset.0);
-        let reported = stop.changes.first.iter().filter(|(_, change)| !matches!(change, Change::None));
+        let reported = stop.changes.first_changes.iter().filter(|(_, change)| !matches!(change, Change::None));
         changes += reported.count();
     }
     assert_eq!(changes, total);

@@ -71,14 +71,14 @@ fn appends_of_any_length_give_same_state() {
         let mut grown = 0;
         for chunk in rest.chunks(length) {
             append(&path, chunk);
-            let update = followed.advance().unwrap();
+            let update = followed.poll_and_apply().unwrap();
             grown += u32::from(update.is_some());
             assert!(!matches!(update, Some(LiveUpdate::Diverged(_))), "{update:?}");
             // A batch that is not whole yet is no damage.
             assert_eq!(followed.state().defects().stored(), []);
         }
         assert!(grown > 3, "{grown} steps of {length} bytes");
-        assert_eq!(followed.advance().unwrap(), None);
+        assert_eq!(followed.poll_and_apply().unwrap(), None);
         assert_equals_fresh_read(&followed, dir.path());
     }
 }
@@ -113,34 +113,34 @@ fn new_segments_and_snapshots_are_reported() {
             // A new segment is there before it holds anything.
             append(&path, b"");
             if n % 2 == 0 {
-                followed.advance().unwrap();
+                followed.poll_and_apply().unwrap();
             }
         }
         append(&path, batch);
         // Now and then several batches, and a segment with all of its own, come at once.
         if n % 11 < 8 {
-            let update = followed.advance().unwrap();
+            let update = followed.poll_and_apply().unwrap();
             assert!(matches!(update, Some(LiveUpdate::Appended { .. })), "{n}: {update:?}");
         }
     }
-    followed.advance().unwrap();
+    followed.poll_and_apply().unwrap();
     assert_equals_fresh_read(&followed, dir.path());
     assert_eq!(followed.log().segments().len(), all.len().div_ceil(7));
 
     let name = "00000000000000000080-0000000001.checkpoint";
     let sample = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
     std::fs::copy(sample.join(name), dir.path().join(name)).unwrap();
-    let Some(LiveUpdate::Appended { batches, snapshots }) = followed.advance().unwrap() else {
+    let Some(LiveUpdate::Appended { batches, snapshots }) = followed.poll_and_apply().unwrap() else {
         panic!("the snapshot is not told");
     };
     assert!(batches.is_empty());
     let reported = &followed.log().ignored_files()[snapshots];
     assert_eq!((reported.len(), reported[0].path.file_name().unwrap()), (1, name.as_ref()));
-    assert_eq!(followed.advance().unwrap(), None);
+    assert_eq!(followed.poll_and_apply().unwrap(), None);
 
     // Kafka deletes segments that a snapshot covers.
     std::fs::remove_file(dir.path().join(segment_name(Offset(0)))).unwrap();
-    assert_eq!(followed.advance().unwrap(), None);
+    assert_eq!(followed.poll_and_apply().unwrap(), None);
 }
 
 #[test]
@@ -153,21 +153,22 @@ fn truncated_log_is_reopened() {
     let (last, retained) = all.split_last().unwrap();
     let offset = base(last);
     let end = total - last.len();
-    let divergence = LiveUpdate::Diverged(Divergence { previous_end: Offset(offset.0 + 1), offset, new_start: None });
+    let divergence =
+        LiveUpdate::Diverged(Divergence { previous_end: Offset(offset.0 + 1), diverges_at: offset, new_start: None });
 
     // To the same length, as when a record of another leader takes the place of one: the epoch differs.
     let mut bytes = rest[..total].to_vec();
     bytes[end + 12..end + 16].copy_from_slice(&99i32.to_be_bytes());
     std::fs::write(&path, &bytes).unwrap();
-    assert_eq!(followed.advance().unwrap(), Some(divergence.clone()));
+    assert_eq!(followed.poll_and_apply().unwrap(), Some(divergence.clone()));
     assert_equals_fresh_read(&followed, dir.path());
 
     // Shorter.
     std::fs::write(&path, &bytes[..end]).unwrap();
-    assert_eq!(followed.advance().unwrap(), Some(divergence));
+    assert_eq!(followed.poll_and_apply().unwrap(), Some(divergence));
     assert_equals_fresh_read(&followed, dir.path());
     assert_eq!(followed.log().batch_count(), retained.len());
-    assert_eq!(followed.advance().unwrap(), None);
+    assert_eq!(followed.poll_and_apply().unwrap(), None);
 
     // Another log in its place, which a snapshot covers that was fetched.
     std::fs::remove_file(&path).unwrap();
@@ -175,16 +176,17 @@ fn truncated_log_is_reopened() {
     let name = "00000000000000000158-0000000001.checkpoint";
     std::fs::copy(sample.join(name), dir.path().join(name)).unwrap();
     append(&dir.path().join(segment_name(Offset(158))), b"");
-    let diverged =
-        |previous_end, offset, new_start| Some(LiveUpdate::Diverged(Divergence { previous_end, offset, new_start }));
+    let diverged = |previous_end, offset, new_start| {
+        Some(LiveUpdate::Diverged(Divergence { previous_end, diverges_at: offset, new_start }))
+    };
     let fetched = Offset(158);
-    assert_eq!(followed.advance().unwrap(), diverged(offset, fetched, None));
+    assert_eq!(followed.poll_and_apply().unwrap(), diverged(offset, fetched, None));
     assert_equals_fresh_read(&followed, dir.path());
 
     // And one that begins later than all that was known.
     std::fs::remove_file(dir.path().join(segment_name(Offset(158)))).unwrap();
     append(&dir.path().join(segment_name(Offset(500))), b"");
-    let update = followed.advance().unwrap();
+    let update = followed.poll_and_apply().unwrap();
     assert_eq!(update, diverged(fetched, fetched, Some(Offset(500))));
 }
 
@@ -201,8 +203,8 @@ fn new_cluster_is_followed_from_first_record() {
     let mut followed = LiveState::open(dir.path(), LogOptions::default()).unwrap();
     for batch in batches(&bytes) {
         append(&path, batch);
-        match followed.advance().unwrap() {
-            Some(LiveUpdate::Diverged(diverged)) => assert!(!diverged.is_loss(), "{diverged:?}"),
+        match followed.poll_and_apply().unwrap() {
+            Some(LiveUpdate::Diverged(diverged)) => assert!(!diverged.has_lost_records(), "{diverged:?}"),
             update => assert!(update.is_some()),
         }
         assert_equals_fresh_read(&followed, dir.path());
@@ -220,8 +222,8 @@ fn damage_is_reported_once_it_persists() {
     *bad.last_mut().unwrap() ^= 1;
     append(&path, &bad);
     // Its last bytes may be on their way.
-    assert_eq!(followed.advance().unwrap(), None);
-    assert!(followed.advance().unwrap().is_some());
+    assert_eq!(followed.poll_and_apply().unwrap(), None);
+    assert!(followed.poll_and_apply().unwrap().is_some());
     let codes = |followed: &LiveState| -> Vec<Code> {
         let found = followed.log().defects().stored();
         found.iter().map(|problem| problem.code).collect()
@@ -230,10 +232,10 @@ fn damage_is_reported_once_it_persists() {
 
     // Half a batch is waited for until the log goes on elsewhere.
     append(&path, &all[2][..all[2].len() / 2]);
-    assert_eq!(followed.advance().unwrap(), None);
+    assert_eq!(followed.poll_and_apply().unwrap(), None);
     let next = dir.path().join(segment_name(base(all[3])));
     append(&next, all[3]);
-    assert!(followed.advance().unwrap().is_some());
+    assert!(followed.poll_and_apply().unwrap().is_some());
     assert_eq!(codes(&followed), [Code::CrcMismatch, Code::TruncatedBatch]);
     assert_eq!(followed.log().log_end(), Some(base(all[4])));
 }
@@ -253,11 +255,11 @@ fn changes_are_reported_once_and_after_commit() {
     let path = dir.path().join(segment_name(Offset(0)));
     append(&path, b"");
     let mut followed = LiveState::new(dir.path(), LogOptions::default()).unwrap();
-    let mut reported = followed.read(Counter::default());
+    let mut reported = followed.apply_new_records(Counter::default());
     for batch in batches(&bytes) {
         append(&path, batch);
         assert!(followed.poll().unwrap().is_some());
-        reported = followed.read(reported);
+        reported = followed.apply_new_records(reported);
     }
     let log = Arc::new(Log::open(dir.path(), &LogOptions::default()).unwrap());
     let mut expected = Vec::new();

@@ -35,7 +35,7 @@ fn batches_and_record_offsets_match_kafka() {
                 let reread = log.record(record.reference()).unwrap();
                 assert_eq!(reread.value(), record.value());
                 assert_eq!(reread.offset(), record.offset());
-                assert_eq!(log.record_batch(record.reference()).unwrap().index(), batch.index());
+                assert_eq!(log.batch_of_record(record.reference()).unwrap().index(), batch.index());
             }
         }
         let expected: Vec<_> = file.text().lines().map(line).collect();
@@ -89,7 +89,7 @@ fn dir_of_nodes_lists_its_metadata_dirs() {
     ];
     assert_eq!(names, expected.map(Path::new));
     let error = Log::open(&nodes, &LogOptions::default()).unwrap_err();
-    assert!(matches!(error.kind(), ErrorKind::SeveralMetadata { dirs, .. } if dirs.len() == 4));
+    assert!(matches!(error.kind(), ErrorKind::MultipleMetadataDirs { dirs, .. } if dirs.len() == 4));
 }
 
 #[test]
@@ -97,12 +97,12 @@ fn node_dir_gives_state_and_identity() {
     let node = samples().join("kafka-4.3.1-dynamic/controller-3001");
     let log = Log::open(&node, &LogOptions::default()).unwrap();
     let snapshot = log.snapshot().unwrap();
-    let kind = FileKind::Snapshot { end: Offset(9012), epoch: Epoch(2) };
+    let kind = FileKind::Snapshot { snapshot_end: Offset(9012), epoch: Epoch(2) };
     assert_eq!(snapshot.kind(), kind);
     assert_eq!(log.apply_from(), Offset(9012));
     assert_eq!(log.end(), Some(Offset(9017)));
     let bases: Vec<_> = log.segments().iter().map(|s| s.kind()).collect();
-    let base = |base| FileKind::Segment { base: Offset(base) };
+    let base = |base| FileKind::Segment { base_offset: Offset(base) };
     assert_eq!(bases, [base(4635), base(6570)]);
     let side = log.side_files();
     assert_eq!(side.meta_properties.as_ref().unwrap().node_id, Some(NodeId(3001)));

@@ -6,13 +6,13 @@ use crate::support::case;
 use kraftlens::internal::base::ids::{Epoch, Offset, Uuid};
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::writer::segment_name;
-use kraftlens::internal::log::{Log, LogOptions, Trust};
+use kraftlens::internal::log::{Log, LogOptions, TrustMode};
 use kraftlens::internal::record::{RecordBuilder, record};
 use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 
-fn read(path: &Path, trust: Trust) -> State {
+fn read(path: &Path, trust: TrustMode) -> State {
     let options = LogOptions { trust, ..LogOptions::default() };
     State::read(Arc::new(Log::open(path, &options).unwrap()))
 }
@@ -39,14 +39,14 @@ pub(crate) fn run(command: &[&str], path: &Path) -> RunOutput {
 #[test]
 fn br_09_bad_batch_is_applied_only_if_untrusted() {
     let path = case("segments/crc-mismatch/__cluster_metadata-0");
-    let state = read(&path, Trust::Untrusted);
+    let state = read(&path, TrustMode::AllReadable);
     assert_eq!(topics(&state), ["audit", "nrders", "payments"]);
     let named = state.image().topics().by_name("nrders").unwrap();
     assert_eq!(named.partitions().len(), 1);
     assert_eq!(codes(&state), ["crc-mismatch"]);
     assert_eq!(state.image().provenance().offset, Offset(12));
 
-    let state = read(&path, Trust::AsKafka);
+    let state = read(&path, TrustMode::AsKafka);
     assert_eq!(state.image().provenance().offset, Offset(5));
     assert_eq!(state.image().log().log_end(), Some(Offset(6)));
     assert_eq!(codes(&state), ["crc-mismatch"]);
@@ -57,12 +57,12 @@ fn br_09_bad_batch_is_applied_only_if_untrusted() {
 fn br_10_batches_after_zeros_are_applied_only_if_untrusted() {
     for part in ["a", "b", "c"] {
         let path = case(&format!("segments/zero-tail/{part}/__cluster_metadata-0"));
-        let state = read(&path, Trust::AsKafka);
+        let state = read(&path, TrustMode::AsKafka);
         assert_eq!(state.image().log().log_end(), Some(Offset(17)), "{part}");
         assert_eq!(topics(&state).len(), 4, "{part}");
     }
     let path = case("segments/zero-tail/c/__cluster_metadata-0");
-    let state = read(&path, Trust::Untrusted);
+    let state = read(&path, TrustMode::AllReadable);
     let names = topics(&state);
     assert_eq!(names, ["after", "audit", "orders", "payments", "refunds"]);
     assert_eq!(state.image().provenance().offset, Offset(21));
@@ -72,13 +72,13 @@ fn br_10_batches_after_zeros_are_applied_only_if_untrusted() {
 fn br_12_complete_records_of_truncated_batch_are_salvaged() {
     for (part, offset, partitions) in [("a", 11, None), ("b", 13, Some(1)), ("c", 15, Some(3))] {
         let path = case(&format!("segments/half-written-last-batch/{part}/__cluster_metadata-0"));
-        let state = read(&path, Trust::Untrusted);
+        let state = read(&path, TrustMode::AllReadable);
         assert_eq!(state.image().provenance().offset, Offset(offset), "{part}");
         let refunds = state.image().topics().by_name("refunds");
         let found = refunds.map(|topic| topic.partitions().len());
         assert_eq!(found, partitions, "{part}");
         assert_eq!(codes(&state), ["cut-batch"], "{part}");
-        let kafka = read(&path, Trust::AsKafka);
+        let kafka = read(&path, TrustMode::AsKafka);
         assert_eq!(kafka.image().provenance().offset, Offset(11), "{part}");
     }
 }
@@ -88,7 +88,7 @@ fn br_12_complete_records_of_truncated_batch_are_salvaged() {
 fn br_08_as_kafka_selects_same_snapshot() {
     let read_case = |part: &str| {
         let path = format!("segments/log-starts-above-zero/{part}/__cluster_metadata-0");
-        read(&case(&path), Trust::AsKafka)
+        read(&case(&path), TrustMode::AsKafka)
     };
     assert_eq!(topics(&read_case("b")), ["late"], "50-1 ends before the log");
     assert_eq!(topics(&read_case("c")), ["late", "orders"]);
@@ -117,9 +117,9 @@ fn as_kafka_drops_segments_after_first_bad_batch() {
     first.extend(bad);
     fs::write(temp.path().join(segment_name(Offset(0))), first).unwrap();
     fs::write(temp.path().join(segment_name(Offset(2))), batch(2, 1, &topic("c", 3))).unwrap();
-    assert_eq!(topics(&read(temp.path(), Trust::Checked)), ["a", "c"]);
-    assert_eq!(topics(&read(temp.path(), Trust::Untrusted)), ["a", "b", "c"]);
-    let state = read(temp.path(), Trust::AsKafka);
+    assert_eq!(topics(&read(temp.path(), TrustMode::VerifiedOnly)), ["a", "c"]);
+    assert_eq!(topics(&read(temp.path(), TrustMode::AllReadable)), ["a", "b", "c"]);
+    let state = read(temp.path(), TrustMode::AsKafka);
     assert_eq!(topics(&state), ["a"]);
     let truncation = state.image().log().truncation().unwrap();
     assert_eq!((truncation.location.offset, truncation.deleted_segments), (Some(Offset(1)), 1));
@@ -129,7 +129,7 @@ fn as_kafka_drops_segments_after_first_bad_batch() {
 fn every_view_reports_trust_mode() {
     let path = case("segments/crc-mismatch/__cluster_metadata-0");
     for (flag, trust, fact) in
-        [("--untrusted", Trust::Untrusted, "1 batch"), ("--as-kafka", Trust::AsKafka, "byte 432")]
+        [("--untrusted", TrustMode::AllReadable, "1 batch"), ("--as-kafka", TrustMode::AsKafka, "byte 432")]
     {
         let note = &read(&path, trust).image().log().trust_note().unwrap();
         assert!(note.contains(fact), "{note}");

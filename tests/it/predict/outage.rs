@@ -45,7 +45,7 @@ fn predicted_leaders_match_kafka() {
                 let what = format!("{}-{} without {broker}", topic.name(), partition.id());
                 let outcome = simulate.predict_election(topic, partition);
                 let leader = match partition.leader().0 {
-                    leader if leader == broker => outcome.candidates.ready.first().copied(),
+                    leader if leader == broker => outcome.candidates.electable.first().copied(),
                     leader => Some(leader),
                 };
                 assert_eq!(later.leader().0, leader.unwrap_or(-1), "{what}");
@@ -102,8 +102,8 @@ fn partitions_fall_under_min_isr_or_lose_their_leader() {
     assert_eq!(impacts(&both), [(0, Impact::NoLeader)]);
     let candidates =
         both.predict_election(both.affected_partitions[0].topic, both.affected_partitions[0].partition).candidates;
-    assert_eq!((candidates.ready, candidates.unclean), (vec![], vec![3]));
-    assert_eq!(candidates.inactive, [1, 2]);
+    assert_eq!((candidates.electable, candidates.unclean), (vec![], vec![3]));
+    assert_eq!(candidates.inactive_complete, [1, 2]);
     // Under it before, and no worse without the other.
     let one = small(&[isr(&[1])]);
     assert_eq!(impacts(&simulate(&one, &["2"])), []);

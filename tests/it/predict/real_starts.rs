@@ -6,7 +6,7 @@ use crate::support::recorded_starts::{RecordedStart, starts};
 use kraftlens::internal::base::problem::{Code, StartupEffect};
 use kraftlens::internal::diagnosis::{Cause, DiagnoseOptions};
 use kraftlens::internal::evidence::collect;
-use kraftlens::internal::log::{Log, LogOptions, recover};
+use kraftlens::internal::log::{Log, LogOptions, simulate_dir_recovery};
 use kraftlens::internal::plan::{Action, Assessment, FileEdit, Step};
 use kraftlens::internal::predict::StartupEvent;
 use std::path::{Path, PathBuf};
@@ -31,8 +31,8 @@ fn log_recovery_matches_kafka() {
     for start in starts() {
         let dir = metadata(&start.path);
         let recovery = match Log::open(&dir, &LogOptions::default()) {
-            Ok(log) => log.recovery().unwrap(),
-            Err(_) => recover(&dir, &LogOptions::default()).unwrap(),
+            Ok(log) => log.simulate_recovery().unwrap(),
+            Err(_) => simulate_dir_recovery(&dir, &LogOptions::default()).unwrap(),
         };
         let found = recovery.as_ref().ok().map(|log| {
             let mut found = serde_json::json!({"start": log.start.0, "end": log.end.0, "epoch": log.epoch.0});

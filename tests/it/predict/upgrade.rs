@@ -399,7 +399,7 @@ fn unreleased_version_notes_other_levels() {
 
 /// Registers with the ranges of Kafka 3.9 (level 21) or 4.0 (level 25).
 fn old_node(role: &str, id: i32, level: i16) -> RecordBuilder {
-    let release = kraftlens::internal::kafka::levels::first_release(level).unwrap();
+    let release = kraftlens::internal::kafka::levels::first_production_release(level).unwrap();
     let range =
         |(name, min, max)| fields().set("Name", name).set("MinSupportedVersion", min).set("MaxSupportedVersion", max);
     let features: Vec<_> = kraftlens::internal::kafka::features::supported_ranges(release).map(range).collect();

@@ -53,7 +53,7 @@ fn metadata(records: &[Arc<Record>]) -> String {
     let mut out = file_header("Metadata records");
     out.push_str("use crate::base::bytes::{Cursor, CursorResult};\nuse crate::base::ids::Uuid;\nuse crate::record::schema::Schemas;\n");
     out.push_str(
-        "use crate::record::tags::{TagReader, Tags};\nuse crate::record::value::{self, Array, Field, SpanSink, Text, Wire};\n",
+        "use crate::record::tags::{TagReader, UnknownTags};\nuse crate::record::value::{self, Array, Field, SpanSink, Text, Wire};\n",
     );
     out.push_str("use crate::record::{Frame, ParseError, ParsedRecord, read_body};\n\n");
     let mut written = HashSet::new();
@@ -68,7 +68,7 @@ fn control(records: &[Arc<Record>]) -> String {
     let mut out = file_header("Control records");
     out.push_str("use crate::base::bytes::{Cursor, CursorResult};\nuse crate::base::ids::Uuid;\n");
     out.push_str(
-        "use crate::record::tags::{TagReader, Tags};\nuse crate::record::value::{self, Array, Field, SpanSink, Text, Wire};\n\n",
+        "use crate::record::tags::{TagReader, UnknownTags};\nuse crate::record::value::{self, Array, Field, SpanSink, Text, Wire};\n\n",
     );
     let mut written = HashSet::new();
     for record in records {
@@ -138,7 +138,7 @@ impl RecordGenerator<'_> {
             writeln!(out, "/// {}\npub {}: {},", self.doc(field), rust_name(field), self.kind(field)).unwrap();
         }
         out.push_str("/// Tagged fields that the schema does not know.\n");
-        out.push_str("pub unknown_tags: Tags<'a>,\n}\n\n");
+        out.push_str("pub unknown_tags: UnknownTags<'a>,\n}\n\n");
         self.decoder(out, layout, name);
     }
 
@@ -196,7 +196,7 @@ impl RecordGenerator<'_> {
                 writeln!(out, "{tag}{guard} => {rust} = Field::Present(tag.read(layout, spans, {schema:?})?),")
                     .unwrap();
             }
-            writeln!(out, "_ => return Err(tag.not_in_version()), }} }}").unwrap();
+            writeln!(out, "_ => return Err(tag.not_in_version_error()), }} }}").unwrap();
             writeln!(out, "let unknown_tags = tags.finish(cursor);").unwrap();
         }
         out.push_str("Ok(Self {\n");
@@ -243,7 +243,7 @@ impl RecordGenerator<'_> {
 
     fn kind(&self, field: &Field) -> String {
         let plain = self.plain(&field.kind);
-        let plain = if field.nullable.is_empty() { plain } else { format!("Option<{plain}>") };
+        let plain = if field.nullable_versions.is_empty() { plain } else { format!("Option<{plain}>") };
         if field.tag.is_some() || !self.is_in_every_version(field) { format!("Field<{plain}>") } else { plain }
     }
 
@@ -283,7 +283,7 @@ impl RecordGenerator<'_> {
             (Default::Zero, Type::Struct(_)) => panic!("{} would need a default", field.name),
             (Default::Zero, _) => "0",
         };
-        if field.nullable.is_empty() { zero.to_owned() } else { format!("Some({zero})") }
+        if field.nullable_versions.is_empty() { zero.to_owned() } else { format!("Some({zero})") }
     }
 
     fn doc(&self, field: &Field) -> String {
@@ -292,7 +292,7 @@ impl RecordGenerator<'_> {
             kind => schema_type(kind),
         };
         let mut doc = format!("`{}`: {kind}", field.name);
-        if !field.nullable.is_empty() {
+        if !field.nullable_versions.is_empty() {
             doc.push_str(", nullable");
         }
         if let Some(tag) = field.tag {

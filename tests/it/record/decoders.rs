@@ -114,7 +114,7 @@ fn spans(record: &Struct<'_>, found: &mut RecordedSpans) {
             nested(view.value.value(), found);
         }
     }
-    record.unknown_tags(&mut |tag, span| {
+    record.for_each_unknown_tag(&mut |tag, span| {
         found.0.insert((tag.to_string(), span.start, span.end));
     });
 }
@@ -160,7 +160,7 @@ fn dynamic_text(record: &Struct<'_>) -> String {
             format!("{}: {value}, ", rust_name(view.field))
         });
         let mut tags = Vec::new();
-        record.unknown_tags(&mut |tag, span| tags.push(format!("{tag}: {:?}", record.bytes(span))));
+        record.for_each_unknown_tag(&mut |tag, span| tags.push(format!("{tag}: {:?}", record.bytes(span))));
         format!("{{ {}unknown_tags: {{{}}} }}", fields.collect::<String>(), tags.join(", "))
     }
     typed_text(&Raw(struct_text(record)))
@@ -173,7 +173,7 @@ fn decode_with_both(value: &[u8]) -> Option<Fields> {
     let dynamic = dynamic::decode(Schemas::builtin(), value);
     let (record, rest): (MetadataRecord<'_>, &[u8]) = match (typed, &dynamic) {
         (Ok(reading), Ok(_)) => (reading.record, &[]),
-        (Err(ParseError::Leftover(_, record, rest)), Ok(_)) => (*record, rest),
+        (Err(ParseError::TrailingBytes(_, record, rest)), Ok(_)) => (*record, rest),
         (Err(a), Err(b)) if a == *b => return None,
         (typed, dynamic) => panic!("{typed:?}\n{dynamic:?}\n{value:x?}"),
     };
@@ -272,12 +272,12 @@ fn random_value(rng: &mut Rng, kind: &Type, version: i16) -> OwnedValue {
 fn random_fields(rng: &mut Rng, layout: &kraftlens::internal::record::schema::Struct, version: i16) -> Fields {
     let mut all = fields();
     for field in layout.fields.iter().filter(|f| f.versions.contains(version)) {
-        let null = field.nullable.contains(version) && rng.below(4) == 0;
+        let null = field.nullable_versions.contains(version) && rng.below(4) == 0;
         let value = if null { OwnedValue::Null } else { random_value(rng, &field.kind, version) };
         all.put(&field.name, value);
     }
     if rng.below(3) == 0 {
-        all = all.tag(40 + rng.below(1000) as u32, vec![7; rng.below(5)]);
+        all = all.raw_tag(40 + rng.below(1000) as u32, vec![7; rng.below(5)]);
     }
     all
 }

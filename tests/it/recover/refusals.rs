@@ -51,7 +51,7 @@ fn static_quorum_needs_one_voter_list_and_a_majority() {
 
 #[test]
 fn unknown_records_and_unproven_features_are_refused() {
-    let unknown_field = config(2, "orders", "segment.ms", Some("60000")).tag(9, [1]);
+    let unknown_field = config(2, "orders", "segment.ms", Some("60000")).raw_tag(9, [1]);
     for unproven in [
         unknown_field,
         config(2, "orders", "remote.storage.enable", Some("true")),

@@ -5,7 +5,7 @@ use super::disk::{MetadataLog, directory_id, uuid};
 use crate::support::builder::{feature, feature_range};
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::internal::kafka::configs::{self, Scope};
-use kraftlens::internal::kafka::decommission::DECOMMISSIONED;
+use kraftlens::internal::kafka::decommission::DECOMMISSIONED_FEATURE;
 use kraftlens::internal::kafka::features::supported_ranges;
 use kraftlens::internal::kafka::releases::Release;
 use kraftlens::internal::record::{Fields, RecordBuilder, fields, record};
@@ -451,7 +451,8 @@ impl Broker {
             ("sasl.enabled.mechanisms", "SCRAM-SHA-512".to_owned()),
             ("metadata.max.idle.interval.ms", IDLE_INTERVAL.to_string()),
         ]);
-        let reported = configs::all().iter().filter(|c| c.scope == Scope::Broker && c.validator && c.is_current());
+        let reported =
+            configs::all().iter().filter(|c| c.scope == Scope::Broker && c.validator && c.is_in_latest_release());
         let value = |config: &configs::Config| file.get(config.name).map(String::as_str).or(config.default_value());
         reported.map(|config| fields().set("Name", config.name).set("Value", value(config))).collect()
     }
@@ -460,7 +461,7 @@ impl Broker {
 impl Controller {
     fn to_record(&self, id: i32) -> RecordBuilder {
         let mut features = feature_ranges(self.release);
-        features.extend(self.decommissioned.then(|| feature_range(DECOMMISSIONED, 1, 1)));
+        features.extend(self.decommissioned.then(|| feature_range(DECOMMISSIONED_FEATURE, 1, 1)));
         record("RegisterControllerRecord", 0)
             .set("ControllerId", id)
             .set("IncarnationId", self.incarnation)

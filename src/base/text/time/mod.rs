@@ -15,7 +15,7 @@ struct CivilTime {
     month: i64,
     day: i64,
     /// Milliseconds since midnight.
-    time: i64,
+    millis_of_day: i64,
 }
 
 impl CivilTime {
@@ -35,7 +35,7 @@ impl CivilTime {
             year: cycle * 400 + year_of_cycle + i64::from(month <= 2),
             month,
             day: day_of_year - (153 * month_from_march + 2) / 5 + 1,
-            time: timestamp.0.rem_euclid(DAY_MS),
+            millis_of_day: timestamp.0.rem_euclid(DAY_MS),
         }
     }
 }
@@ -73,7 +73,7 @@ impl Rfc3339 {
     /// Formats into `text`; `None` outside the years 0 to 9999. Tables have millions of times, and write! is ten times
     /// slower.
     pub(super) fn write_into(self, text: &mut [u8; 24]) -> Option<&str> {
-        let CivilTime { year, month, day, time } = CivilTime::from_timestamp(self.0);
+        let CivilTime { year, month, day, millis_of_day: time } = CivilTime::from_timestamp(self.0);
         if !(0..=9999).contains(&year) {
             return None;
         }
@@ -111,9 +111,9 @@ impl fmt::Display for Rfc3339 {
 
 /// A time as people read it, in UTC and to the second: `2026-01-01 00:00:03`; with `{:#}` the time of day alone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Clock(pub Timestamp);
+pub(crate) struct ShortUtc(pub Timestamp);
 
-impl fmt::Display for Clock {
+impl fmt::Display for ShortUtc {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let text = Rfc3339(self.0).to_string();
         match text.split_once('T') {
@@ -132,7 +132,7 @@ pub(crate) struct JavaTime(pub Timestamp);
 
 impl fmt::Display for JavaTime {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let CivilTime { year, month, day, time } = CivilTime::from_timestamp(self.0);
+        let CivilTime { year, month, day, millis_of_day: time } = CivilTime::from_timestamp(self.0);
         let (hour, minute, second) = (time / 3_600_000, time / 60_000 % 60, time / 1000 % 60);
         let sign = match year {
             ..0 => "-",

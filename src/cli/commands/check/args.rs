@@ -171,11 +171,11 @@ impl AuditArgs {
         let check = |codes: &[String]| -> Result<BTreeSet<String>, Failure> {
             codes.iter().map(|code| explain::check_code(code).map(|()| code.clone())).collect()
         };
-        (filter.only, filter.ignored) = (check(&self.rule)?, check(&self.ignore)?);
+        (filter.only_codes, filter.ignored_codes) = (check(&self.rule)?, check(&self.ignore)?);
         filter.baseline = self.baseline.as_deref().map(read_baseline).transpose()?.unwrap_or_default();
         (rules.now, rules.baseline) = (self.now, filter.baseline.clone());
         rules.overrides.release = self.release;
-        rules.overrides.voters = self.voters.clone().map(|Voters(ids)| (ids, VoterSource::Named));
+        rules.overrides.voters = self.voters.clone().map(|Voters(ids)| (ids, VoterSource::CommandLine));
         if self.write_baseline.is_some() {
             rules.max_objects = Baseline::MAX_LISTED;
         }

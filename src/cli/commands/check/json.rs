@@ -122,7 +122,7 @@ struct PartitionDirEntry<'a> {
 impl<'a> ClusterEntry<'a> {
     fn new(report: &'a Report<'_>, assessment: &'a Assessment) -> Self {
         let Assessment { cluster, diagnosis, plan } = assessment;
-        let causes = report.selected(assessment).map(|(_, cause)| cause);
+        let causes = report.selected_causes(assessment).map(|(_, cause)| cause);
         let steps = plan.steps.iter().map(|step| StepEntry { text: step.describe(cluster), step }).collect();
         Self {
             id: cluster.id(),
@@ -130,11 +130,11 @@ impl<'a> ClusterEntry<'a> {
             severity: causes.clone().filter(|cause| cause.needs_action()).map(|cause| cause.problem.severity).max(),
             situation: &diagnosis.situation,
             hidden: diagnosis.problems().count() - causes.clone().filter(|cause| cause.needs_action()).count(),
-            accepted: report.accepted(assessment),
+            accepted: report.baseline_accepted_count(assessment),
             problems: causes.collect(),
             plan: PlanEntry { safety: plan.safety, loss: &plan.loss, steps },
-            not_seen: &diagnosis.not_seen,
-            best: cluster.best,
+            not_seen: &diagnosis.evidence_gaps,
+            best: cluster.best_node_ref,
             voters: cluster.voters().ids,
             absent_voters: cluster.absent_voters(),
             histories: &cluster.histories,
@@ -146,7 +146,8 @@ impl<'a> ClusterEntry<'a> {
 
 impl<'a> NodeEntry<'a> {
     fn new(Assessment { cluster, diagnosis, .. }: &'a Assessment, index: NodeRef) -> Self {
-        let (node, disks, startup) = (&cluster.nodes[index], &diagnosis.disks[index], &diagnosis.startups[index]);
+        let (node, disks, startup) =
+            (&cluster.nodes[index], &diagnosis.disk_reports[index], &diagnosis.startups[index]);
         let log_dirs = node.log_dirs.iter().zip(&disks.classifications).map(|(dir, classifications)| {
             let partitions =
                 dir.partitions.iter().zip(classifications).map(|(partition_dir, classification)| PartitionDirEntry {

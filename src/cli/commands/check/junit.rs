@@ -12,14 +12,15 @@ use std::io::{self, Write};
 pub(super) fn write(report: &Report<'_>, out: &mut dyn Write) -> io::Result<()> {
     let Request { filter, fail_on, .. } = report.request;
     let is_wanted = |code: &Code| {
-        (filter.only.is_empty() || filter.only.contains(code.as_str())) && !filter.ignored.contains(code.as_str())
+        (filter.only_codes.is_empty() || filter.only_codes.contains(code.as_str()))
+            && !filter.ignored_codes.contains(code.as_str())
     };
     let has_rules = filter.scopes.is_empty() || filter.scopes.contains(&Scope::State);
     let rules = RULES.iter().filter(|_| has_rules).map(|rule| Code::Rule(rule.code)).filter(is_wanted);
     writeln!(out, r#"<?xml version="1.0" encoding="UTF-8"?>"#)?;
     writeln!(out, r#"<testsuites name="kraftlens audit">"#)?;
     for assessment in &report.clusters {
-        let causes: Vec<&Cause> = report.selected(assessment).map(|(_, cause)| cause).collect();
+        let causes: Vec<&Cause> = report.selected_causes(assessment).map(|(_, cause)| cause).collect();
         let problems = causes.iter().flat_map(|cause| cause.problems());
         let codes: BTreeSet<Code> = problems.clone().map(|problem| problem.code).chain(rules.clone()).collect();
         let (mut cases, mut failures) = (String::new(), 0);

@@ -36,7 +36,7 @@ enum CheckCommand {
 /// What a command asks for.
 struct Request<'a> {
     command: CheckCommand,
-    shared: &'a CheckArgs,
+    check_args: &'a CheckArgs,
     options: DiagnoseOptions,
     filter: Filter,
     fail_on: FailOn,
@@ -52,15 +52,22 @@ struct Report<'a> {
 
 impl<'a> Request<'a> {
     fn new(command: CheckCommand, shared: &'a CheckArgs, scopes: &[Scope]) -> Self {
-        let options = DiagnoseOptions { exhaustive: command == CheckCommand::Verify, ..DiagnoseOptions::default() };
+        let options =
+            DiagnoseOptions { decodes_all_records: command == CheckCommand::Verify, ..DiagnoseOptions::default() };
         let fail_on =
             shared.fail_on.unwrap_or(if command == CheckCommand::Info { FailOn::Never } else { FailOn::Warning });
-        Self { command, shared, options, filter: Filter { scopes: scopes.to_vec(), ..Filter::default() }, fail_on }
+        Self {
+            command,
+            check_args: shared,
+            options,
+            filter: Filter { scopes: scopes.to_vec(), ..Filter::default() },
+            fail_on,
+        }
     }
 
     fn assess(&self, common: &GlobalArgs) -> Result<Report<'_>, Failure> {
-        let Assessed { clusters, collisions, unreadable, .. } =
-            assess_paths(&self.shared.paths, &self.shared.server_properties, &self.options, common)?;
+        let AssessedClusters { clusters, collisions, unreadable, .. } =
+            assess_paths(&self.check_args.paths, &self.check_args.server_properties, &self.options, common)?;
         Ok(Report { request: self, clusters, collisions, unreadable })
     }
 
@@ -70,7 +77,7 @@ impl<'a> Request<'a> {
 }
 
 /// The clusters in some paths, each with its diagnosis and plan.
-pub(crate) struct Assessed {
+pub(crate) struct AssessedClusters {
     pub(crate) clusters: Vec<Assessment>,
     pub(crate) collisions: Vec<IdCollision>,
     pub(crate) unreadable: Vec<Error>,
@@ -84,7 +91,7 @@ pub(crate) fn assess_paths(
     server_properties: &[PathBuf],
     options: &DiagnoseOptions,
     common: &GlobalArgs,
-) -> Result<Assessed, Failure> {
+) -> Result<AssessedClusters, Failure> {
     let configs = crate::cli::args::node_config::read_all_server_properties(server_properties)?;
     let Evidence { clusters, collisions, mut unreadable, ignored } = collect_evidence(paths, &configs, common)?;
     if clusters.is_empty() && unreadable.len() == 1 {
@@ -96,9 +103,9 @@ pub(crate) fn assess_paths(
     for dir in dirs.filter_map(|node| node.log_dirs.first()).filter(|dir| !is_given(&dir.path)) {
         common.note(format!("the metadata of this node is in {}, which was read too", dir.path.display()));
     }
-    let progress = ReplayProgress::new("checking", &common.stop);
+    let progress = ReplayProgress::new("checking", &common.interrupted);
     let clusters = clusters.into_iter().map(|cluster| assess(cluster, options, &progress));
-    let mut clusters: Vec<Assessment> = clusters.collect::<Option<_>>().ok_or_else(stopped)?;
+    let mut clusters: Vec<Assessment> = clusters.collect::<Option<_>>().ok_or_else(interrupted_error)?;
     // What could not be read may contradict an all-clear, so that is no reason to start anything.
     for assessment in clusters
         .iter_mut()
@@ -106,13 +113,13 @@ pub(crate) fn assess_paths(
     {
         assessment.plan = Plan { safety: Safety::Unknown, steps: Vec::new(), ..std::mem::take(&mut assessment.plan) };
     }
-    Ok(Assessed { clusters, collisions, unreadable, server_properties: configs })
+    Ok(AssessedClusters { clusters, collisions, unreadable, server_properties: configs })
 }
 
 /// Collects the evidence. With `--at` that is one log: the other files say nothing about the past.
 fn collect_evidence(paths: &[PathBuf], configs: &[ServerProperties], common: &GlobalArgs) -> Result<Evidence, Failure> {
     let path = match paths {
-        _ if common.at.is_none() => return Ok(collect(paths, configs, &common.options())),
+        _ if common.at.is_none() => return Ok(collect(paths, configs, &common.log_options())),
         [path] => path.clone(),
         _ => crate::cli::args::choose_copy::choose_copy(paths, common)?,
     };
@@ -121,7 +128,7 @@ fn collect_evidence(paths: &[PathBuf], configs: &[ServerProperties], common: &Gl
 
 impl Report<'_> {
     /// The causes of a cluster that the command shows, each with its index.
-    fn selected<'a>(&'a self, assessment: &'a Assessment) -> impl Iterator<Item = (usize, &'a Cause)> + Clone {
+    fn selected_causes<'a>(&'a self, assessment: &'a Assessment) -> impl Iterator<Item = (usize, &'a Cause)> + Clone {
         assessment
             .diagnosis
             .causes
@@ -134,22 +141,25 @@ impl Report<'_> {
     fn causes(&self) -> impl Iterator<Item = (&Cluster, &Cause)> {
         self.clusters
             .iter()
-            .flat_map(|assessment| self.selected(assessment).map(move |(_, cause)| (&assessment.cluster, cause)))
+            .flat_map(|assessment| self.selected_causes(assessment).map(move |(_, cause)| (&assessment.cluster, cause)))
     }
 
     /// The warnings and errors that the command leaves out, although the user has not dismissed them.
-    fn hidden<'a>(&'a self, assessment: &'a Assessment) -> impl Iterator<Item = &'a Cause> {
+    fn hidden_causes<'a>(&'a self, assessment: &'a Assessment) -> impl Iterator<Item = &'a Cause> {
         let filter = &self.request.filter;
         assessment.diagnosis.problems().filter(|cause| {
-            !filter.selects(cause, &assessment.cluster) && !filter.dismisses(cause, &assessment.cluster)
+            !filter.selects(cause, &assessment.cluster) && !filter.is_suppressed(cause, &assessment.cluster)
         })
     }
 
     /// How many objects and places the baseline accepts.
-    fn accepted(&self, assessment: &Assessment) -> u64 {
-        let causes =
-            assessment.diagnosis.causes.iter().filter(|cause| self.request.filter.accepts(cause, &assessment.cluster));
-        assessment.diagnosis.accepted + causes.count() as u64
+    fn baseline_accepted_count(&self, assessment: &Assessment) -> u64 {
+        let causes = assessment
+            .diagnosis
+            .causes
+            .iter()
+            .filter(|cause| self.request.filter.is_in_baseline(cause, &assessment.cluster));
+        assessment.diagnosis.baselined_count + causes.count() as u64
     }
 
     fn print(&self, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
@@ -159,12 +169,12 @@ impl Report<'_> {
         }
         let mut outcome = self.outcome();
         for node in self.clusters.iter().flat_map(|assessment| &assessment.cluster.nodes) {
-            common.warnings.add(node.state());
+            common.warnings.warn_if_incomplete(node.state());
             if common.strict {
                 outcome.defects.extend(node.defects().clone());
             }
         }
-        match self.request.shared.format {
+        match self.request.check_args.format {
             CheckFormat::Text if self.clusters.is_empty() => {}
             CheckFormat::Text => console.show(&text::page(self, common))?,
             CheckFormat::Json => json::print(self, console)?,
@@ -184,10 +194,14 @@ impl Report<'_> {
         let negative =
             are_different_clusters || self.causes().any(|(_, cause)| fail_on.includes(cause.problem.severity));
         // What a filter looks for may be in the records that cannot be read.
-        let mut hidden = self.clusters.iter().flat_map(|assessment| self.hidden(assessment));
+        let mut hidden = self.clusters.iter().flat_map(|assessment| self.hidden_causes(assessment));
         let hides_damage =
-            hidden.any(|cause| cause.problem.code.is_damage() && fail_on.includes(cause.problem.severity));
-        Outcome { negative, failed: !self.unreadable.is_empty() || hides_damage && !negative, ..Outcome::default() }
+            hidden.any(|cause| cause.problem.code.is_data_damage() && fail_on.includes(cause.problem.severity));
+        Outcome {
+            is_negative_verdict: negative,
+            failed: !self.unreadable.is_empty() || hides_damage && !negative,
+            ..Outcome::default()
+        }
     }
 }
 
@@ -202,18 +216,18 @@ pub(crate) fn state_with_problems(
     if let Some(error) = unreadable.into_iter().next() {
         return Err(error.into());
     }
-    let progress = ReplayProgress::new("checking", &common.stop);
+    let progress = ReplayProgress::new("checking", &common.interrupted);
     let diagnoses = clusters.iter().map(|cluster| diagnose(cluster, &DiagnoseOptions::default(), &progress));
-    let diagnoses: Vec<_> = diagnoses.collect::<Option<_>>().ok_or_else(stopped)?;
+    let diagnoses: Vec<_> = diagnoses.collect::<Option<_>>().ok_or_else(interrupted_error)?;
     let causes = diagnoses.iter().flat_map(|diagnosis| &diagnosis.causes);
     let state = clusters.first().ok_or_else(|| usage("there is no metadata here"))?.best_node().state();
-    common.warnings.add(state);
+    common.warnings.warn_if_incomplete(state);
     let problems = causes.clone().flat_map(Cause::problems).cloned().collect();
     Ok((state.with_problems(&problems), causes.map(|cause| cause.omitted).sum()))
 }
 
 /// The prompt treats this like output that Ctrl-C cut short.
-pub(crate) fn stopped() -> Failure {
+pub(crate) fn interrupted_error() -> Failure {
     Failure::Write(std::io::Error::other("stopped"))
 }
 

@@ -10,7 +10,7 @@ use std::io::{self, Write};
 
 pub(super) fn write(report: &Report<'_>, out: &mut dyn Write) -> io::Result<()> {
     let runs = report.clusters.iter().map(|assessment| {
-        let problems = report.selected(assessment).flat_map(|(_, cause)| cause.problems());
+        let problems = report.selected_causes(assessment).flat_map(|(_, cause)| cause.problems());
         let codes: BTreeSet<Code> = problems.clone().map(|problem| problem.code).collect();
         let rules: Value = codes.into_iter().filter_map(Explanation::new).map(reporting_descriptor).collect();
         json!({

@@ -37,8 +37,8 @@ pub(super) fn page(report: &Report<'_>, common: &GlobalArgs) -> Page {
 }
 
 /// A command about the same paths, ready to paste.
-fn hint(report: &Report<'_>, before: &[&str], after: &[&str], common: &GlobalArgs) -> String {
-    let mut paths: Vec<_> = report.request.shared.paths.iter().map(|path| path.to_string_lossy()).collect();
+fn command_for_paths(report: &Report<'_>, before: &[&str], after: &[&str], common: &GlobalArgs) -> String {
+    let mut paths: Vec<_> = report.request.check_args.paths.iter().map(|path| path.to_string_lossy()).collect();
     paths.sort();
     common.command_line(&[before, &paths.iter().map(AsRef::as_ref).collect::<Vec<_>>(), after].concat())
 }
@@ -49,7 +49,7 @@ fn unread_rows(report: &Report<'_>) -> Vec<Row> {
 }
 
 fn add_info_page(report: &Report<'_>, common: &GlobalArgs, page: &mut Page) {
-    let shared = report.request.shared;
+    let shared = report.request.check_args;
     let mut lines = if shared.verbose { usize::MAX } else { MAX_INFO_LINES };
     if let Some((first, rest)) = common.warnings.take().split_first() {
         page.line(first, Tone::Error);
@@ -58,23 +58,27 @@ fn add_info_page(report: &Report<'_>, common: &GlobalArgs, page: &mut Page) {
     }
     match report.clusters.as_slice() {
         [assessment] => page.summary(assessment, unread_rows(report), lines),
-        all => page.summary_of_several(all, &report.collisions, unread_rows(report), lines),
+        all => page.multi_cluster_summary(all, &report.collisions, unread_rows(report), lines),
     }
     if shared.verbose {
         for assessment in &report.clusters {
             page.inventory(assessment);
             for index in 0..assessment.diagnosis.causes.len() {
                 page.blank_line();
-                page.cause_in_full(assessment, index);
+                page.verbose_cause(assessment, index);
             }
         }
     // Stdin cannot be read again.
     } else if shared.paths.iter().all(|path| path != Path::new("-")) {
         page.blank_line();
-        let (audit, browse) = (hint(report, &["audit"], &[], common), hint(report, &[], &[], common));
+        let (audit, browse) =
+            (command_for_paths(report, &["audit"], &[], common), command_for_paths(report, &[], &[], common));
         if report.clusters.iter().any(Assessment::needs_recovery) && common.at.is_none() {
             page.line(
-                format!("More: -v, `{audit}`, or plan a repair with `{}`", hint(report, &["recover"], &[], common)),
+                format!(
+                    "More: -v, `{audit}`, or plan a repair with `{}`",
+                    command_for_paths(report, &["recover"], &[], common)
+                ),
                 Tone::Dim,
             );
         } else {
@@ -84,7 +88,7 @@ fn add_info_page(report: &Report<'_>, common: &GlobalArgs, page: &mut Page) {
 }
 
 /// The first line of a command that found none of the problems that it looks for.
-fn all_clear(report: &Report<'_>, assessment: &Assessment) -> String {
+fn no_problem_headline(report: &Report<'_>, assessment: &Assessment) -> String {
     let (filter, situation) = (&report.request.filter, assessment.diagnosis.situation.describe());
     let is_empty = matches!(
         assessment.diagnosis.situation,
@@ -96,9 +100,9 @@ fn all_clear(report: &Report<'_>, assessment: &Assessment) -> String {
         CheckCommand::Verify if !is_empty && assessment.diagnosis.caveat().is_none() => {
             "No problem found in these files.".to_owned()
         }
-        _ if !filter.only.is_empty() => format!("{situation} It has none of these problems."),
-        _ if !filter.ignored.is_empty() => format!("{situation} No other problem found."),
-        _ if report.accepted(assessment) > 0 => format!("{situation} No new problem found."),
+        _ if !filter.only_codes.is_empty() => format!("{situation} It has none of these problems."),
+        _ if !filter.ignored_codes.is_empty() => format!("{situation} No other problem found."),
+        _ if report.baseline_accepted_count(assessment) > 0 => format!("{situation} No new problem found."),
         CheckCommand::Verify if assessment.diagnosis.worst_severity().is_some() => {
             "No problem found in these files.".to_owned()
         }
@@ -108,13 +112,16 @@ fn all_clear(report: &Report<'_>, assessment: &Assessment) -> String {
 
 /// The page of `audit`, `verify` or `compare` for one cluster.
 fn add_check_page(report: &Report<'_>, assessment: &Assessment, common: &GlobalArgs, page: &mut Page) {
-    let (command, verbose) = (report.request.command, report.request.shared.verbose);
-    let (problems, notes): (Vec<_>, Vec<_>) = report.selected(assessment).partition(|(_, cause)| cause.needs_action());
+    let (command, verbose) = (report.request.command, report.request.check_args.verbose);
+    let (problems, notes): (Vec<_>, Vec<_>) =
+        report.selected_causes(assessment).partition(|(_, cause)| cause.needs_action());
     let offline = assessment.diagnosis.offline_count();
     match (problems.first(), command) {
-        (None, _) => page.line(all_clear(report, assessment), Tone::Heading),
-        (Some((_, worst)), CheckCommand::Audit) => page
-            .line(assessment.diagnosis.situation.heading(problems.len()), Tone::from_severity(worst.problem.severity)),
+        (None, _) => page.line(no_problem_headline(report, assessment), Tone::Heading),
+        (Some((_, worst)), CheckCommand::Audit) => page.line(
+            assessment.diagnosis.situation.problems_heading(problems.len()),
+            Tone::from_severity(worst.problem.severity),
+        ),
         (Some((_, worst)), _) => {
             page.line(worst.describe(&assessment.cluster, offline), Tone::from_severity(worst.problem.severity))
         }
@@ -125,12 +132,12 @@ fn add_check_page(report: &Report<'_>, assessment: &Assessment, common: &GlobalA
             Tone::Heading,
         );
     }
-    let hidden: Vec<&Cause> = report.hidden(assessment).collect();
+    let hidden: Vec<&Cause> = report.hidden_causes(assessment).collect();
     if let Some(worst) = hidden.first() {
         let count = counted(hidden.len(), "other problem", "other problems");
         let text = format!(
             "`{}` finds {count}: {}",
-            hint(report, &["audit"], &[], common),
+            command_for_paths(report, &["audit"], &[], common),
             worst.describe(&assessment.cluster, offline)
         );
         page.line(text, Tone::from_severity(worst.problem.severity));
@@ -147,7 +154,7 @@ fn add_check_page(report: &Report<'_>, assessment: &Assessment, common: &GlobalA
     for &(index, cause) in &shown {
         page.blank_line();
         if verbose {
-            page.cause_in_full(assessment, index)
+            page.verbose_cause(assessment, index)
         } else {
             page.cause(assessment, index, list_hint(report, assessment, cause, common))
         }
@@ -161,12 +168,12 @@ fn add_check_page(report: &Report<'_>, assessment: &Assessment, common: &GlobalA
     let plan = [render::loss_rows(assessment), steps.unwrap_or_default()].concat();
     if !plan.is_empty() {
         page.blank_line();
-        page.line_if(assessment.plan.summary(&assessment.cluster).filter(|_| is_wanted), Some(Tone::Heading));
+        page.optional_line(assessment.plan.summary(&assessment.cluster).filter(|_| is_wanted), Some(Tone::Heading));
         page.rows(plan);
     }
     if assessment.needs_recovery() && common.at.is_none() {
         page.blank_line();
-        let recover = hint(report, &["recover"], &[], common);
+        let recover = command_for_paths(report, &["recover"], &[], common);
         page.line(
             format!(
                 "`{recover}` plans a repair that keeps the data on the disks. It needs the directories of all nodes."
@@ -196,14 +203,14 @@ fn add_check_page(report: &Report<'_>, assessment: &Assessment, common: &GlobalA
         problems
             .first()
             .map(|(_, cause)| format!("`kraftlens explain {}` says how Kafka behaves here.", cause.problem.code)),
-        Some(report.accepted(assessment))
+        Some(report.baseline_accepted_count(assessment))
             .filter(|count| *count > 0)
             .map(|count| format!("{} accepted by the baseline", Thousands(count))),
     ];
     if footer.iter().any(Option::is_some) {
         page.blank_line();
     }
-    footer.into_iter().for_each(|line| page.line_if(line, Some(Tone::Dim)));
+    footer.into_iter().for_each(|line| page.optional_line(line, Some(Tone::Dim)));
 }
 
 /// The command that lists all partitions of a cause, if the page names only some.
@@ -211,14 +218,14 @@ fn list_hint(report: &Report<'_>, assessment: &Assessment, cause: &Cause, common
     const MAX_LISTED: u64 = 3;
     let problem = &cause.problem;
     let is_many = problem.affected.as_ref().is_some_and(|evidence| evidence.count > MAX_LISTED);
-    let has = |kind| problem.consequence(kind).is_some_and(|consequence| consequence.partitions > 1);
+    let has = |kind| problem.consequence(kind).is_some_and(|consequence| consequence.partition_count > 1);
     let test = match partition_filter_for(problem.code) {
         Some(test) if is_many => test,
         _ if has(ConsequenceKind::Offline) => "offline",
-        _ if has(ConsequenceKind::OutOfSync) => "underReplicated",
+        _ if has(ConsequenceKind::UnderReplicated) => "underReplicated",
         _ => return None,
     };
-    let path = match report.request.shared.paths.as_slice() {
+    let path = match report.request.check_args.paths.as_slice() {
         [path] if report.clusters.len() == 1 => path.to_string_lossy(),
         _ => assessment.cluster.best_node().path().to_string_lossy(),
     };

@@ -26,9 +26,9 @@ impl DiffInput<'_> {
     }
 
     /// Says so if the files end before the moment that `flag` asked for, so that the state there is unknown.
-    fn gap_until(&self, flag: &str, moment: Option<Moment>, max_lag_ms: i64) -> Option<String> {
+    fn describe_uncovered_end(&self, flag: &str, moment: Option<Moment>, max_lag_ms: i64) -> Option<String> {
         let log = self.state.image().log();
-        let end = match moment.filter(|_| !log.has_later_records())? {
+        let end = match moment.filter(|_| !log.has_records_past_until())? {
             Moment::Time(time) => {
                 let end = log.batches().rev().find(|batch| batch.is_applicable())?.header().max_timestamp;
                 (time.0.saturating_sub(end.0) > max_lag_ms).then(|| Utc(end).to_string())
@@ -48,7 +48,7 @@ impl fmt::Display for DiffInput<'_> {
         write!(f, "{}", self.path.display())?;
         if end.offset.0 >= 0 {
             write!(f, ", offset {}, epoch {}", end.offset, end.epoch)?;
-        } else if self.state.image().log().snapshot().is_none_or(|file| file.kind().end().is_some()) {
+        } else if self.state.image().log().snapshot().is_none_or(|file| file.kind().snapshot_end().is_some()) {
             f.write_str(", before the first data record")?;
         }
         if end.time.0 >= 0 { write!(f, ", {}", Utc(end.time)) } else { Ok(()) }
@@ -59,9 +59,9 @@ pub(super) struct DiffInputs<'a> {
     pub(super) before: DiffInput<'a>,
     pub(super) after: DiffInput<'a>,
     /// Whether they are of different clusters, and compared by name.
-    pub(super) by_name: bool,
+    pub(super) compares_by_name: bool,
     /// The parts of the time from `--from` to `--to` that the logs do not cover.
-    pub(super) gaps: Vec<String>,
+    pub(super) coverage_gaps: Vec<String>,
 }
 
 impl<'a> DiffInputs<'a> {
@@ -94,14 +94,14 @@ impl<'a> DiffInputs<'a> {
             (before, _) => before?,
         };
         let (before, after) = (DiffInput { path: first, state: before }, DiffInput { path: second, state: after? });
-        gaps.extend(before.gap_until("--from", from.at, 0));
-        gaps.extend(after.gap_until("--to", to.at, MAX_LAG_MS));
+        gaps.extend(before.describe_uncovered_end("--from", from.at, 0));
+        gaps.extend(after.describe_uncovered_end("--to", to.at, MAX_LAG_MS));
         gaps.iter().for_each(|gap| common.note(gap.clone()));
         let by_name = args.by_name
             || (args.paths.len() == 2
                 && !is_exact
                 && are_different_clusters(before.state.image(), after.state.image()));
-        Ok(Self { before, after, by_name, gaps })
+        Ok(Self { before, after, compares_by_name: by_name, coverage_gaps: gaps })
     }
 
     pub(super) fn is_damaged(&self) -> bool {
@@ -114,12 +114,12 @@ impl<'a> DiffInputs<'a> {
 
     /// Whether finding no change proves that there is none.
     pub(super) fn is_complete(&self) -> bool {
-        self.gaps.is_empty() && !self.is_damaged()
+        self.coverage_gaps.is_empty() && !self.is_damaged()
     }
 
     /// A warning if the states are from different clusters, or in reverse order.
     pub(super) fn caveat(&self) -> Option<String> {
-        if self.by_name {
+        if self.compares_by_name {
             let ids = match [&self.before, &self.after].map(|input| input.state.image().log().side_files().cluster_id())
             {
                 [Some(one), Some(other)] if one != other => format!(" ({one} and {other})"),

@@ -44,7 +44,7 @@ struct Damage<'a> {
 
 impl<'a> Head<'a> {
     pub(super) fn new(inputs: &'a DiffInputs<'_>) -> Self {
-        let DiffInputs { before, after, by_name, gaps } = inputs;
+        let DiffInputs { before, after, compares_by_name: by_name, coverage_gaps: gaps } = inputs;
         let damage = [("before", before), ("after", after)].into_iter().flat_map(|(state, input)| {
             damage_problems(&input.state).map(move |defect| Damage {
                 state,
@@ -203,7 +203,7 @@ impl Totals {
             total,
 
             unselected: totals.unselected,
-            withheld: totals.withheld,
+            withheld: totals.hidden_by_damage,
             counts: counts
                 .map(|((kind, action), &count)| Count { kind: kind.name(), action: action.name(), count })
                 .collect(),

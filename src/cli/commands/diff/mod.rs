@@ -138,17 +138,17 @@ pub(crate) fn run(args: &DiffArgs, common: &GlobalArgs, console: &mut Console<'_
     if args.format == DiffFormat::Commands && args.risk {
         return Err(usage("-o commands has an order of its own, and does not take --risk"));
     }
-    let is_exact = args.exact || selection.only.contains(&SelectionTerm::Image);
+    let is_exact = args.exact || selection.only.contains(&SelectionTerm::KafkaImage);
     let inputs = common.leak_on_exit(DiffInputs::load(args, is_exact, common)?);
     let (before, after) = (&inputs.before.state, &inputs.after.state);
-    let selection = Selection { include_volatile: args.exact, by_name: inputs.by_name, ..selection };
+    let selection = Selection { include_volatile: args.exact, is_cross_cluster: inputs.compares_by_name, ..selection };
     common.print_notes(console.err);
     // Damage may be why an object is absent, and is the more important thing to report.
     if !inputs.is_damaged() {
         args.selection.check_comparable(&selection, [before.image(), after.image()])?;
     }
     let comparison = Comparison::new(before, after, &selection);
-    let comparison = if common.untrusted { comparison.include_doubtful() } else { comparison };
+    let comparison = if common.untrusted { comparison.include_damage_artifacts() } else { comparison };
     let totals = print(args, &inputs, &comparison, common, console)?;
     console.out.flush()?;
 
@@ -156,21 +156,21 @@ pub(crate) fn run(args: &DiffArgs, common: &GlobalArgs, console: &mut Console<'_
     outcome.defects.extend(after.defects().clone().without(before.defects()));
     // A running node is often in the middle of a batch. Mentioning that would make cron send mail.
     outcome.defects.retain(|d| common.strict || (d.code, d.severity) != (Code::TruncatedBatch, Severity::Warning));
-    outcome.negative = args.fail_on.is_met(&totals);
+    outcome.is_negative_verdict = args.fail_on.is_met(&totals);
     // A gate must not pass if the cluster was replaced, or if swapped states make a deletion look like a creation.
-    let is_doubtful = !outcome.negative
-        && if inputs.by_name {
+    let is_doubtful = !outcome.is_negative_verdict
+        && if inputs.compares_by_name {
             !args.by_name && args.fail_on != FailOn::Never
         } else {
             inputs.is_reversed() && totals.changes > 0 && args.fail_on.min_level().is_some()
         };
-    outcome.failed = inputs.is_damaged() || is_doubtful || (!inputs.is_complete() && !outcome.negative);
+    outcome.failed = inputs.is_damaged() || is_doubtful || (!inputs.is_complete() && !outcome.is_negative_verdict);
 
     let is_listed = args.format == DiffFormat::Text && !args.stat && totals.changes > 0;
     if let Some(caveat) = inputs.caveat().filter(|_| is_doubtful || !(is_listed || common.quiet || args.by_name)) {
         common.note(caveat);
     }
-    if is_doubtful && inputs.by_name {
+    if is_doubtful && inputs.compares_by_name {
         common.note("add --by-name if these are meant to be two clusters; if not, the cluster was replaced".to_owned());
     }
     if inputs.is_damaged() {
@@ -179,8 +179,8 @@ pub(crate) fn run(args: &DiffArgs, common: &GlobalArgs, console: &mut Console<'_
     if inputs.is_masked() && !common.quiet {
         common.note("secrets were not compared: an input is masked".to_owned());
     }
-    if totals.withheld > 0 {
-        let count = counted(Thousands(totals.withheld), "difference", "differences");
+    if totals.hidden_by_damage > 0 {
+        let count = counted(Thousands(totals.hidden_by_damage), "difference", "differences");
         common.note(format!("left out {count} that may be due to this; --untrusted shows all"));
     }
     Ok(outcome)

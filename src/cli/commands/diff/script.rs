@@ -7,17 +7,17 @@ use crate::diff::{Action, Change, Comparison, Totals};
 use crate::plan::restore::{FILE_PLACEHOLDER, RestoreCommand, RestorePlanner, RestoreStep, RestoreSteps};
 use std::io::{self, Write};
 
-const FIRST_IS_DAMAGED: &str = "\
+const FIRST_DAMAGED_WARNING: &str = "\
 #
 # WARNING: the files of the first state are damaged, so this script only creates what is gone.
 # It deletes and resets nothing. `kraftlens verify` shows what is lost.";
 
-const SECOND_IS_DAMAGED: &str = "\
+const SECOND_DAMAGED_WARNING: &str = "\
 #
 # WARNING: the files of the second state are damaged. The cluster may still have what this script
 # creates, and newer values than it sets back. `kraftlens verify` shows what is lost.";
 
-const SETUP: &str = r#"# Read it first. It needs the tools of Kafka 4.4 on the PATH, and
+const SCRIPT_PREAMBLE: &str = r#"# Read it first. It needs the tools of Kafka 4.4 on the PATH, and
 #   BOOTSTRAP=host:port [COMMAND_CONFIG=client.properties]
 set -u
 set -- --bootstrap-server "${BOOTSTRAP:?host:port of a broker}" \
@@ -30,9 +30,9 @@ const OTHER_CLUSTER_GUARD: &str = r#"if [ "${OTHER_CLUSTER:-}" != yes ]; then
   exit 2
 fi"#;
 
-const TEMPORARY_FILE: &str = "file=$(mktemp)\ntrap 'rm \"$file\"' EXIT";
+const TEMP_FILE_SETUP: &str = "file=$(mktemp)\ntrap 'rm \"$file\"' EXIT";
 
-const DESTROY: &str = r#"# Without DELETE=yes commands that delete something or change retention are only printed.
+const DESTROY_FUNCTION: &str = r#"# Without DELETE=yes commands that delete something or change retention are only printed.
 destroy() {
   if [ "${DELETE:-}" = yes ]; then
     "$@"
@@ -59,7 +59,7 @@ pub(super) fn write_script(
         }
         Ok::<_, io::Error>(())
     })?;
-    if totals.changes > 0 || totals.withheld > 0 {
+    if totals.changes > 0 || totals.hidden_by_damage > 0 {
         let all = restore.finish();
         let commands: Vec<&RestoreCommand> = commands(&all).collect();
         write_header(inputs, &commands, out)?;
@@ -100,20 +100,20 @@ fn write_header(inputs: &DiffInputs<'_>, commands: &[&RestoreCommand], out: &mut
     writeln!(out, "#!/usr/bin/env bash\n# Restores a cluster to the state of\n{before}\n# from the state of\n{after}")?;
     let has_commands = !commands.is_empty();
     let parts = [
-        (inputs.before.is_damaged(), FIRST_IS_DAMAGED),
-        (inputs.after.is_damaged(), SECOND_IS_DAMAGED),
+        (inputs.before.is_damaged(), FIRST_DAMAGED_WARNING),
+        (inputs.after.is_damaged(), SECOND_DAMAGED_WARNING),
         (inputs.is_damaged(), "#"),
         (!has_commands, "# There is no command to run."),
-        (has_commands, SETUP),
-        (has_commands && inputs.by_name, OTHER_CLUSTER_GUARD),
-        (commands.iter().any(|command| command.file.is_some()), TEMPORARY_FILE),
-        (commands.iter().any(|command| command.is_destructive), DESTROY),
+        (has_commands, SCRIPT_PREAMBLE),
+        (has_commands && inputs.compares_by_name, OTHER_CLUSTER_GUARD),
+        (commands.iter().any(|command| command.file_content.is_some()), TEMP_FILE_SETUP),
+        (commands.iter().any(|command| command.is_destructive), DESTROY_FUNCTION),
     ];
     parts.iter().filter(|(applies, _)| *applies).try_for_each(|(_, text)| writeln!(out, "{text}"))
 }
 
 fn write_command(command: &RestoreCommand, out: &mut dyn Write) -> io::Result<()> {
-    if let Some(content) = &command.file {
+    if let Some(content) = &command.file_content {
         // The delimiter cannot occur in JSON or properties files.
         write!(out, "cat > {FILE_PLACEHOLDER} <<'END'\n{content}END\n")?;
     }

@@ -1,7 +1,7 @@
 //! The text of `diff`: one row per change or group of changes, and the totals.
 
 use super::{DiffArgs, DiffInputs};
-use crate::base::text::{Clock, PadRight, Thousands, Utc, counted, display_width, escape, escape_sentence};
+use crate::base::text::{PadRight, ShortUtc, Thousands, Utc, counted, display_width, escape, escape_sentence};
 use crate::cli::output::console::Console;
 use crate::diff::{Action, Change, RiskLevel, SummaryRow, Totals};
 use crate::image::State;
@@ -12,7 +12,7 @@ use std::io;
 use std::iter::once;
 
 /// The width of the column of subjects is that of the longest, up to this. Longer subjects are not cut.
-const MAX_SUBJECT: usize = 36;
+const MAX_SUBJECT_WIDTH: usize = 36;
 /// `medium` and a gap.
 const RISK_WIDTH: usize = 8;
 
@@ -24,13 +24,21 @@ pub(super) struct ChangeTable<'a> {
     subject_width: usize,
     risk_width: usize,
     screen_width: Option<usize>,
-    has_header: bool,
+    has_printed_header: bool,
 }
 
 impl<'a> ChangeTable<'a> {
     pub(super) fn new(inputs: &'a DiffInputs<'a>, args: &'a DiffArgs, reveal: bool, width: Option<usize>) -> Self {
-        let subject_width = width.map_or(MAX_SUBJECT, |width| MAX_SUBJECT.min(width / 3));
-        Self { inputs, args, reveal, subject_width, risk_width: RISK_WIDTH, screen_width: width, has_header: false }
+        let subject_width = width.map_or(MAX_SUBJECT_WIDTH, |width| MAX_SUBJECT_WIDTH.min(width / 3));
+        Self {
+            inputs,
+            args,
+            reveal,
+            subject_width,
+            risk_width: RISK_WIDTH,
+            screen_width: width,
+            has_printed_header: false,
+        }
     }
 
     pub(super) fn print_summary(mut self, mut rows: Vec<SummaryRow>, console: &mut Console<'_>) -> io::Result<()> {
@@ -44,7 +52,7 @@ impl<'a> ChangeTable<'a> {
     }
 
     pub(super) fn print_row(&mut self, row: &SummaryRow, console: &mut Console<'_>) -> io::Result<()> {
-        if !std::mem::replace(&mut self.has_header, true) {
+        if !std::mem::replace(&mut self.has_printed_header, true) {
             console.show(&self.introduction())?;
         }
         let (paint, (mark, tone)) = (console.paint, action_mark(row.action));
@@ -95,7 +103,7 @@ impl<'a> ChangeTable<'a> {
         if let Some(caveat) = self.inputs.caveat() {
             page.line(caveat, Tone::Warning);
         }
-        if self.inputs.by_name {
+        if self.inputs.compares_by_name {
             page.line("Lines with - are only in the first, lines with + only in the second.", None);
         }
         if self.args.verbose > 0 {
@@ -150,7 +158,7 @@ fn describe_span(inputs: &DiffInputs<'_>) -> String {
     const DAY_MS: i64 = 86_400_000;
     let (from, to) = (inputs.before.state.image().provenance(), inputs.after.state.image().provenance());
     let offsets = to.offset.0.abs_diff(from.offset.0);
-    if inputs.by_name {
+    if inputs.compares_by_name {
         return String::new();
     }
     let mut span = String::new();
@@ -161,11 +169,11 @@ fn describe_span(inputs: &DiffInputs<'_>) -> String {
     if from.0.min(to.0) < 0 {
         span
     } else if from.0 / 1000 == to.0 / 1000 {
-        format!("{span}, at {}", Clock(to))
+        format!("{span}, at {}", ShortUtc(to))
     } else if from.0 / DAY_MS == to.0 / DAY_MS {
-        format!("{span}, {} to {:#}", Clock(from), Clock(to))
+        format!("{span}, {} to {:#}", ShortUtc(from), ShortUtc(to))
     } else {
-        format!("{span}, {} to {}", Clock(from), Clock(to))
+        format!("{span}, {} to {}", ShortUtc(from), ShortUtc(to))
     }
 }
 

@@ -18,7 +18,7 @@ pub(crate) struct HelpArgs {
 }
 
 /// The commands on the first screen.
-const GROUPS: [(&str, &[&str]); 5] = [
+const COMMAND_GROUPS: [(&str, &[&str]); 5] = [
     ("Look", &["info", "list", "records", "history", "cat", "growth", "shell"]),
     ("Check", &["audit", "verify", "compare", "preflight", "whatif", "diff", "explain"]),
     ("Share", &["bundle", "report", "export"]),
@@ -94,7 +94,7 @@ pub(crate) fn run(args: &HelpArgs, console: &mut Console<'_>) -> CommandResult {
 pub(crate) fn program_help() -> String {
     let all = crate::cli::command();
     let mut page = INTRODUCTION.to_owned();
-    for (group, names) in GROUPS {
+    for (group, names) in COMMAND_GROUPS {
         page.push_str(&format!("\n{group}:\n"));
         for name in names {
             let about = all.find_subcommand(name).and_then(Command::get_about);
@@ -127,7 +127,7 @@ fn options_help() -> String {
 pub fn pages() -> Vec<(String, String)> {
     let all = crate::cli::command();
     let mut pages = vec![("kraftlens --help".to_owned(), program_help())];
-    for name in GROUPS.iter().flat_map(|(_, names)| *names).chain(&SHELL_COMMANDS) {
+    for name in COMMAND_GROUPS.iter().flat_map(|(_, names)| *names).chain(&SHELL_COMMANDS) {
         pages.extend(command_help(&all, name, true).map(|page| (format!("kraftlens {name} --help"), page)));
     }
     pages.push(("kraftlens help options".to_owned(), options_help()));
@@ -147,7 +147,7 @@ mod tests {
         let mut visible: Vec<&str> =
             all.get_subcommands().filter(|command| !command.is_hide_set()).map(Command::get_name).collect();
         let mut grouped: Vec<&str> =
-            GROUPS.iter().flat_map(|(_, names)| *names).copied().chain(SHELL_COMMANDS).collect();
+            COMMAND_GROUPS.iter().flat_map(|(_, names)| *names).copied().chain(SHELL_COMMANDS).collect();
         visible.sort_unstable();
         grouped.sort_unstable();
         assert_eq!(visible, grouped);

@@ -2,7 +2,7 @@
 
 use super::rows::{EventRow, IntervalRow, Tail, begin_rows, event_rows};
 use super::{DayHeadings, HistoryArgs, last_offset};
-use crate::base::text::{Clock, shell_quote};
+use crate::base::text::{ShortUtc, shell_quote};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::follow::FollowSession;
 use crate::cli::outcome::{CommandResult, Outcome};
@@ -11,7 +11,7 @@ use crate::history::{
     BrokerPhase, ClusterEvent, ClusterHistory, HistoryBounds, HistoryOptions, HistoryRecorder, Interval, IntervalKind,
     ObjectHistory,
 };
-use crate::image::{LiveUpdate, Pass};
+use crate::image::{LiveUpdate, ReplayPass};
 use crate::log::{BaseSnapshot, Batch, Log, Moment};
 use crate::model::Selector;
 use crate::render::formats::records::formatter::describe_divergence;
@@ -25,11 +25,11 @@ pub(super) fn run(
     common: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let log = common.open_from(&args.path, BaseSnapshot::History)?;
-    let mut pass = Pass::new(&log, HistoryRecorder::new(&log, options));
+    let log = common.open_from(&args.path, BaseSnapshot::EarliestWithDeleted)?;
+    let mut pass = ReplayPass::new(&log, HistoryRecorder::new(&log, options));
     pass.read_all();
     let (state, recorder) = pass.finish_with_observer();
-    common.warnings.add(&state);
+    common.warnings.warn_if_incomplete(&state);
     args.selection.check_names_or(&[state.image()], |selector| is_mentioned(selector, &log))?;
     let history = recorder.finish();
     let intervals = || history.intervals.iter().map(|interval| IntervalRow::new(interval, history.cause(interval)));
@@ -70,12 +70,12 @@ pub(super) fn follow(
     common: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let mut following = FollowSession::open(&args.path, common, BaseSnapshot::History)?;
-    let mut writer = begin_rows(args.format, following.followed.log(), EventRow::COLUMNS, console.out)?;
-    let mut recorder = HistoryRecorder::new(following.followed.log(), options.clone());
+    let mut following = FollowSession::open(&args.path, common, BaseSnapshot::EarliestWithDeleted)?;
+    let mut writer = begin_rows(args.format, following.live_state.log(), EventRow::COLUMNS, console.out)?;
+    let mut recorder = HistoryRecorder::new(following.live_state.log(), options.clone());
     let (mut days, mut next_id) = (DayHeadings::default(), 0);
     loop {
-        recorder = following.followed.read(recorder);
+        recorder = following.live_state.apply_new_records(recorder);
         let events = recorder.take_new_events();
         if args.format == RowFormat::Text {
             let mut page = Page::default();
@@ -90,21 +90,21 @@ pub(super) fn follow(
         }
         match following.next_update()? {
             None => break,
-            Some(LiveUpdate::Appended { .. }) => recorder.continue_with(following.followed.log()),
+            Some(LiveUpdate::Appended { .. }) => recorder.continue_with(following.live_state.log()),
             Some(LiveUpdate::Diverged(diverged)) => {
                 writeln!(console.err, "kraftlens: {}", describe_divergence(&diverged))?;
-                options.bounds.from = Some(Moment::Offset(diverged.offset));
-                recorder = HistoryRecorder::new(following.followed.log(), options.clone());
+                options.bounds.from = Some(Moment::Offset(diverged.diverges_at));
+                recorder = HistoryRecorder::new(following.live_state.log(), options.clone());
             }
         }
     }
-    Ok(Outcome::new(following.followed.state().defects()))
+    Ok(Outcome::new(following.live_state.state().defects()))
 }
 
 fn build_page(args: &HistoryArgs, log: &Log, history: &ClusterHistory) -> Page {
     let (mut page, mut days) = (Page::default(), DayHeadings::default());
     if let (Some(_), Some((first, _)), None) = (log.snapshot(), history.range, args.from) {
-        let when = Clock(first.time);
+        let when = ShortUtc(first.time);
         let is_older = |batch: Batch<'_>| !batch.in_snapshot() && batch.header().base_offset < log.apply_from();
         let note = if log.batches().any(is_older) {
             format!(
@@ -122,15 +122,16 @@ fn build_page(args: &HistoryArgs, log: &Log, history: &ClusterHistory) -> Page {
         let is_up = |interval: &&Interval| matches!(interval.kind, IntervalKind::Broker { state: BrokerPhase::Up, .. });
         for interval in history.intervals.iter().filter(|interval| args.verbose || !is_up(interval)) {
             let cause = history.cause(interval).filter(|_| interval.is_partition_problem());
-            let cause = cause.map_or_else(String::new, |cause| format!("; began with: {}", cause.headline()));
-            let earlier = if interval.began_earlier { "; began before the log" } else { "" };
+            let cause =
+                cause.map_or_else(String::new, |cause| format!("; began with: {}", cause.title_without_duration()));
+            let earlier = if interval.began_before_log { "; began before the log" } else { "" };
             let text = format!("{} {}{cause}{earlier}", interval.title(), interval.duration());
             days.add(interval.start.time, text, interval.severity().and_then(Tone::from_severity), &mut page);
         }
         return page;
     }
     history.events.iter().for_each(|event| add_event(event, 0, args.verbose, &mut days, &mut page));
-    if !args.verbose && history.events.iter().any(ClusterEvent::is_fold) {
+    if !args.verbose && history.events.iter().any(ClusterEvent::is_aggregate) {
         page.blank_line();
         page.line("-v unfolds restarts and groups; --intervals lists the outages.", Tone::Dim);
     }

@@ -5,7 +5,7 @@ mod object;
 pub(super) mod rows;
 
 use crate::base::ids::{Offset, Timestamp};
-use crate::base::text::Clock;
+use crate::base::text::ShortUtc;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::selection::SelectionArgs;
 use crate::cli::args::when::{When, parse_when, resolve_bounds};
@@ -70,7 +70,7 @@ impl HistoryArgs {
     fn options(&self, common: &GlobalArgs) -> Result<HistoryOptions, Failure> {
         let selection = self.selection.parse()?;
         let bounds = resolve_bounds(self.from, self.to, &self.path, common)?;
-        Ok(HistoryOptions { bounds, selection, reveal: common.reveal })
+        Ok(HistoryOptions { bounds, selection, reveals_secrets: common.reveal })
     }
 }
 
@@ -104,7 +104,7 @@ struct DayHeadings {
 
 impl DayHeadings {
     fn add(&mut self, time: Timestamp, text: String, tone: Option<Tone>, page: &mut Page) {
-        let clock = Clock(time).to_string();
+        let clock = ShortUtc(time).to_string();
         let (day, clock) = match clock.split_once(' ').filter(|_| time.0 >= 0) {
             Some((day, clock)) => (format!("{day} (UTC)"), clock),
             None => ("At an unknown time".to_owned(), ""),

@@ -3,7 +3,7 @@
 use super::rows::{ChangeRow, Tail, begin_rows};
 use super::{DayHeadings, HistoryArgs, last_offset};
 use crate::base::ids::{Offset, Timestamp};
-use crate::base::text::{Clock, Escaped, Thousands, counted};
+use crate::base::text::{Escaped, ShortUtc, Thousands, counted};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::follow::FollowSession;
 use crate::cli::outcome::{CommandResult, Outcome};
@@ -14,7 +14,7 @@ use crate::log::{BaseSnapshot, FileKind, Log, LogFile};
 use crate::model::{Id, Kind, Selector, Value, suggestions};
 use crate::render::formats::records::formatter::describe_divergence;
 use crate::render::formats::rows::{RowFormat, RowWriter};
-use crate::render::{DELETED_BY_UNKNOWN, Page, Tone, event_summary, event_tone};
+use crate::render::{Page, Tone, UNKNOWN_DELETER_NOTE, event_summary, event_tone};
 use std::collections::HashSet;
 use std::io::{self, Write};
 use std::sync::Arc;
@@ -26,7 +26,7 @@ pub(super) fn run(
     common: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let log = common.open_from(&args.path, BaseSnapshot::History)?;
+    let log = common.open_from(&args.path, BaseSnapshot::EarliestWithDeleted)?;
     let mut printer = EventPrinter::new(args, object, options, console);
     // Text is held back until the log has been read, so that warnings about it come first. Very long text is not.
     let is_text = args.format == RowFormat::Text;
@@ -47,7 +47,7 @@ pub(super) fn run(
     let hints = if is_unknown { suggestions(object, state.image(), history.names()) } else { Vec::new() };
     drop(history);
     failed.into_inner().map_or(Ok(()), Err)?;
-    common.warnings.add(&state);
+    common.warnings.warn_if_incomplete(&state);
     // `history PATH orders-1`: the name is not a topic, but it matches another object.
     let is_name = |hint: &str| match (object, hint.split_once(':')) {
         (Selector::Named(Kind::Topic, name), Some((kind, intended))) => kind != "topic" && intended == &**name,
@@ -62,7 +62,7 @@ pub(super) fn run(
         writeln!(console.err, "kraftlens: no topic has this name; showing {}", Escaped(hint))?;
         return run(args, &intended, options, common, console);
     }
-    let is_empty = printer.count == 0;
+    let is_empty = printer.selected_count == 0;
     printer.end(&mut out)?;
     out.flush()?;
     drop(out);
@@ -75,7 +75,7 @@ pub(super) fn run(
         }
         let is_topic = matches!(object, Selector::Named(Kind::Topic, _) | Selector::Partition(..));
         let first = log.segments().first().map(LogFile::kind);
-        if is_topic && !matches!(first, Some(FileKind::Segment { base: Offset(0) })) {
+        if is_topic && !matches!(first, Some(FileKind::Segment { base_offset: Offset(0) })) {
             let command =
                 common.command_line(&["records", &args.path.to_string_lossy(), "--type", "REMOVE_TOPIC_RECORD"]);
             writeln!(console.err, "hint: a deletion records only the topic id; see `{command}`")?;
@@ -95,28 +95,28 @@ pub(super) fn follow(
     common: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let mut following = FollowSession::open(&args.path, common, BaseSnapshot::History)?;
+    let mut following = FollowSession::open(&args.path, common, BaseSnapshot::EarliestWithDeleted)?;
     let mut printer = EventPrinter::new(args, object, options, console);
-    printer.begin(following.followed.log(), console.out)?;
+    printer.begin(following.live_state.log(), console.out)?;
     let (mut update, mut event_count) = (None, 0);
     loop {
         // After a truncation the whole log is read again, and printed from there on.
         let mut from = Offset(i64::MIN);
         if let Some(LiveUpdate::Diverged(diverged)) = &update {
-            from = diverged.offset;
-            if diverged.is_loss() {
+            from = diverged.diverges_at;
+            if diverged.has_lost_records() {
                 let event = ObjectEvent::log_event(ObjectEventKind::Truncated, from, describe_divergence(diverged));
                 printer.print(&event, console.out)?;
             }
         }
-        let (log, before) = (Arc::clone(following.followed.log()), following.followed.image().clone());
+        let (log, before) = (Arc::clone(following.live_state.log()), following.live_state.image().clone());
         let mut written = Ok(());
         let history = ObjectHistory::new(&log, object.clone(), options.bounds, |event: &ObjectEvent<'_>| {
             if written.is_ok() && event.offset >= from {
                 written = printer.print(event, console.out);
             }
         });
-        let mut history = following.followed.read(match &update {
+        let mut history = following.live_state.apply_new_records(match &update {
             Some(LiveUpdate::Appended { snapshots, .. }) => {
                 history.resume_from(&before, snapshots.clone(), event_count)
             }
@@ -126,14 +126,14 @@ pub(super) fn follow(
         event_count = history.event_count();
         drop(history);
         written?;
-        printer.end_run(console.out)?;
+        printer.flush_partition_run(console.out)?;
         console.out.flush()?;
         if event_count == 0 && update.is_none() {
             writeln!(console.err, "kraftlens: no record mentions this object yet")?;
         }
         update = if following.is_past(last_offset(options.bounds)) { None } else { following.next_update()? };
         if update.is_none() {
-            return Ok(Outcome::new(following.followed.state().defects()));
+            return Ok(Outcome::new(following.live_state.state().defects()));
         }
     }
 }
@@ -148,17 +148,17 @@ struct EventPrinter<'a> {
     days: DayHeadings,
     /// Whether partitions only come along with the object, so that their changes are counted instead of listed.
     folds_partitions: bool,
-    run: Option<PartitionRun>,
+    partition_run: Option<PartitionRun>,
     has_deleted_topic: bool,
     /// How many events of the object were selected.
-    count: u64,
+    selected_count: u64,
 }
 
 /// Consecutive events of partitions that share a line.
 struct PartitionRun {
     kind: ObjectEventKind,
     /// The lines of the first events, which are used if there are no more.
-    lines: Vec<(Timestamp, String, Option<Tone>)>,
+    first_lines: Vec<(Timestamp, String, Option<Tone>)>,
     start: Timestamp,
     end: Timestamp,
     events: u64,
@@ -173,8 +173,8 @@ impl PartitionRun {
     const MAX_LINES: usize = 3;
 
     fn into_lines(self) -> Vec<(Timestamp, String, Option<Tone>)> {
-        if self.events == self.lines.len() as u64 {
-            return self.lines;
+        if self.events == self.first_lines.len() as u64 {
+            return self.first_lines;
         }
         let partitions = counted(Thousands(self.partitions.len() as u64), "partition", "partitions");
         let mut line = format!("{partitions} {}", self.kind.label());
@@ -182,7 +182,7 @@ impl PartitionRun {
             line += &format!(" {} times", Thousands(self.events));
         }
         if self.end.0 / 1000 != self.start.0 / 1000 {
-            line += &format!(", until {}", Clock(self.end));
+            line += &format!(", until {}", ShortUtc(self.end));
         }
         if self.offline > 0 {
             line += &format!("; {} went offline", Thousands(self.offline));
@@ -201,9 +201,9 @@ impl<'a> EventPrinter<'a> {
             width: console.width(),
             days: DayHeadings::default(),
             folds_partitions: object.can_match(Kind::Topic),
-            run: None,
+            partition_run: None,
             has_deleted_topic: false,
-            count: 0,
+            selected_count: 0,
         }
     }
 
@@ -213,7 +213,7 @@ impl<'a> EventPrinter<'a> {
             return Ok(());
         }
         let start = match log.snapshot().map(LogFile::kind) {
-            Some(FileKind::Snapshot { end, epoch }) => format!("with snapshot {end}-{epoch}"),
+            Some(FileKind::Snapshot { snapshot_end: end, epoch }) => format!("with snapshot {end}-{epoch}"),
             Some(_) => "with a snapshot".to_owned(),
             None if log.apply_from().0 == 0 => return Ok(()),
             None => format!("at offset {}", log.apply_from()),
@@ -227,16 +227,16 @@ impl<'a> EventPrinter<'a> {
             return self.write(event, out);
         }
         let mut selected = event.clone();
-        selected.fields.retain(|field| selection.selects_field(&event.about, field));
+        selected.fields.retain(|field| selection.selects_field(&event.subject, field));
         let has_field = selected.fields.iter().any(|field| !field.is_volatile || selection.ignore.is_empty());
-        let is_lifecycle_event = event.kind != ObjectEventKind::Changed && selection.selects(&event.about);
+        let is_lifecycle_event = event.kind != ObjectEventKind::Changed && selection.selects(&event.subject);
         if has_field || is_lifecycle_event { self.write(&selected, out) } else { Ok(()) }
     }
 
     fn write(&mut self, event: &ObjectEvent<'_>, out: &mut dyn Write) -> io::Result<()> {
-        self.count += u64::from(event.kind.is_object_event());
-        self.has_deleted_topic |= event.kind == ObjectEventKind::Removed && event.about.kind == Some(Kind::Topic);
-        let (reveal, mut page) = (self.options.reveal, Page::default());
+        self.selected_count += u64::from(event.kind.is_object_event());
+        self.has_deleted_topic |= event.kind == ObjectEventKind::Removed && event.subject.kind == Some(Kind::Topic);
+        let (reveal, mut page) = (self.options.reveals_secrets, Page::default());
         if let Some(rows) = &mut self.rows {
             return rows.write(&ChangeRow::new(event, reveal), out);
         }
@@ -244,13 +244,13 @@ impl<'a> EventPrinter<'a> {
             page.event(event, reveal);
             return self.paint.write_page(&page, self.width, out);
         }
-        if event.kind == ObjectEventKind::Snapshot {
+        if event.kind == ObjectEventKind::SnapshotTaken {
             return Ok(());
         }
         let line = || format!("{} (offset {})", event_summary(event, reveal), event.offset);
-        let partition = event.about.id.as_ref().filter(|id| self.folds_partitions && id.kind() == Kind::Partition);
+        let partition = event.subject.id.as_ref().filter(|id| self.folds_partitions && id.kind() == Kind::Partition);
         let (Some(partition), Some(time)) = (partition, event.time) else {
-            self.end_run(out)?;
+            self.flush_partition_run(out)?;
             match event.time.filter(|_| event.kind != ObjectEventKind::InSnapshot) {
                 Some(time) => self.days.add(time, line(), event_tone(event), &mut page),
                 None => page.line(event_summary(event, reveal), event_tone(event)),
@@ -260,12 +260,12 @@ impl<'a> EventPrinter<'a> {
         let continues = |run: &PartitionRun| {
             run.kind == event.kind && time.0.saturating_sub(run.end.0) <= PartitionRun::MAX_PAUSE_MS
         };
-        if !self.run.as_ref().is_some_and(continues) {
-            self.end_run(out)?;
+        if !self.partition_run.as_ref().is_some_and(continues) {
+            self.flush_partition_run(out)?;
         }
-        let run = self.run.get_or_insert_with(|| PartitionRun {
+        let run = self.partition_run.get_or_insert_with(|| PartitionRun {
             kind: event.kind,
-            lines: Vec::new(),
+            first_lines: Vec::new(),
             start: time,
             end: time,
             events: 0,
@@ -273,16 +273,16 @@ impl<'a> EventPrinter<'a> {
             offline: 0,
         });
         (run.end, run.events) = (time, run.events + 1);
-        if run.lines.len() < PartitionRun::MAX_LINES {
-            run.lines.push((time, line(), event_tone(event)));
+        if run.first_lines.len() < PartitionRun::MAX_LINES {
+            run.first_lines.push((time, line(), event_tone(event)));
         }
         run.partitions.insert(partition.clone());
         run.offline += u64::from(event.fields.iter().any(|f| f.name == "leader" && f.after == Some(Value::Null)));
         Ok(())
     }
 
-    fn end_run(&mut self, out: &mut dyn Write) -> io::Result<()> {
-        let Some(run) = self.run.take() else { return Ok(()) };
+    fn flush_partition_run(&mut self, out: &mut dyn Write) -> io::Result<()> {
+        let Some(run) = self.partition_run.take() else { return Ok(()) };
         let (mut page, kind) = (Page::default(), run.kind);
         for (time, line, tone) in run.into_lines() {
             match kind {
@@ -294,11 +294,11 @@ impl<'a> EventPrinter<'a> {
     }
 
     fn end(mut self, out: &mut dyn Write) -> io::Result<()> {
-        self.end_run(out)?;
+        self.flush_partition_run(out)?;
         match self.rows {
             Some(rows) => rows.end(&Tail::default(), out),
             None if self.has_deleted_topic && !self.args.verbose => {
-                writeln!(out, "\n{}", self.paint.text(Tone::Dim, format!("Who deleted it? {DELETED_BY_UNKNOWN}")))
+                writeln!(out, "\n{}", self.paint.text(Tone::Dim, format!("Who deleted it? {UNKNOWN_DELETER_NOTE}")))
             }
             None => Ok(()),
         }

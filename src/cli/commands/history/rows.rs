@@ -141,9 +141,9 @@ pub(crate) fn event_rows<'a>(events: &'a [ClusterEvent], next_id: &mut usize) ->
     let mut pending = Vec::from_iter(events.iter().rev().map(|event| (event, None)));
     while let Some((event, mut parent)) = pending.pop() {
         if event.kind != ClusterEventKind::Group {
-            let (effects, update) = (&event.effects, event.update());
+            let (effects, update) = (&event.effects, event.object_update());
             rows.push(EventRow {
-                event: event.name(),
+                event: event.kind_name(),
                 offset: event.start.offset,
                 time: event.start.time,
                 end_offset: event.end.offset,
@@ -151,13 +151,13 @@ pub(crate) fn event_rows<'a>(events: &'a [ClusterEvent], next_id: &mut usize) ->
                 summary: event.summary(),
                 severity: event.severity(),
                 duration_ms: event.duration.map(|lasted| lasted.ms),
-                ongoing: event.duration.is_some_and(|lasted| lasted.ongoing),
+                ongoing: event.duration.is_some_and(|lasted| lasted.is_ongoing),
                 moved: effects.leader_changes,
                 offline: effects.offline,
                 offline_ms: effects.offline_duration.map(|lasted| lasted.ms),
-                still_offline: effects.offline_duration.is_some_and(|lasted| lasted.ongoing),
-                online: effects.online,
-                unclean: effects.unclean,
+                still_offline: effects.offline_duration.is_some_and(|lasted| lasted.is_ongoing),
+                online: effects.back_online,
+                unclean: effects.unclean_elections,
                 before: update.and_then(|update| update.before.as_ref()),
                 after: update.and_then(|update| update.after.as_ref()),
                 id: *next_id,
@@ -243,7 +243,7 @@ impl IntervalRow {
             IntervalKind::NoLeader | IntervalKind::Unknown => (None, None),
         };
         Self {
-            interval: interval.name(),
+            interval: interval.kind_name(),
             node,
             partitions,
             start: interval.start.time,
@@ -251,9 +251,9 @@ impl IntervalRow {
             end: interval.end.time,
             end_offset: interval.end.offset,
             duration_ms: interval.duration().ms,
-            began_earlier: interval.began_earlier,
-            ongoing: interval.ongoing,
-            cause: cause.map(ClusterEvent::name),
+            began_earlier: interval.began_before_log,
+            ongoing: interval.is_ongoing,
+            cause: cause.map(ClusterEvent::kind_name),
             cause_object: cause.and_then(ClusterEvent::notation),
             summary: interval.title(),
         }
@@ -292,7 +292,7 @@ impl<'a> ChangeRow<'a> {
             object: event.key(),
             summary: crate::render::event_summary(event, reveal),
             fields: changed_fields(&event.fields, reveal),
-            record: event.record,
+            record: event.record_type,
             note: event.note.as_deref(),
             origin: event.origin.as_ref().map(|origin| OriginJson::new(origin, event.leader)),
         }
@@ -308,9 +308,9 @@ pub(super) fn begin_rows(
 ) -> io::Result<RowWriter> {
     let snapshot = log.snapshot().map(|file| Snapshot {
         path: file.path().to_string_lossy().into_owned(),
-        offset: file.kind().end().map(|end| end.plus(-1)),
+        offset: file.kind().snapshot_end().map(|end| end.plus(-1)),
         epoch: file.kind().epoch(),
-        time: file.header_time(),
+        time: file.last_contained_time(),
     });
     let head = Head { path: log.path().to_string_lossy().into_owned(), snapshot, from: log.apply_from() };
     RowWriter::begin(format, (&head, "events"), columns, out)

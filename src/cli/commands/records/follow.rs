@@ -19,48 +19,48 @@ pub(super) fn follow(
     printer: &mut Printer<'_>,
 ) -> Result<Defects, Failure> {
     let mut defects = Defects::default();
-    session.followed.read(NoObserver);
+    session.live_state.apply_new_records(NoObserver);
     printer.out.flush()?;
     let end = match filter.to {
         Some(Moment::Offset(offset)) => Some(offset),
         Some(Moment::Time(_)) | None => None,
     };
     while !session.is_past(end) {
-        let last = last_file(session.followed.log());
-        let defect_count = session.followed.log().defects().stored().len();
+        let last = last_file(session.live_state.log());
+        let defect_count = session.live_state.log().defects().stored().len();
         let Some(update) = session.next_update()? else { break };
-        let log = Arc::clone(session.followed.log());
+        let log = Arc::clone(session.live_state.log());
         let (batches, before, last, defect_count) = match update {
             LiveUpdate::Appended { batches, .. } => {
-                let before = session.followed.image().clone();
-                session.followed.read(NoObserver);
+                let before = session.live_state.image().clone();
+                session.live_state.apply_new_records(NoObserver);
                 transactions = transactions.scan_more(batches_in(&log, &batches));
                 (batches, before, last, defect_count)
             }
             LiveUpdate::Diverged(divergence) => {
-                if divergence.is_loss() {
+                if divergence.has_lost_records() {
                     printer.emit(|formatter, out| formatter.diverged(&divergence, out))?;
                 }
-                session.followed.read(NoObserver);
+                session.live_state.apply_new_records(NoObserver);
                 let new = log.batches().filter(|b| !b.in_snapshot());
-                let new = new.filter(|batch| batch.header().base_offset >= divergence.offset);
+                let new = new.filter(|batch| batch.header().base_offset >= divergence.diverges_at);
                 let first = new.map(|batch| batch.index()).next();
                 let batches = first.unwrap_or(log.batch_count())..log.batch_count();
                 transactions = Transactions::default().scan_more(batches_in(&log, &batches));
-                (batches, session.followed.image().clone(), None, 0)
+                (batches, session.live_state.image().clone(), None, 0)
             }
         };
         let appended = AppendedBatches {
             log: &log,
-            before: &before,
+            image_before: &before,
             batches,
-            last,
+            last_shown_file: last,
             defects: log.defects().stored().get(defect_count..).unwrap_or_default(),
         };
         defects.extend(walk_appended(&appended, filter, &transactions, printer)?.defects);
         printer.out.flush()?;
     }
-    defects.extend(session.followed.log().defects().clone());
+    defects.extend(session.live_state.log().defects().clone());
     Ok(defects)
 }
 

@@ -93,7 +93,7 @@ pub(crate) fn run(args: &RecordsArgs, common: &GlobalArgs, console: &mut Console
     let follow = || FollowSession::open(&args.path, common, BaseSnapshot::Earliest);
     let mut session = args.follow.then(follow).transpose()?;
     let log = match &session {
-        Some(session) => Arc::clone(session.followed.log()),
+        Some(session) => Arc::clone(session.live_state.log()),
         // An older snapshot precedes the log and has the names of topics deleted since.
         None => common.open_from(&args.path, BaseSnapshot::Earliest)?,
     };
@@ -129,7 +129,7 @@ pub(crate) fn run(args: &RecordsArgs, common: &GlobalArgs, console: &mut Console
         defects = follow::follow(session, &filter, transactions, &mut printer)?;
     }
     printer.emit(|formatter, out| formatter.finish(out))?;
-    if !filter.is_all() && summary.shown == 0 && session.is_none() {
+    if !filter.matches_everything() && summary.shown_count == 0 && session.is_none() {
         let begins = log.batches().next().map_or(Offset(0), |first| first.header().base_offset);
         let begins = if begins.0 > 0 { format!("; the first one here has offset {begins}") } else { String::new() };
         writeln!(console.err, "kraftlens: no record matches{begins}")?;
@@ -141,7 +141,7 @@ pub(crate) fn run(args: &RecordsArgs, common: &GlobalArgs, console: &mut Console
 /// The files to print. The snapshot is included only if the log does not cover it.
 fn files(log: &Log) -> Vec<&LogFile> {
     let covered = log.dir().is_some()
-        && log.snapshot().and_then(|file| file.kind().end()).is_some_and(|end| covers_offsets_below(log, end));
+        && log.snapshot().and_then(|file| file.kind().snapshot_end()).is_some_and(|end| covers_offsets_below(log, end));
     let files = if covered { log.segments() } else { log.files() };
     files.iter().collect()
 }

@@ -127,8 +127,8 @@ pub(crate) fn run(args: &RecoverArgs, common: &GlobalArgs, console: &mut Console
     };
     let configs = read_all_server_properties(&args.server_properties)?;
     let progress = spinner("planning");
-    let evidence = common.leak_on_exit(collect(&args.paths, &configs, &common.options()));
-    let mut backups = collect(&args.backup, &[], &common.options());
+    let evidence = common.leak_on_exit(collect(&args.paths, &configs, &common.log_options()));
+    let mut backups = collect(&args.backup, &[], &common.log_options());
     backups.unreadable.append(&mut backups.ignored);
     evidence.ignored.iter().for_each(|error| common.note(format!("ignored {error}")));
     let create = |out: &PathBuf| -> Result<OutputFile, Failure> {
@@ -167,7 +167,7 @@ pub(crate) fn run(args: &RecoverArgs, common: &GlobalArgs, console: &mut Console
             json::print(&Document { plan_id: recovery.plan.id(), alternative, source, cluster, notes }, console.out)?;
         }
     }
-    Ok(Outcome { negative: recovery.has_losses(), ..Outcome::default() })
+    Ok(Outcome { is_negative_verdict: recovery.has_losses(), ..Outcome::default() })
 }
 
 #[cfg(test)]

@@ -58,7 +58,7 @@ pub(crate) fn run(args: &BundleArgs, common: &GlobalArgs, console: &mut Console<
         return Err(usage("--out - writes an archive: redirect it to a file or a pipe, without -t and --quiet"));
     }
     let configs = read_all_server_properties(&args.server_properties)?;
-    let contents = Contents::find(&args.paths, &configs, &common.options())?;
+    let contents = Contents::find(&args.paths, &configs, &common.log_options())?;
     contents.ignored.iter().for_each(|error| common.note(format!("ignored {error}")));
     if !is_stream {
         let archives = args.paths.iter().map(PathBuf::as_path).filter(|path| Files::Disk.is_file(path));
@@ -69,8 +69,8 @@ pub(crate) fn run(args: &BundleArgs, common: &GlobalArgs, console: &mut Console<
 
     let time = Timestamp(jiff::Timestamp::now().as_millisecond());
     let options =
-        BundleOptions { reveal: common.reveal, name: top_dir_name(args, &contents), time, log: common.options() };
-    let progress = ReplayProgress::new("packing", &common.stop);
+        BundleOptions { reveal: common.reveal, name: top_dir_name(args, &contents), time, log: common.log_options() };
+    let progress = ReplayProgress::new("packing", &common.interrupted);
     let written = match file {
         None => write_bundle(&contents, &options, console.out, &progress),
         Some(mut file) => match write_bundle(&contents, &options, &mut file, &progress) {

@@ -5,7 +5,7 @@ use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::text::{Escaped, Thousands, counted};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::when::AtArg;
-use crate::cli::commands::check::{Assessed, assess_paths, stopped};
+use crate::cli::commands::check::{AssessedClusters, assess_paths, interrupted_error};
 use crate::cli::commands::history::rows::{EventRow, IntervalRow, event_rows};
 use crate::cli::outcome::{CommandResult, Failure, Outcome, print_error, usage};
 use crate::cli::output::console::Console;
@@ -86,7 +86,7 @@ pub(crate) fn run(args: &ExportArgs, common: &GlobalArgs, console: &mut Console<
     let mut outcome = Outcome { failed: !assessed.unreadable.is_empty(), ..Outcome::default() };
     for assessment in &assessed.clusters {
         let state = assessment.cluster.best_node().state();
-        common.warnings.add(state);
+        common.warnings.warn_if_incomplete(state);
         outcome.defects.extend(state.defects().clone());
         // One cluster that fails must not cost the others their export.
         match export_cluster(args, &assessed, assessment, common) {
@@ -102,7 +102,7 @@ pub(crate) fn run(args: &ExportArgs, common: &GlobalArgs, console: &mut Console<
 }
 
 /// The name that a cluster is filed under. Clusters must never be mixed up, so there is no default.
-fn cluster_id<'a>(args: &'a ExportArgs, all: &Assessed, assessment: &'a Assessment) -> Result<&'a str, Error> {
+fn cluster_id<'a>(args: &'a ExportArgs, all: &AssessedClusters, assessment: &'a Assessment) -> Result<&'a str, Error> {
     let is_shared = |id| all.clusters.iter().filter(|other| other.cluster.id() == Some(id)).count() > 1;
     let reason = match args.cluster_id.as_deref().or(assessment.cluster.id()) {
         None | Some("") => "its cluster.id is unknown: name the cluster with --cluster-id",
@@ -115,7 +115,7 @@ fn cluster_id<'a>(args: &'a ExportArgs, all: &Assessed, assessment: &'a Assessme
 /// Writes all tables under temporary names, and only then renames them. Returns a line about the result.
 fn export_cluster(
     args: &ExportArgs,
-    all: &Assessed,
+    all: &AssessedClusters,
     assessment: &Assessment,
     common: &GlobalArgs,
 ) -> Result<String, Failure> {
@@ -135,7 +135,7 @@ fn export_cluster(
     let marker = create("clusters")?;
     let (mut files, mut rows) = (Vec::new(), 0);
     let mut write = |name: &'static str, mut file: OutputFile, table: ExportTable<'_>| {
-        let progress = ReplayProgress::rows(name, &common.stop);
+        let progress = ReplayProgress::for_table_rows(name, &common.interrupted);
         write_table(&table, args.format, common.reveal, &mut file, &progress).map_err(|error| file.error(error))?;
         rows += table.row_count as u64;
         files.push(file);
@@ -147,12 +147,12 @@ fn export_cluster(
     let configs = assessment.cluster.server_properties(&all.server_properties);
     let configs = if common.reveal { configs } else { configs.iter().map(masked_config).collect() };
     for &kind in Kind::ALL {
-        let derived = DerivedState::with_files(&state, &configs).with_history();
+        let derived = DerivedState::with_files(&state, &configs).with_full_replay();
         write(kind.plural(), create(kind.plural())?, ExportTable::from_objects(derived, kind))?;
     }
-    let options = HistoryOptions { reveal: common.reveal, ..HistoryOptions::default() };
-    let progress = ReplayProgress::new("reading the history", &common.stop);
-    let history = ClusterHistory::replay_longest(&node.log, &options, &progress).ok_or_else(stopped)?;
+    let options = HistoryOptions { reveals_secrets: common.reveal, ..HistoryOptions::default() };
+    let progress = ReplayProgress::new("reading the history", &common.interrupted);
+    let history = ClusterHistory::replay_longest(&node.log, &options, &progress).ok_or_else(interrupted_error)?;
     drop(progress);
     write("events", create("events")?, ExportTable::from_rows(event_rows(&history.events, &mut 0), EventRow::FIELDS))?;
     let intervals = history.intervals.iter().map(|interval| IntervalRow::new(interval, history.cause(interval)));
@@ -178,7 +178,7 @@ fn write_table(
         ExportFormat::Csv => RowFormat::Csv,
         ExportFormat::Jsonl => RowFormat::Jsonl,
     };
-    let writer = TableWriter { format, document: ["", ""], columns: &table.columns, reveal };
+    let writer = TableWriter { format, json_kind_and_key: ["", ""], columns: &table.columns, reveal };
     let (mut out, mut err) = (LineCounter(file, progress), io::sink());
     writer.print(table.row_count, &|rows| (table.write_rows)(rows), &mut Console::new(&mut out, &mut err, false))?;
     out.flush()

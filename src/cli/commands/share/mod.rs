@@ -4,14 +4,14 @@ pub(crate) mod bundle;
 pub(crate) mod export;
 pub(crate) mod report;
 
-use super::check::Assessed;
+use super::check::AssessedClusters;
 use crate::cli::outcome::{Failure, usage};
 use crate::source::Files;
 use std::path::Path;
 
 /// Refuses to write into a directory of Kafka: a broker does not start with an unknown directory among its partitions,
 /// and `--force` could replace an input.
-fn check_outside_inputs(out: &Path, assessed: &Assessed) -> Result<(), Failure> {
+fn check_outside_inputs(out: &Path, assessed: &AssessedClusters) -> Result<(), Failure> {
     let nodes = assessed.clusters.iter().flat_map(|assessment| &assessment.cluster.nodes);
     let inputs = nodes.flat_map(|node| {
         let files = [

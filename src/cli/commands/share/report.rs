@@ -4,7 +4,7 @@ use super::check_outside_inputs;
 use crate::base::text::Escaped;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::when::{When, parse_when, resolve_bounds};
-use crate::cli::commands::check::{assess_paths, stopped};
+use crate::cli::commands::check::{assess_paths, interrupted_error};
 use crate::cli::outcome::{CommandResult, Failure, Outcome, print_error};
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::ReplayProgress;
@@ -112,12 +112,12 @@ fn histories(
     common: &GlobalArgs,
 ) -> Result<Vec<(Vec<NodeRef>, ClusterHistory)>, Failure> {
     let mut groups: Vec<Vec<NodeRef>> = cluster.histories.iter().map(|history| history.nodes.clone()).collect();
-    groups.iter_mut().for_each(|nodes| nodes.sort_by_key(|node| *node != cluster.best));
-    groups.sort_by_key(|nodes| !nodes.contains(&cluster.best));
-    let progress = ReplayProgress::new("reading the history", &common.stop);
+    groups.iter_mut().for_each(|nodes| nodes.sort_by_key(|node| *node != cluster.best_node_ref));
+    groups.sort_by_key(|nodes| !nodes.contains(&cluster.best_node_ref));
+    let progress = ReplayProgress::new("reading the history", &common.interrupted);
     let replay = |nodes: Vec<NodeRef>| {
         let history = ClusterHistory::replay_longest(&cluster.nodes[nodes[0]].log, options, &progress);
-        Ok((nodes, history.ok_or_else(stopped)?))
+        Ok((nodes, history.ok_or_else(interrupted_error)?))
     };
     groups.into_iter().map(replay).collect()
 }

@@ -63,7 +63,12 @@ impl<'a> KafkaShell<'a> {
 
     /// Runs one of the commands that take paths.
     // Kafka: CatCommandHandler, CdCommandHandler, FindCommandHandler, LsCommandHandler, TreeCommandHandler.
-    fn visit(&mut self, name: &str, targets: &[String], console: &mut Console<'_>) -> io::Result<LineStatus> {
+    fn run_path_command(
+        &mut self,
+        name: &str,
+        targets: &[String],
+        console: &mut Console<'_>,
+    ) -> io::Result<LineStatus> {
         let default = [if name == "cd" { "/" } else { "." }.to_owned()];
         let (mut status, mut listed) = (LineStatus::Done, Vec::new());
         for target in if targets.is_empty() { &default } else { targets } {
@@ -123,7 +128,7 @@ impl<'a> KafkaShell<'a> {
 
     fn write_subtree(&self, node: &ShellNode, depth: usize, console: &mut Console<'_>) -> io::Result<()> {
         let blanks = "  ".repeat(depth);
-        if *node == ShellNode::Unreachable {
+        if *node == ShellNode::Unresolvable {
             return Ok(());
         }
         if !self.tree.is_directory(node) {
@@ -184,7 +189,7 @@ impl Interpreter for KafkaShell<'_> {
                 describe(command, console)?;
             }
             "pwd" => console.write_kafka_text(&format!("/{}", self.cwd.join("/")))?,
-            name => return Ok(self.visit(name, arguments, console)?),
+            name => return Ok(self.run_path_command(name, arguments, console)?),
         }
         Ok(LineStatus::Done)
     }

@@ -12,7 +12,7 @@ pub(super) const MAX_CANDIDATES: usize = 1000;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Candidates {
     /// The byte at which the replacement starts.
-    pub(crate) from: usize,
+    pub(crate) replace_from: usize,
     /// Display text and replacement.
     pub(crate) list: Vec<(String, String)>,
 }
@@ -31,7 +31,7 @@ pub(super) enum Target<'w> {
 pub(super) fn split_last(tokens: &[Token], line: &str) -> (Vec<String>, usize, String) {
     let mut before: Vec<String> = tokens.iter().map(|token| token.text.clone()).collect();
     match tokens.last() {
-        Some(token) if token.is_open && !ends_after(line, token) => {
+        Some(token) if token.is_unterminated && !is_ended_by_space(line, token) => {
             before.pop();
             (before, token.start, token.text.clone())
         }
@@ -40,7 +40,7 @@ pub(super) fn split_last(tokens: &[Token], line: &str) -> (Vec<String>, usize, S
 }
 
 // A space after a word ends it, unless the word holds it in quotes.
-fn ends_after(line: &str, token: &Token) -> bool {
+fn is_ended_by_space(line: &str, token: &Token) -> bool {
     let typed = &line[token.start..];
     typed.ends_with(char::is_whitespace) && !token.text.ends_with(char::is_whitespace)
 }
@@ -62,13 +62,13 @@ pub(super) fn files(line: &str) -> Candidates {
     let found = FilenameCompleter::new().complete_path(line, line.len());
     let (from, pairs) = found.unwrap_or_default();
     let text = |pair: Pair| (pair.display, pair.replacement);
-    Candidates { from, list: pairs.into_iter().map(text).collect() }
+    Candidates { replace_from: from, list: pairs.into_iter().map(text).collect() }
 }
 
 /// Completes a command name.
 pub(crate) fn commands<'n>(names: impl Iterator<Item = &'n str>, prefix: &str, from: usize) -> Candidates {
     let names = names.filter(|name| name.starts_with(prefix));
-    Candidates { from, list: names.map(|n| (n.to_owned(), format!("{n} "))).collect() }
+    Candidates { replace_from: from, list: names.map(|n| (n.to_owned(), format!("{n} "))).collect() }
 }
 
 /// Completes a flag or its value.
@@ -113,7 +113,7 @@ pub(super) fn names(matching: Completions<bool>, dir: &str, from: usize, typed: 
         let shown = format!("... and {omitted} more");
         list.push((shown, format!("{dir}{}", matching.common_prefix)));
     }
-    Candidates { from, list }
+    Candidates { replace_from: from, list }
 }
 
 /// A name as a component of a path at our prompt.

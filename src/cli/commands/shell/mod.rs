@@ -99,7 +99,7 @@ fn run_shell(
     common.print_notes(console.err);
     report_damage(state.defects(), console.err);
     console.out.flush()?;
-    Ok(Outcome { failed: prompt::run(shell, &common.stop, console)?, ..Outcome::default() })
+    Ok(Outcome { failed: prompt::run(shell, &common.interrupted, console)?, ..Outcome::default() })
 }
 
 /// The result of a line.

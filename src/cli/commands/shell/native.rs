@@ -27,7 +27,7 @@ const BUILTINS: [(&str, &str, &str); 6] = [
 ];
 
 /// Commands that are not available at the prompt.
-const UNAVAILABLE: [&str; 7] = ["recover", "apply", "shell", "help", "completions", "complete", "pages"];
+const UNAVAILABLE_COMMANDS: [&str; 7] = ["recover", "apply", "shell", "help", "completions", "complete", "pages"];
 
 /// Our shell over one state.
 pub(super) struct NativeShell<'a> {
@@ -47,9 +47,9 @@ impl<'a> NativeShell<'a> {
         Tree::new(self.state, self.common.secrets())
     }
 
-    fn names(&self) -> Vec<&str> {
+    fn command_names(&self) -> Vec<&str> {
         let all = self.command.get_subcommands().map(clap::Command::get_name);
-        let mut names: Vec<&str> = all.filter(|name| !UNAVAILABLE.contains(name)).collect();
+        let mut names: Vec<&str> = all.filter(|name| !UNAVAILABLE_COMMANDS.contains(name)).collect();
         names.extend(BUILTINS.iter().map(|(name, ..)| *name));
         names.sort_unstable();
         names.dedup();
@@ -74,7 +74,7 @@ impl<'a> NativeShell<'a> {
 
     fn help(&self, name: Option<&str>, console: &mut Console<'_>) -> LineResult {
         let Some(name) = name else {
-            for name in self.names() {
+            for name in self.command_names() {
                 let builtin = BUILTINS.iter().find(|(builtin, ..)| *builtin == name).map(|(.., about)| (*about).into());
                 let about = builtin.or_else(|| self.command.find_subcommand(name)?.get_about().cloned());
                 writeln!(console.out, "  {name:9}  {}", about.unwrap_or_default())?;
@@ -93,7 +93,7 @@ impl<'a> NativeShell<'a> {
     /// Runs a command of the command line, with the shell's PATH inserted. `tokens` is not empty.
     fn run_command(&self, tokens: &[String], console: &mut Console<'_>) -> LineResult {
         let name = &tokens[0];
-        let names = self.names();
+        let names = self.command_names();
         if !names.contains(&name.as_str()) {
             let candidates = names.iter().filter(|known| known.starts_with(name.as_str()));
             let candidates: Vec<&str> = candidates.copied().collect();
@@ -105,7 +105,7 @@ impl<'a> NativeShell<'a> {
             return Ok(LineStatus::Failed);
         }
         let mut args: Vec<OsString> = tokens.iter().map(OsString::from).collect();
-        if let Some(index) = tokens::path_index(&self.command, tokens) {
+        if let Some(index) = tokens::implicit_path_index(&self.command, tokens) {
             args.insert(index, self.path.clone().into_os_string());
         }
         args.insert(0, "kraftlens".into());
@@ -186,7 +186,7 @@ impl Interpreter for NativeShell<'_> {
     fn complete(&self, line: &str) -> Candidates {
         let (before, from, last) = complete::split_last(&tokens::split_native(line), line);
         match complete::target(&before, &last) {
-            Target::Command(prefix) => complete::commands(self.names().into_iter(), prefix, from),
+            Target::Command(prefix) => complete::commands(self.command_names().into_iter(), prefix, from),
             Target::Path(path) => complete::entries(WorkingDir { tree: self.tree(), path: &self.cwd }, path, from),
             Target::File => complete::files(line),
             Target::Nothing => complete::arguments(&self.command, &before, &last, from),

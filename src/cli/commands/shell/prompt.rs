@@ -91,7 +91,7 @@ fn run_interactive(
         let lines: Vec<String> = editor.history().iter().cloned().collect();
         stop.store(false, Ordering::Relaxed);
         let mut out = InterruptibleWriter { out: &mut *console.out, stop };
-        let mut line_console = Console { out: &mut out, err: &mut *console.err, columns: width(), ..*console };
+        let mut line_console = Console { out: &mut out, err: &mut *console.err, listing_width: width(), ..*console };
         let status = run_line(&mut **shell.borrow_mut(), &line, &lines, &mut line_console);
         let is_stopped = stop.swap(false, Ordering::Relaxed);
         match status {
@@ -153,7 +153,7 @@ impl Completer for PromptHelper<'_, '_> {
     fn complete(&self, line: &str, pos: usize, _: &Context<'_>) -> rustyline::Result<(usize, Vec<Pair>)> {
         let found = self.shell.borrow().complete(&line[..pos]);
         let pairs = found.list.into_iter().map(|(display, replacement)| Pair { display, replacement });
-        Ok((found.from, pairs.collect()))
+        Ok((found.replace_from, pairs.collect()))
     }
 }
 

@@ -10,7 +10,7 @@ pub(super) struct Token {
     /// The word without its shell quotes.
     pub(super) text: String,
     /// Whether the line ends inside it, in open quotes or right after it.
-    pub(super) is_open: bool,
+    pub(super) is_unterminated: bool,
 }
 
 /// The indexes of the positional arguments, and the flag that still awaits a value, if any.
@@ -42,7 +42,7 @@ pub(crate) fn expects_value(flag: &Arg, token: &str) -> bool {
 }
 
 /// Where to insert the implicit PATH: after the command, after the KIND of `list`, or after the other path of `diff`.
-pub(super) fn path_index(program: &Command, tokens: &[String]) -> Option<usize> {
+pub(super) fn implicit_path_index(program: &Command, tokens: &[String]) -> Option<usize> {
     let name = tokens.first()?;
     let mut arguments = program.find_subcommand(name)?.get_arguments();
     arguments.find(|arg| ["path", "paths"].contains(&arg.get_id().as_str()))?;
@@ -62,7 +62,7 @@ pub(super) fn split_native(line: &str) -> Vec<Token> {
         }
         if first == '\'' {
             let text = rest.by_ref().skip(1).map(|(_, c)| c).take_while(|c| *c != '\'').collect();
-            tokens.push(Token { start, text, is_open: !line[start + 1..].contains('\'') });
+            tokens.push(Token { start, text, is_unterminated: !line[start + 1..].contains('\'') });
             continue;
         }
         let mut text = String::new();
@@ -82,7 +82,7 @@ pub(super) fn split_native(line: &str) -> Vec<Token> {
         if let Some(path) = unquoted {
             text = path.to_owned();
         }
-        tokens.push(Token { start, text, is_open: rest.peek().is_none() });
+        tokens.push(Token { start, text, is_unterminated: rest.peek().is_none() });
     }
     tokens
 }
@@ -107,7 +107,7 @@ pub(super) fn split_kafka(line: &str) -> Vec<Token> {
                 _ => text.push(c),
             }
         }
-        tokens.push(Token { start, text, is_open: rest.peek().is_none() });
+        tokens.push(Token { start, text, is_unterminated: rest.peek().is_none() });
     }
     tokens
 }
@@ -184,8 +184,8 @@ mod tests {
             ("diff --from 3 --to 9", 1),
             ("whatif 3", 1),
         ] {
-            assert_eq!(path_index(&program, &tokenize(line)), Some(index), "{line}");
+            assert_eq!(implicit_path_index(&program, &tokenize(line)), Some(index), "{line}");
         }
-        assert_eq!(path_index(&program, &tokenize("explain offline-partition")), None);
+        assert_eq!(implicit_path_index(&program, &tokenize("explain offline-partition")), None);
     }
 }

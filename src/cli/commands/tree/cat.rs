@@ -48,7 +48,7 @@ enum CatFormat {
 
 pub(super) fn show(args: &CatArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
     let tree = &cwd.tree;
-    let derived = DerivedState::new(tree.state()).with_history();
+    let derived = DerivedState::new(tree.state()).with_full_replay();
     let (nodes, mut failed) = cwd.resolve(&args.entries.nodes, ".", console);
     let format = if args.format == CatFormat::Json { RowFormat::Json } else { RowFormat::Jsonl };
     let mut rows = node_writer(format, console.out)?;
@@ -88,6 +88,6 @@ pub(super) fn show(args: &CatArgs, cwd: WorkingDir<'_>, console: &mut Console<'_
 /// A directory without fields of its own.
 fn is_plain_directory(node: &Node) -> bool {
     let has_fields =
-        matches!(node, Node::Topic(..) | Node::Resource(_) | Node::Entity(_) | Node::BrokerStaticConfigs(_));
+        matches!(node, Node::Topic(..) | Node::ConfigResource(_) | Node::QuotaEntity(_) | Node::BrokerStaticConfigs(_));
     node.is_directory() && !has_fields
 }

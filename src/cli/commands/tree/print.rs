@@ -7,7 +7,7 @@ use crate::cli::outcome::{Failure, usage};
 use crate::cli::output::console::{Console, Paint, Tone};
 use crate::diff::{damage_problems, write_state_lines};
 use crate::image::Topic;
-use crate::log::Trust;
+use crate::log::TrustMode;
 use crate::model::{DerivedState, Field, Id, Kind, Object, ObjectData, ValueFormat, ValueWriter};
 use crate::query::tree::{Child, Node, TopicsBy, Tree, partitions_by_name, quote, topic_fields};
 use crate::render::formats::chunks::{CHUNK_BYTES, format_in_order};
@@ -66,7 +66,7 @@ pub(super) fn show(args: &TreeArgs, cwd: WorkingDir<'_>, console: &mut Console<'
     }
     match (args.format, args.entries.nodes.is_empty()) {
         (TreeFormat::Lines, false) => return Err(usage("-o lines takes no ENTRY; use --only")),
-        (TreeFormat::Lines, true) => return write_facts(args, tree, console),
+        (TreeFormat::Lines, true) => return write_lines_format(args, tree, console),
         (TreeFormat::KafkaJsonl, false) => {
             return Err(usage("--format kafka-jsonl shows all of Kafka's tree and takes no ENTRY"));
         }
@@ -89,10 +89,10 @@ pub(super) fn show(args: &TreeArgs, cwd: WorkingDir<'_>, console: &mut Console<'
 }
 
 /// Returns true if the input is damaged: in git, whatever it lacks would look deleted.
-fn write_facts(args: &TreeArgs, tree: Tree<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
+fn write_lines_format(args: &TreeArgs, tree: Tree<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
     let (selection, image) = (args.selection.parse()?, tree.state().image());
     let is_damaged = damage_problems(tree.state()).next().is_some();
-    if is_damaged && image.log().trust() != Trust::Untrusted {
+    if is_damaged && image.log().trust() != TrustMode::AllReadable {
         writeln!(console.err, "kraftlens: the input is damaged, or partly unreadable; --untrusted prints the rest")?;
         return Ok(true);
     }
@@ -119,7 +119,7 @@ impl<'a> TextWriter<'a> {
         const MAX_INLINE_PARTITIONS: usize = 4096;
         if !node.is_directory() {
             let mut text = String::new();
-            self.leaf(node, depth, 0, &mut text);
+            self.write_leaf(node, depth, 0, &mut text);
             return out.write_all(text.as_bytes());
         }
         let is_small = |node: &Node| match node {
@@ -136,11 +136,11 @@ impl<'a> TextWriter<'a> {
             for child in &children[range] {
                 end += 1;
                 if !is_small(&child.node) {
-                    self.heading(child, depth, &mut text);
+                    self.write_heading(child, depth, &mut text);
                     text.push('\n');
                     break;
                 }
-                self.object(child, depth, &mut text);
+                self.write_object(child, depth, &mut text);
                 if text.len() > CHUNK_BYTES {
                     break;
                 }
@@ -154,7 +154,7 @@ impl<'a> TextWriter<'a> {
         })
     }
 
-    fn heading(&self, child: &Child, depth: usize, out: &mut String) {
+    fn write_heading(&self, child: &Child, depth: usize, out: &mut String) {
         indent(depth, out);
         if self.paint.is_on() {
             out.push_str(&self.paint.text(Tone::Heading, quote(&child.name)));
@@ -170,28 +170,28 @@ impl<'a> TextWriter<'a> {
         }
     }
 
-    fn object(&self, child: &Child, depth: usize, out: &mut String) {
+    fn write_object(&self, child: &Child, depth: usize, out: &mut String) {
         let line_start = out.len();
-        self.heading(child, depth, out);
+        self.write_heading(child, depth, out);
         let depth = depth + 1;
         if !child.node.is_directory() {
             out.push(' ');
-            return self.leaf(&child.node, depth, line_start, out);
+            return self.write_leaf(&child.node, depth, line_start, out);
         }
         out.push('\n');
         if let Node::Topic(by, id) = child.node
             && let Some(topic) = self.tree.state().image().topics().by_id(id)
         {
-            return self.topic(by, topic, depth, out);
+            return self.write_topic(by, topic, depth, out);
         }
         for child in self.tree.children(&child.node) {
-            self.object(&child, depth, out);
+            self.write_object(&child, depth, out);
         }
     }
 
     /// Writes a topic's children directly. Creating nodes for millions of partitions would be slower than printing
     /// them.
-    fn topic(&self, by: TopicsBy, topic: &'a Topic, depth: usize, out: &mut String) {
+    fn write_topic(&self, by: TopicsBy, topic: &'a Topic, depth: usize, out: &mut String) {
         let fields: Vec<_> = Kind::Partition.compared_fields().collect();
         self.tree.state().image().records().prefetch_partitions([topic]);
         let mut object = None;
@@ -210,19 +210,25 @@ impl<'a> TextWriter<'a> {
                 out.number(partition.id());
             }
             out.push_str(": ");
-            self.fields(object, &fields, depth + 1, line_start, out);
+            self.write_fields(object, &fields, depth + 1, line_start, out);
         }
         for field in topic_fields(topic) {
             let node = Node::TopicField(by, topic.id(), field);
-            self.object(&Child { name: (*field).to_owned(), node }, depth, out);
+            self.write_object(&Child { name: (*field).to_owned(), node }, depth, out);
         }
     }
 
     /// Appends a leaf's contents and a newline. The current line starts at `line_start`.
-    fn leaf(&self, node: &Node, depth: usize, line_start: usize, out: &mut String) {
+    fn write_leaf(&self, node: &Node, depth: usize, line_start: usize, out: &mut String) {
         match (self.tree.object(node), node) {
             (Some(object), Node::Partition(..) | Node::Object(_) | Node::DecommissionedController(_)) => {
-                self.fields(&object, &Vec::from_iter(object.id().kind().compared_fields()), depth, line_start, out);
+                self.write_fields(
+                    &object,
+                    &Vec::from_iter(object.id().kind().compared_fields()),
+                    depth,
+                    line_start,
+                    out,
+                );
             }
             // The name or the id of a topic, or our version.
             _ => out.add(&escape(&self.tree.annotation(node).text)).push('\n'),
@@ -230,7 +236,14 @@ impl<'a> TextWriter<'a> {
     }
 
     /// Appends an object's fields, wrapping as needed, and a newline.
-    fn fields(&self, object: &Object<'_>, fields: &[&Field], depth: usize, mut line_start: usize, out: &mut String) {
+    fn write_fields(
+        &self,
+        object: &Object<'_>,
+        fields: &[&Field],
+        depth: usize,
+        mut line_start: usize,
+        out: &mut String,
+    ) {
         const WIDTH: usize = 100;
         let is_single = fields.len() < 2;
         let is_partition = object.partition().is_some();

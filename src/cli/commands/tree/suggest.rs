@@ -8,7 +8,7 @@ use std::io::Write;
 
 /// Reports a missing entry, with a suggestion.
 pub(crate) fn report_missing(tree: &Tree<'_>, path: &str, err: &mut dyn Write) {
-    let error = Error::new(ErrorKind::NoSuchNode(path.to_owned()), Location::default());
+    let error = Error::new(ErrorKind::NoSuchTreeNode(path.to_owned()), Location::default());
     print_error(&error, err);
     if let Some((pattern, found)) = search_by_name(tree, path) {
         let _ = match found.as_slice() {

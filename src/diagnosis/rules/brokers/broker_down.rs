@@ -1,10 +1,10 @@
-use super::stale_broker::is_gone;
+use super::stale_broker::is_stale_broker;
 use super::stalled_reassignments::find_stalled_reassignments;
-use super::stopping_broker::is_left_behind;
+use super::stopping_broker::is_stopping_alone;
 use crate::base::ids::{Epoch, NodeId};
 use crate::base::text::{Thousands, counted, join_and};
 use crate::diagnosis::rules::framework::*;
-use crate::history::activity::stopped_majority;
+use crate::history::activity::stopped_voter_majority;
 use crate::image::Broker;
 use crate::kafka::tools::AdminCommand;
 use std::collections::BTreeMap;
@@ -18,49 +18,53 @@ pub(crate) const RULE: Rule = Rule {
               refuse producers with acks=all when fewer than min.insync.replicas are left.",
     advice: "Start the brokers with their existing disks. Nothing needs to be reassigned. Do not unregister or format \
              a broker that offline partitions depend on.",
-    kafka: "ClusterControlManager, BrokerHeartbeatManager, KIP-966",
-    messages: &[],
+    kafka_references: "ClusterControlManager, BrokerHeartbeatManager, KIP-966",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
 /// How long a broker may take to come up: 10 minutes, in milliseconds.
 const MAX_STARTUP_MS: i64 = 600_000;
 /// A cluster observed for less than this many milliseconds may still be starting.
-const MIN_OBSERVED_MS: i64 = 300_000;
+const RESTART_GRACE_MS: i64 = 300_000;
 /// The default of broker.session.timeout.ms.
 const SESSION_TIMEOUT_MS: i64 = 9000;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let brokers = context.registered_brokers();
     // Restarts are routine only as long as they leave a quorum.
-    let has_quorum = stopped_majority(context.image()).is_none();
-    let first_up = first_up_by_epoch(context);
+    let has_quorum = stopped_voter_majority(context.image()).is_none();
+    let first_up = longest_up_by_epoch(context);
     let mut is_expected = true;
     let mut down = Vec::new();
     for broker in brokers.clone().filter(|broker| broker.fenced) {
         let placement = context.placement(broker.id);
-        if is_gone(context, broker, &placement) {
+        if is_stale_broker(context, broker, &placement) {
             continue;
         }
         let starting = is_starting(context, broker);
         is_expected = is_expected && (starting || is_restarting(context, broker, has_quorum, &first_up));
         down.push((broker, placement, describe_state(context, broker, starting)));
     }
-    let is_moving = down.iter().any(|(_, placement, _)| placement.moving > 0);
+    let is_moving = down.iter().any(|(_, placement, _)| placement.reassigning > 0);
     let stalled = if is_moving { find_stalled_reassignments(context) } else { Vec::new() };
     for (broker, placement, (verb, state)) in &down {
         let waits = stalled.first().map(|first| format!(", and the move of {} waits for it", first.name));
-        violations.set_full_headline(format!("broker {} {verb}{state}{}", broker.id, waits.unwrap_or_default()));
-        violations.add(Id::Broker(broker.id), broker.fenced_by, format!("{state}; {}", describe_impact(placement)));
+        violations.set_sole_description(format!("broker {} {verb}{state}{}", broker.id, waits.unwrap_or_default()));
+        violations.add(
+            Id::Broker(broker.id),
+            broker.fencing_record,
+            format!("{state}; {}", describe_impact(placement)),
+        );
     }
     let offline = down.iter().filter_map(|(_, placement, _)| placement.first_offline);
     let offline = offline.min_by_key(|PartitionName(topic, id)| (topic.name(), *id));
-    let all = context.down_impact;
+    let all = context.down_broker_impact;
     violations.add_consequence(ConsequenceKind::Offline, all.offline, offline.map(|name| name.to_string()));
     violations.add_replica_shortage(all);
     // Kafka 3.x lets a broker register again while it still leads.
     let starting = down.iter().filter(|(broker, ..)| is_starting(context, broker));
-    violations.add_consequence(ConsequenceKind::LeaderDown, starting.map(|(_, own, _)| own.leads).sum(), None);
+    violations.add_consequence(ConsequenceKind::LeaderDown, starting.map(|(_, own, _)| own.leaderships).sum(), None);
     if all.offline > 0 && !is_expected && brokers.clone().all(|broker| broker.fenced && !broker.in_controlled_shutdown)
     {
         let after_crash = "are down, and none of them by a controlled shutdown";
@@ -68,19 +72,19 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     // A snapshot in which all brokers are fenced could show either an outage or a start.
     let is_only_in_snapshot = |broker: &Broker| {
-        let origin = context.log().origin(broker.fenced_by);
-        origin.is_some_and(|o| o.in_snapshot && context.uptime_since(broker.fenced_by) < MIN_OBSERVED_MS)
+        let origin = context.log().origin(broker.fencing_record);
+        origin.is_some_and(|o| o.in_snapshot && context.uptime_since(broker.fencing_record) < RESTART_GRACE_MS)
     };
     if is_expected || brokers.clone().all(|broker| broker.fenced && is_only_in_snapshot(broker)) {
-        let is_outage = down.iter().any(|(broker, own, _)| own.offline > 0 && is_left_behind(context, broker));
+        let is_outage = down.iter().any(|(broker, own, _)| own.offline > 0 && is_stopping_alone(context, broker));
         violations.set_severity(if is_outage { Severity::Warning } else { Severity::Info });
-    } else if all.offline > 0 || all.read_only > 0 {
+    } else if all.offline > 0 || all.under_min_isr > 0 {
         violations.set_severity(Severity::Error);
     }
     let ids: Vec<i32> = down.iter().map(|(broker, ..)| broker.id).collect();
     add_fixes(context, &ids, offline, violations);
     if let Some(first) = stalled.first() {
-        let kind = ConsequenceKind::Group("moves that wait");
+        let kind = ConsequenceKind::Custom("moves that wait");
         violations.add_consequence(kind, stalled.len() as u64, Some(first.name.clone()));
         // A cancel covers all partitions of a file, so one that is refused matters most.
         violations.add_fix(stalled.iter().find(|stalled| !stalled.can_cancel).unwrap_or(first).fix());
@@ -89,7 +93,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 
 /// Returns a leading verb, if needed, and a phrase saying since when the broker has been unavailable.
 fn describe_state(context: &Context<'_>, broker: &Broker, starting: bool) -> (&'static str, String) {
-    let fenced_by = broker.fenced_by;
+    let fenced_by = broker.fencing_record;
     // A newly registered broker is fenced until it has caught up.
     let has_registered = context.image().records().broker(fenced_by).is_some()
         && context.log().origin(fenced_by).is_some_and(|origin| !origin.in_snapshot);
@@ -106,10 +110,10 @@ fn add_fixes(context: &Context<'_>, ids: &[i32], offline: Option<PartitionName<'
         [_] => ("broker", "its disk"),
         _ => ("brokers", "their disks"),
     };
-    let behind: Vec<i32> = ids.iter().copied().filter(|id| context.placement(*id).truncated > 0).collect();
+    let behind: Vec<i32> = ids.iter().copied().filter(|id| context.placement(*id).to_truncate > 0).collect();
     let name = |id: &i32| {
         let placement = context.placement(*id);
-        placement.first_truncated.filter(|_| placement.truncated == 1).map(|name| name.to_string())
+        placement.first_to_truncate.filter(|_| placement.to_truncate == 1).map(|name| name.to_string())
     };
     if let Some(first) = behind.first().map(name) {
         let only = first.clone().filter(|_| behind.iter().all(|id| name(id) == first));
@@ -118,11 +122,11 @@ fn add_fixes(context: &Context<'_>, ids: &[i32], offline: Option<PartitionName<'
         violations.add_fix(format!("first back up {which} on {brokers} {}", join_and(&behind)));
     }
     let start = Fix::new(format!("start {brokers} {} with {disks}; nothing needs to be reassigned", join_and(ids)));
-    violations.add_fix(start.starting(ids.iter().map(|id| NodeId(*id))));
+    violations.add_fix(start.starting_brokers(ids.iter().map(|id| NodeId(*id))));
     // The quorum outlived the brokers of most of its nodes, so their controllers still run.
     let voters = context.image().quorum().voter_ids();
     let has_lost_role = voters.iter().filter(|voter| ids.contains(&voter.0)).count() > voters.len() / 2;
-    if has_lost_role && voters.len() > 1 && offline.is_none() && stopped_majority(context.image()).is_none() {
+    if has_lost_role && voters.len() > 1 && offline.is_none() && stopped_voter_majority(context.image()).is_none() {
         let action = "move their replicas to other brokers first, and only then unregister them";
         violations.add_fix_when("if they are only controllers now", action);
     }
@@ -151,17 +155,19 @@ fn add_fixes(context: &Context<'_>, ids: &[i32], offline: Option<PartitionName<'
 fn is_starting(context: &Context<'_>, broker: &Broker) -> bool {
     let Some(registered) = context.log().origin(broker.registration) else { return false };
     let is_still_fenced =
-        context.log().origin(broker.fenced_by).is_none_or(|fenced| fenced.offset <= registered.offset);
+        context.log().origin(broker.fencing_record).is_none_or(|fenced| fenced.offset <= registered.offset);
     !registered.in_snapshot && context.uptime_since(broker.registration) < MAX_STARTUP_MS && is_still_fenced
 }
 
 /// For each leader epoch in which running brokers registered, the one that has been up longest. If that one has just
 /// restarted, so have the others, and a cluster with many brokers is not searched once for each.
-fn first_up_by_epoch<'a>(context: &Context<'a>) -> BTreeMap<Option<Epoch>, &'a Broker> {
+fn longest_up_by_epoch<'a>(context: &Context<'a>) -> BTreeMap<Option<Epoch>, &'a Broker> {
     let origin = |record| context.log().origin(record);
     let mut up: Vec<&Broker> =
         context.registered_brokers().filter(|broker| !broker.fenced).map(|broker| &**broker).collect();
-    up.sort_by_cached_key(|broker| (context.is_recent(broker.fenced_by), origin(broker.fenced_by).map(|o| o.offset)));
+    up.sort_by_cached_key(|broker| {
+        (context.is_recent(broker.fencing_record), origin(broker.fencing_record).map(|o| o.offset))
+    });
     let mut first = BTreeMap::new();
     for broker in up {
         first.entry(origin(broker.registration).map(|o| o.epoch)).or_insert(broker);
@@ -186,10 +192,10 @@ fn is_restarting(
 
     // After a cold start its old session may expire when the others are already back.
     let epoch = context.log().origin(broker.registration).map(|origin| origin.epoch);
-    let cause = |other_epoch| if other_epoch > epoch { broker.registration } else { broker.fenced_by };
+    let cause = |other_epoch| if other_epoch > epoch { broker.registration } else { broker.fencing_record };
     let all_restarted = !first_up.is_empty()
         && first_up.iter().all(|(epoch, other)| context.was_unfenced_after(other.id, cause(*epoch)));
-    context.uptime_since(broker.fenced_by) < MIN_OBSERVED_MS
+    context.uptime_since(broker.fencing_record) < RESTART_GRACE_MS
         && (broker.in_controlled_shutdown && has_quorum || is_back || all_restarted)
 }
 

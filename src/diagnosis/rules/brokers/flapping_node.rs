@@ -13,8 +13,8 @@ pub(crate) const RULE: Rule = Rule {
               normal until the old session expires.",
     advice: "Check the node's server log to see why it stops. If it registers from several hosts, stop all but one, \
              and give the others their own node.id.",
-    kafka: "ClusterControlManager.registerBroker, BrokerHeartbeatManager",
-    messages: &["DUPLICATE_BROKER_REGISTRATION", "Another broker is registered with that broker id"],
+    kafka_references: "ClusterControlManager.registerBroker, BrokerHeartbeatManager",
+    server_log_messages: &["DUPLICATE_BROKER_REGISTRATION", "Another broker is registered with that broker id"],
     check: Check::State(check),
 };
 
@@ -22,7 +22,7 @@ pub(crate) const RULE: Rule = Rule {
 const MAX_LISTED: usize = 4;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    if !context.activity().flapping_nodes().any(|(_, flapping)| is_current(context, &flapping)) {
+    if !context.activity().flapping_nodes().any(|(_, flapping)| is_still_flapping(context, &flapping)) {
         violations.set_severity(Severity::Info);
     }
     let controllers = context.image().cluster().controllers();
@@ -36,7 +36,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             let hosts: BTreeSet<&str> = node.processes.iter().filter_map(|process| process.host.as_deref()).collect();
             let hosts: Vec<&str> = hosts.into_iter().take(MAX_LISTED).collect();
             let processes = counted(node.processes.len(), "process runs", "processes run");
-            violations.set_headline(format!("{processes} as {}, on {}", id.describe(None), join_and(&hosts)));
+            violations.set_single_summary(format!("{processes} as {}, on {}", id.describe(None), join_and(&hosts)));
             violations.add_fix("stop all but one, and give the others their own node.id");
         }
     }
@@ -66,7 +66,7 @@ fn describe(node: &NodeRegistrations, flapping: &Flapping) -> String {
 }
 
 /// Whether it is still going on, and is more than somebody restarting a development cluster.
-fn is_current(context: &Context<'_>, flapping: &Flapping) -> bool {
+fn is_still_flapping(context: &Context<'_>, flapping: &Flapping) -> bool {
     let activity = context.activity();
     let quiet_ms = activity.uptime_ms(flapping.last.time, context.now);
     if flapping.reappearances > 0 {

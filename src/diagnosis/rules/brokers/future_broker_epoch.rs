@@ -11,8 +11,8 @@ pub(crate) const RULE: Rule = Rule {
               the record's offset. This one was damaged, or comes from another log.",
     advice: "Compare the copies of other controllers with kraftlens compare. A restart of the broker gives \
               it a new epoch.",
-    kafka: "QuorumController.registerBroker",
-    messages: &[],
+    kafka_references: "QuorumController.registerBroker",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 

@@ -14,8 +14,8 @@ pub(crate) const RULE: Rule = Rule {
               other, and elect no leader.",
     advice: "If a node is gone, move the replicas of the old broker id with kafka-reassign-partitions.sh and \
              unregister it. If both run, give each its own host and port in advertised.listeners.",
-    kafka: "advertised.listeners, RegisterBrokerRecord, VotersRecord",
-    messages: &[],
+    kafka_references: "advertised.listeners, RegisterBrokerRecord, VotersRecord",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 

@@ -1,5 +1,5 @@
 use crate::base::text::{Thousands, join_and};
-use crate::diagnosis::rules::framework::fixes::{IF_GONE, unregister_broker};
+use crate::diagnosis::rules::framework::fixes::{IF_NODE_GONE, unregister_broker};
 use crate::diagnosis::rules::framework::*;
 use crate::image::Broker;
 
@@ -11,8 +11,8 @@ pub(crate) const RULE: Rule = Rule {
               on it. Its registration stays, and still decides which upgrades are accepted.",
     advice: "If the broker will not come back, move its replicas elsewhere with kafka-reassign-partitions.sh, then \
              unregister it.",
-    kafka: "ClusterControlManager, UnregisterBrokerRecord",
-    messages: &["Invalid update version * Broker * only supports versions"],
+    kafka_references: "ClusterControlManager, UnregisterBrokerRecord",
+    server_log_messages: &["Invalid update version * Broker * only supports versions"],
     check: Check::State(check),
 };
 
@@ -23,38 +23,38 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let (mut with_replicas, mut is_any_down) = (Vec::new(), false);
     for broker in context.registered_brokers() {
         let placement = context.placement(broker.id);
-        if is_gone(context, broker, &placement) {
+        if is_stale_broker(context, broker, &placement) {
             let detail =
-                format!("{}; fenced {}", describe_replicas(&placement), context.format_since(broker.fenced_by));
-            violations.add(Id::Broker(broker.id), broker.fenced_by, detail);
-            with_replicas.extend(placement.first.map(|_| broker.id));
+                format!("{}; fenced {}", describe_replicas(&placement), context.format_since(broker.fencing_record));
+            violations.add(Id::Broker(broker.id), broker.fencing_record, detail);
+            with_replicas.extend(placement.first_partition.map(|_| broker.id));
         } else {
             is_any_down |= broker.fenced;
         }
     }
     // Otherwise broker-down counts these partitions.
     if !is_any_down {
-        violations.add_replica_shortage(context.down_impact);
-        if context.down_impact.read_only > 0 && !with_replicas.is_empty() {
+        violations.add_replica_shortage(context.down_broker_impact);
+        if context.down_broker_impact.under_min_isr > 0 && !with_replicas.is_empty() {
             violations.set_severity(Severity::Error);
         }
     }
     if !with_replicas.is_empty() {
         let action =
             format!("move the replicas of {} elsewhere with kafka-reassign-partitions.sh", join_and(&with_replicas));
-        violations.add_fix_when(IF_GONE, action);
+        violations.add_fix_when(IF_NODE_GONE, action);
     }
-    violations.fix_each(IF_GONE, unregister_broker);
+    violations.add_fix_per_object(IF_NODE_GONE, unregister_broker);
 }
 
 /// Whether a broker has been down for a long time and no partition depends on it.
-pub(super) fn is_gone(context: &Context<'_>, broker: &Broker, placement: &Placement<'_>) -> bool {
-    broker.fenced && !placement.is_needed() && context.uptime_since(broker.fenced_by) >= MIN_DOWNTIME_MS
+pub(super) fn is_stale_broker(context: &Context<'_>, broker: &Broker, placement: &Placement<'_>) -> bool {
+    broker.fenced && !placement.is_in_isr_or_elr() && context.uptime_since(broker.fencing_record) >= MIN_DOWNTIME_MS
 }
 
 /// Describes the replicas still assigned to the broker.
 fn describe_replicas(placement: &Placement<'_>) -> String {
-    match placement.first {
+    match placement.first_partition {
         None => "safe to unregister: it has no replicas".to_owned(),
         Some(first) => match placement.replicas {
             0 => format!("a reassignment of {first} still includes it"),

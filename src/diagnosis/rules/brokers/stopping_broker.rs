@@ -10,8 +10,8 @@ pub(crate) const RULE: Rule = Rule {
               that is done. A shutdown of ten minutes or more is reported as stuck-shutdown.",
     advice: "Nothing, if it is being restarted. Partitions that it still leads have no other replica in sync: they go \
              offline when it stops.",
-    kafka: "BrokerRegistration.inControlledShutdown, BrokerHeartbeatManager",
-    messages: &[],
+    kafka_references: "BrokerRegistration.inControlledShutdown, BrokerHeartbeatManager",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
@@ -20,12 +20,12 @@ pub(super) const STUCK_AFTER_MS: i64 = 600_000;
 
 /// Milliseconds that the broker has been in controlled shutdown; `None` if it is not shutting down.
 pub(super) fn shutdown_ms(context: &Context<'_>, broker: &Broker) -> Option<i64> {
-    (broker.in_controlled_shutdown && !broker.fenced).then(|| context.uptime_since(broker.shutdown_by))
+    (broker.in_controlled_shutdown && !broker.fenced).then(|| context.uptime_since(broker.shutdown_record))
 }
 
 /// Describes how many partitions the broker still leads.
 pub(super) fn describe_leaderships(placement: &Placement<'_>) -> String {
-    match placement.leads {
+    match placement.leaderships {
         0 => "no longer leads any partition".to_owned(),
         1 => "still leads 1 partition".to_owned(),
         many => format!("still leads {} partitions", Thousands(many)),
@@ -34,10 +34,10 @@ pub(super) fn describe_leaderships(placement: &Placement<'_>) -> String {
 
 /// Whether a broker began its controlled shutdown a while ago, and others still serve clients. Partitions that wait for
 /// it are then an outage. For a few seconds that is how every cluster looks that is being shut down.
-pub(super) fn is_left_behind(context: &Context<'_>, broker: &Broker) -> bool {
+pub(super) fn is_stopping_alone(context: &Context<'_>, broker: &Broker) -> bool {
     const MIN_OUTAGE_MS: i64 = 60_000;
     broker.in_controlled_shutdown
-        && context.uptime_since(broker.shutdown_by) >= MIN_OUTAGE_MS
+        && context.uptime_since(broker.shutdown_record) >= MIN_OUTAGE_MS
         && context.registered_brokers().any(|other| !other.fenced && !other.in_controlled_shutdown)
 }
 
@@ -45,13 +45,14 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for broker in context.registered_brokers() {
         if shutdown_ms(context, broker).is_some_and(|shutdown_ms| shutdown_ms < STUCK_AFTER_MS) {
             let detail = describe_leaderships(&context.placement(broker.id));
-            violations.add(Id::Broker(broker.id), broker.shutdown_by, detail);
+            violations.add(Id::Broker(broker.id), broker.shutdown_record, detail);
         }
     }
     if !context.has_fenced_broker() {
-        violations.add_consequence(ConsequenceKind::Offline, context.down_impact.offline, None);
-        violations.add_replica_shortage(context.down_impact);
-        if context.down_impact.offline > 0 && context.registered_brokers().any(|broker| is_left_behind(context, broker))
+        violations.add_consequence(ConsequenceKind::Offline, context.down_broker_impact.offline, None);
+        violations.add_replica_shortage(context.down_broker_impact);
+        if context.down_broker_impact.offline > 0
+            && context.registered_brokers().any(|broker| is_stopping_alone(context, broker))
         {
             violations.set_severity(Severity::Warning);
         }

@@ -18,8 +18,8 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Check whether the process is running. If so, its log shows why it hangs. Partitions that it still leads \
              have no other replica in sync. If it leads nothing, it may be killed. If it was started again and does \
              not register, see KAFKA-19047.",
-    kafka: "BrokerRegistration.inControlledShutdown, BrokerHeartbeatManager, KAFKA-19047",
-    messages: &[],
+    kafka_references: "BrokerRegistration.inControlledShutdown, BrokerHeartbeatManager, KAFKA-19047",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
@@ -34,12 +34,12 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             1 => "; in sync with 1 partition".to_owned(),
             many => format!("; in sync with {} partitions", Thousands(many)),
         };
-        let (since, leads) = (context.format_since(broker.shutdown_by), describe_leaderships(&placement));
+        let (since, leads) = (context.format_since(broker.shutdown_record), describe_leaderships(&placement));
         let detail = format!("{since}, for {}; {leads}{in_sync}", HumanDuration(duration));
-        violations.add(Id::Broker(broker.id), broker.shutdown_by, detail);
+        violations.add(Id::Broker(broker.id), broker.shutdown_record, detail);
     }
     if !context.has_fenced_broker() {
-        violations.add_consequence(ConsequenceKind::Offline, context.down_impact.offline, None);
-        violations.add_replica_shortage(context.down_impact);
+        violations.add_consequence(ConsequenceKind::Offline, context.down_broker_impact.offline, None);
+        violations.add_replica_shortage(context.down_broker_impact);
     }
 }

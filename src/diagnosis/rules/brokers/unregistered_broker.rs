@@ -14,8 +14,8 @@ pub(crate) const RULE: Rule = Rule {
               of the ISR, or even the leader. Kafka does not take an unregistered broker out of partitions.",
     advice: "Start the broker with its disk: it registers again. If it is gone, move its replicas to other brokers \
              with kafka-reassign-partitions.sh.",
-    kafka: "ClusterControlManager, UnregisterBrokerRecord",
-    messages: &[],
+    kafka_references: "ClusterControlManager, UnregisterBrokerRecord",
+    server_log_messages: &[],
     check: Check::Log(|| Box::new(UnregistrationWatcher::default())),
 };
 
@@ -32,7 +32,7 @@ impl Watcher for UnregistrationWatcher {
 
     fn finish(self: Box<Self>, context: &Context<'_>, violations: &mut Violations<'_>) {
         // Kafka: ClusterControlManager.registerBroker refuses a broker that does not support a finalized level.
-        let level = context.level();
+        let level = context.metadata_version();
         let is_outdated = |record: RecordRef| {
             let mut features = context.image().records().broker(record).into_iter().flat_map(|r| r.features.iter());
             features.any(|feature| feature.name == *METADATA_VERSION && feature.max_supported_version < level)
@@ -40,7 +40,7 @@ impl Watcher for UnregistrationWatcher {
         let needed = self.0.iter().filter(|(id, _)| context.placements.contains_key(id));
         let away = needed.filter(|(id, _)| context.brokers.state(**id) == BrokerState::Unregistered);
         let outdated: Vec<i32> = away.filter(|(_, record)| is_outdated(**record)).map(|(id, _)| *id).collect();
-        if let Some(release) = levels::first_release(level).filter(|_| !outdated.is_empty()) {
+        if let Some(release) = levels::first_production_release(level).filter(|_| !outdated.is_empty()) {
             violations.add_fix(format!(
                 "first install Kafka {release} or later on broker {}: the release that it last ran cannot register at \
                  this metadata.version",
@@ -56,7 +56,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (&id, placement) in &context.placements {
         if id >= 0 && context.brokers.state(id) == BrokerState::Unregistered {
             violations.add(Id::Broker(id), None, describe(placement));
-            led += placement.leads;
+            led += placement.leaderships;
             if placement.offline > 0 {
                 ids.push(id);
                 offline += placement.offline;
@@ -66,7 +66,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     violations.add_consequence(ConsequenceKind::LeaderDown, led, None);
     if !context.has_fenced_broker() {
-        violations.add_replica_shortage(context.down_impact);
+        violations.add_replica_shortage(context.down_broker_impact);
     }
     let Some(first) = first else { return violations.add_general_advice() };
     violations.add_consequence(ConsequenceKind::Offline, offline, Some(first.to_string()));
@@ -76,7 +76,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     };
     let start =
         format!("start {broker} {} with {disks} again, and the partitions get their leaders back", join_and(&ids));
-    violations.add_fix(Fix::new(start).starting(ids.into_iter().map(NodeId)));
+    violations.add_fix(Fix::new(start).starting_brokers(ids.into_iter().map(NodeId)));
     let action = "the records of these partitions are lost; move other replicas with kafka-reassign-partitions.sh";
     violations.add_fix_when("if a disk is lost", action);
 }
@@ -85,13 +85,13 @@ fn describe(placement: &Placement<'_>) -> String {
     let counts = [
         (placement.replicas, if placement.replicas == 1 { "replica" } else { "replicas" }),
         (placement.in_sync, "in sync"),
-        (placement.leads, "leading"),
-        (placement.eligible, "eligible to lead"),
-        (placement.moving, "being moved"),
+        (placement.leaderships, "leading"),
+        (placement.in_elr, "eligible to lead"),
+        (placement.reassigning, "being moved"),
     ];
     let counts = counts.iter().filter(|(count, _)| *count > 0);
     let counts: Vec<String> = counts.map(|(count, label)| format!("{} {label}", Thousands(*count))).collect();
     placement
-        .first
+        .first_partition
         .map_or_else(|| "it has no replicas".to_owned(), |first| format!("{}; the first of {first}", counts.join(", ")))
 }

@@ -14,8 +14,8 @@ pub(crate) const RULE: Rule = Rule {
               controller for the metadata log, and another for its heartbeats. Existing connections may keep the \
               cluster going. After a restart no broker registers, and Kafka's tools cannot connect to undo the change.",
     advice: "Delete the config before any node is restarted.",
-    kafka: "ConnectionQuotas, DynamicListenerConfig",
-    messages: &[],
+    kafka_references: "ConnectionQuotas, DynamicListenerConfig",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
@@ -44,14 +44,15 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             };
             let limit = image.config_value(record).and_then(|value| value.trim().parse::<usize>().ok());
             if let Some(limit) = limit.filter(|limit| *limit < needed) {
-                violations
-                    .set_headline(format!("{key}={limit} locks the nodes out: after a restart no broker comes up"));
+                violations.set_single_summary(format!(
+                    "{key}={limit} locks the nodes out: after a restart no broker comes up"
+                ));
                 let detail = format!("{limit} {}; the nodes alone need {needed} or more", context.format_since(record));
                 violations.add(Id::Config(resource.clone(), key.clone()), record, detail);
             }
         }
     }
-    violations.fix_each("if the nodes still run", delete_config);
+    violations.add_fix_per_object("if the nodes still run", delete_config);
     // Checked with Kafka 4.4.0: kafka-configs.sh times out, also with --bootstrap-controller.
     let offline = "no tool can connect: the config has to be removed from the metadata files. Do not format";
     violations.add_fix_when("after a restart", offline);

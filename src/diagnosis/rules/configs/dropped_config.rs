@@ -15,8 +15,8 @@ pub(crate) const RULE: Rule = Rule {
               reject any config change to a topic that has an unknown key.",
     advice: "Delete the key while the cluster runs 3.9 or earlier; on 4.0 and 4.1 upgrade to 4.2 or later. If Kafka \
              never had the key, look for a typo, or for other software that reads it.",
-    kafka: "DefaultSupportedConfigChecker, ConfigurationDelta, KAFKA-19851",
-    messages: &[],
+    kafka_references: "DefaultSupportedConfigChecker, ConfigurationDelta, KAFKA-19851",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
@@ -34,6 +34,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             });
         }
     }
-    violations.fix_each("Kafka 3.9 or earlier", delete_config);
+    violations.add_fix_per_object("Kafka 3.9 or earlier", delete_config);
     violations.add_fix_when("Kafka 4.0 or 4.1", "upgrade to 4.2 or later");
 }

@@ -19,8 +19,8 @@ pub(crate) const RULE: Rule = Rule {
               broker acknowledges writes with a different number of copies than the controller assumes. Kafka refuses \
               to set such a value.",
     advice: "Set a cluster-wide default for min.insync.replicas, and delete the values of single brokers.",
-    kafka: "ConfigurationControlManager.maybeGenerateElrSafetyRecords, KIP-966",
-    messages: &[],
+    kafka_references: "ConfigurationControlManager.maybeGenerateElrSafetyRecords, KIP-966",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
@@ -52,5 +52,5 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.add_fix(Fix::new("set a default for the cluster, such as 2").command(context.command(set)));
     }
     let is_per_broker = |id: &Id| matches!(id, Id::Config(resource, _) if !resource.name.is_empty());
-    violations.fix_each(None, |id| delete_config(id).filter(|_| is_per_broker(id)));
+    violations.add_fix_per_object(None, |id| delete_config(id).filter(|_| is_per_broker(id)));
 }

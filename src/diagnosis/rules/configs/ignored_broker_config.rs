@@ -11,8 +11,8 @@ pub(crate) const RULE: Rule = Rule {
               the key cannot be set there. They fall back to the cluster default, then to the configuration file. \
               Checked against Kafka 4.4.",
     advice: "Set a valid value, or delete the config. Static settings belong in server.properties.",
-    kafka: "DynamicBrokerConfig, AbstractKafkaConfig",
-    messages: &["config contains invalid values*these configs will be ignored"],
+    kafka_references: "DynamicBrokerConfig, AbstractKafkaConfig",
+    server_log_messages: &["config contains invalid values*these configs will be ignored"],
     check: Check::State(check),
 };
 
@@ -37,7 +37,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             });
         }
     }
-    violations.fix_each(None, |id| {
+    violations.add_fix_per_object(None, |id| {
         delete_config(id).map(|(delete, command)| (format!("set a valid value, or {delete}"), command))
     });
 }

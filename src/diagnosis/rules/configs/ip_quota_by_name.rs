@@ -13,8 +13,8 @@ pub(crate) const RULE: Rule = Rule {
               some unrelated quotas are not enforced either.",
     advice: "Set the quota for the address with kafka-configs.sh. Then delete the host name's quota while the name \
              still resolves.",
-    kafka: "ClientQuotaMetadataManager.handleIpQuota, DynamicClientQuotaPublisher",
-    messages: &["Unable to resolve address"],
+    kafka_references: "ClientQuotaMetadataManager.handleIpQuota, DynamicClientQuotaPublisher",
+    server_log_messages: &["Unable to resolve address"],
     check: Check::State(check),
 };
 

@@ -12,8 +12,8 @@ pub(crate) const RULE: Rule = Rule {
     meaning: "Unregistering a broker does not remove its dynamic configs. A new broker with the same id inherits \
               them, passwords and throttles included.",
     advice: "If the id will not be used again, delete them.",
-    kafka: "ConfigurationControlManager, UnregisterBrokerRecord",
-    messages: &[],
+    kafka_references: "ConfigurationControlManager, UnregisterBrokerRecord",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
@@ -39,5 +39,5 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             violations.add(Id::Config(resource.clone(), key.clone()), *record, detail);
         }
     }
-    violations.fix_each("if the id is not used again", delete_config);
+    violations.add_fix_per_object("if the id is not used again", delete_config);
 }

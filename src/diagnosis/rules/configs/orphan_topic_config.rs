@@ -12,8 +12,8 @@ pub(crate) const RULE: Rule = Rule {
     meaning: "Kafka deletes a topic's configs with the topic, unless it was created, configured and deleted in one \
               batch. A later topic with the same name inherits these configs.",
     advice: "Create a topic of that name and delete it again, or create it and delete the configs.",
-    kafka: "ConfigurationsDelta.replay(RemoveTopicRecord)",
-    messages: &[],
+    kafka_references: "ConfigurationsDelta.replay(RemoveTopicRecord)",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
@@ -35,5 +35,5 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         }
     }
     violations.add_fix("create a topic of that name and delete it again");
-    violations.fix_each("if you keep the new topic", delete_config);
+    violations.add_fix_per_object("if you keep the new topic", delete_config);
 }

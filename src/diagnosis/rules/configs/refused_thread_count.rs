@@ -18,8 +18,8 @@ pub(crate) const RULE: Rule = Rule {
               its file straight to the last dynamic one. If that is too far, it drops all dynamic configs that are set \
               in the same place. From 4.1 on it starts with the values in its newest snapshot instead.",
     advice: "Put the value into server.properties.",
-    kafka: "DynamicThreadPool.validateReconfiguration, DynamicBrokerConfig.readDynamicBrokerConfigsFromSnapshot",
-    messages: &["Dynamic thread count update validation failed"],
+    kafka_references: "DynamicThreadPool.validateReconfiguration, DynamicBrokerConfig.readDynamicBrokerConfigsFromSnapshot",
+    server_log_messages: &["Dynamic thread count update validation failed"],
     check: Check::Log(|| Box::new(ThreadCountWatcher::default())),
 };
 
@@ -58,7 +58,7 @@ impl Watcher for ThreadCountWatcher {
             };
             let config = (Resource { kind: ConfigResourceType::BROKER.0, name: name.into() }, Arc::from(key));
             let saved = self
-                .in_snapshot(context, &config)
+                .value_in_snapshot(context, &config)
                 .filter(|_| context.brokers.max_metadata_version(broker) >= levels::HIGHEST_OF_4_1);
             let is_known = saved.is_some() || context.configs.knows_static_configs(broker);
             let file = settings.iter().find(|other| other.source >= ConfigSource::BrokerStatic);
@@ -71,7 +71,8 @@ impl Watcher for ThreadCountWatcher {
             }
             let (low, high) = (requested.div_ceil(2), requested.saturating_mul(2));
             let unless = if is_known { String::new() } else { format!(", unless its file sets {low} to {high}") };
-            violations.set_headline(format!("broker {broker} refuses {key}={requested} at its next start{unless}"));
+            violations
+                .set_single_summary(format!("broker {broker} refuses {key}={requested} at its next start{unless}"));
             let detail =
                 format!("{requested}, but broker {broker} starts with {start}; it drops the configs beside it, too");
             violations.add(id, setting.record, detail);
@@ -82,7 +83,7 @@ impl Watcher for ThreadCountWatcher {
 
 impl ThreadCountWatcher {
     /// The value in the newest snapshot.
-    fn in_snapshot(&self, context: &Context<'_>, config: &(Resource, Arc<str>)) -> Option<String> {
+    fn value_in_snapshot(&self, context: &Context<'_>, config: &(Resource, Arc<str>)) -> Option<String> {
         let end = context.activity().snapshots.last().map(|snapshot| snapshot.end);
         let is_saved = |record_ref: &&RecordRef| {
             context.log().origin(**record_ref).is_some_and(|o| o.in_snapshot || Some(o.offset) < end)

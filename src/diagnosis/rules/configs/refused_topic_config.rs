@@ -18,8 +18,8 @@ pub(crate) const RULE: Rule = Rule {
               new release has a higher minimum.",
     advice: "Set a valid value, or delete the config. From metadata.version 3.7-IV0 on the controllers accept this \
              even when no broker is up. Do it before a broker is restarted or upgraded.",
-    kafka: "LogConfig, LogManager.fetchTopicConfigOverrides, BrokerMetadataPublisher, KAFKA-19080",
-    messages: &["Error starting LogManager"],
+    kafka_references: "LogConfig, LogManager.fetchTopicConfigOverrides, BrokerMetadataPublisher, KAFKA-19080",
+    server_log_messages: &["Error starting LogManager"],
     check: Check::State(check),
 };
 
@@ -44,7 +44,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
 
     // Kafka: clients find controllers by their registrations.
-    let can_reach_controllers = context.level() >= levels::CONTROLLERS_REGISTER;
+    let can_reach_controllers = context.metadata_version() >= levels::CONTROLLER_REGISTRATION;
     if !can_reach_controllers {
         violations.add_fix("start a broker of the release that allowed the value, then change it there");
     } else if image.quorum().voter_ids().iter().any(|id| image.cluster().brokers().contains_key(&id.0)) {
@@ -57,7 +57,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let change = ConfigChange {
             entity: vec![("topics", Some((*topic).to_owned()))],
             delete: keys.iter().map(|key| (*key).to_owned()).collect(),
-            to_controllers: can_reach_controllers,
+            is_sent_to_controllers: can_reach_controllers,
             ..ConfigChange::default()
         };
         let action = format!("delete {} of topic {topic}", join_and(keys));

@@ -1,5 +1,5 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::levels::CONTROLLERS_UNREGISTER;
+use crate::kafka::levels::CONTROLLER_UNREGISTRATION;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-controller", severity: Severity::Info },
@@ -10,19 +10,19 @@ pub(crate) const RULE: Rule = Rule {
               controller when it decides on an upgrade; stock Kafka still checks what it supports.",
     advice: "Take the id out of controller.quorum.voters on every node. To delete the registration, raise \
              metadata.version to 4.4-IV2 and unregister the controller.",
-    kafka: "KAFKA-20395, KIP-1312, FeatureControlManager, QuorumFeatures",
-    messages: &[],
+    kafka_references: "KAFKA-20395, KIP-1312, FeatureControlManager, QuorumFeatures",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     // From this level on, removable-controller reports it.
-    if context.level() >= CONTROLLERS_UNREGISTER {
+    if context.metadata_version() >= CONTROLLER_UNREGISTRATION {
         return;
     }
     // A decommissioned voter is a separate error with different advice.
     let voters = context.features().voters();
     for (id, decommission) in context.decommissions.current().filter(|(id, _)| !voters.contains(id)) {
-        violations.add(Id::Controller(id), decommission.since, context.describe(decommission));
+        violations.add(Id::Controller(id), decommission.first_record, context.describe_decommission(decommission));
     }
 }

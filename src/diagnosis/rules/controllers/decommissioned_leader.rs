@@ -1,4 +1,4 @@
-use crate::diagnosis::rules::framework::fixes::remove_voters;
+use crate::diagnosis::rules::framework::fixes::add_remove_voter_fixes;
 use crate::diagnosis::rules::framework::*;
 use crate::image::EpochLeader;
 use std::collections::BTreeMap;
@@ -14,8 +14,8 @@ pub(crate) const RULE: Rule = Rule {
               upgrade: a level may be finalized that this voter cannot read.",
     advice: "Do not raise any feature. Restart the controller: it then registers again and counts again. To retire \
              it, remove it from the quorum first.",
-    kafka: "LeaderChangeMessage, KAFKA-20395",
-    messages: &[],
+    kafka_references: "LeaderChangeMessage, KAFKA-20395",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
@@ -27,7 +27,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let log = context.log();
     let offset = |record| log.origin(record).map(|origin| origin.offset);
     for (id, decommission) in context.decommissions.iter() {
-        let (from, to) = (offset(decommission.since), decommission.end.and_then(offset));
+        let (from, to) = (offset(decommission.first_record), decommission.end_record.and_then(offset));
         // The epochs in which this controller was elected while decommissioned.
         let mut led = led.get(&id).into_iter().flatten().filter(|leader| {
             let began = offset(leader.record);
@@ -42,9 +42,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             more => format!(" and {more} more epochs"),
         };
         let since = context.format_since(first.record);
-        let detail = format!("{}, and led epoch {} {since}{more}", context.describe(decommission), first.epoch);
+        let detail =
+            format!("{}, and led epoch {} {since}{more}", context.describe_decommission(decommission), first.epoch);
         violations.add(Id::Controller(id), first.record, detail);
     }
     violations.add_fix("do not raise any feature before you have restarted the controller: it then registers again");
-    remove_voters(context, violations, "to retire it");
+    add_remove_voter_fixes(context, violations, "to retire it");
 }

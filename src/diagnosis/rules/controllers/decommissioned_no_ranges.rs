@@ -13,8 +13,8 @@ pub(crate) const RULE: Rule = Rule {
               blocks every upgrade while stock Kafka leads.",
     advice: "Let only patched controllers lead while you upgrade. Or start the controller once, so that it registers \
              again, and decommission it with a patched Kafka.",
-    kafka: "FeatureControlManager, QuorumFeatures, KAFKA-20395",
-    messages: &[],
+    kafka_references: "FeatureControlManager, QuorumFeatures, KAFKA-20395",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
@@ -22,9 +22,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let controllers = &context.features().controllers;
     for (id, decommission) in context.decommissions.current() {
         if let Some(node) = controllers.get(&id).filter(|node| node.ranges.is_empty()) {
-            violations.add(Id::Controller(id), node.registration, context.describe(decommission));
+            violations.add(Id::Controller(id), node.registration, context.describe_decommission(decommission));
         }
     }
     violations.add_fix("let only patched controllers lead while you upgrade, or start the controller once");
-    violations.fix_each("once it has registered again", |id| retire_controller(context, id));
+    violations.add_fix_per_object("once it has registered again", |id| retire_controller(context, id));
 }

@@ -13,8 +13,8 @@ pub(crate) const RULE: Rule = Rule {
               stock Kafka accepts it.",
     advice: "Take the id out of controller.quorum.voters on every node, and restart the controllers one by \
              one.",
-    kafka: "FeatureControlManager, QuorumFeatures, controller.quorum.voters",
-    messages: &["has not registered, and may not support this feature"],
+    kafka_references: "FeatureControlManager, QuorumFeatures, controller.quorum.voters",
+    server_log_messages: &["has not registered, and may not support this feature"],
     check: Check::State(check),
 };
 
@@ -22,7 +22,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let voters = &context.features().static_voters;
     let ids: BTreeSet<i32> = voters.ids.iter().copied().collect();
     for (id, decommission) in context.decommissions.current().filter(|(id, _)| ids.contains(id)) {
-        let detail = format!("{}, and a static voter ({})", context.describe(decommission), voters.source.describe());
-        violations.add(Id::Controller(id), decommission.since, detail);
+        let detail = format!(
+            "{}, and a static voter ({})",
+            context.describe_decommission(decommission),
+            voters.source.describe()
+        );
+        violations.add(Id::Controller(id), decommission.first_record, detail);
     }
 }

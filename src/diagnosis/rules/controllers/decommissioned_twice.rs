@@ -13,15 +13,17 @@ pub(crate) const RULE: Rule = Rule {
     meaning: "A patched Kafka writes nothing for a controller that is decommissioned already. A second record means \
               that something else wrote one, or that the leader did not know of the first.",
     advice: "Compare both records: the later one wins, and its feature ranges may differ.",
-    kafka: "RegisterControllerRecord, KAFKA-20395",
-    messages: &[],
+    kafka_references: "RegisterControllerRecord, KAFKA-20395",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for (id, decommission) in context.decommissions.iter().filter(|(_, period)| period.last != period.since) {
-        let again = context.format_time(decommission.last);
-        let detail = format!("{}, and again {again}", context.describe(decommission));
-        violations.add(Id::Controller(id), decommission.last, detail);
+    for (id, decommission) in
+        context.decommissions.iter().filter(|(_, period)| period.last_record != period.first_record)
+    {
+        let again = context.format_time(decommission.last_record);
+        let detail = format!("{}, and again {again}", context.describe_decommission(decommission));
+        violations.add(Id::Controller(id), decommission.last_record, detail);
     }
 }

@@ -12,8 +12,8 @@ pub(crate) const RULE: Rule = Rule {
               refuses to, so something else wrote it.",
     advice: "Do not raise any feature before you have restarted the controller: it then registers again and counts \
              again. Find out what wrote the record.",
-    kafka: "LeaderChangeMessage, KAFKA-20395",
-    messages: &[],
+    kafka_references: "LeaderChangeMessage, KAFKA-20395",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
@@ -21,9 +21,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let leaders = context.image().quorum().leaders().iter();
     let leaders: BTreeMap<_, _> = leaders.map(|l| (l.epoch, l.leader.0)).collect();
     for (id, decommission) in context.decommissions.iter() {
-        let epoch = context.log().origin(decommission.since).map(|o| o.epoch);
+        let epoch = context.log().origin(decommission.first_record).map(|o| o.epoch);
         if epoch.and_then(|epoch| leaders.get(&epoch)) == Some(&id) {
-            violations.add_lazy(|| (Id::Controller(id), Some(decommission.since), context.describe(decommission)));
+            violations.add_lazy(|| {
+                (Id::Controller(id), Some(decommission.first_record), context.describe_decommission(decommission))
+            });
         }
     }
 }

@@ -1,5 +1,5 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::levels::{CONTROLLERS_REGISTER, LevelText};
+use crate::kafka::levels::{CONTROLLER_REGISTRATION, LevelText};
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "early-decommission", severity: Severity::Warning },
@@ -15,17 +15,17 @@ pub(crate) const RULE: Rule = Rule {
               patched Kafka does not write it.",
     advice: "Find out what wrote this record. If the controller still blocks an upgrade at 3.7-IV0 or above, \
              decommission it again.",
-    kafka: "MetadataVersion.isControllerRegistrationSupported, KAFKA-20395",
-    messages: &[],
+    kafka_references: "MetadataVersion.isControllerRegistrationSupported, KAFKA-20395",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (id, decommission) in context.decommissions.iter() {
-        let early = decommission.level.filter(|level| *level < CONTROLLERS_REGISTER);
+        let early = decommission.metadata_version.filter(|level| *level < CONTROLLER_REGISTRATION);
         if let Some(level) = early {
-            let detail = format!("{}, at {}", context.describe(decommission), LevelText(level));
-            violations.add(Id::Controller(id), decommission.since, detail);
+            let detail = format!("{}, at {}", context.describe_decommission(decommission), LevelText(level));
+            violations.add(Id::Controller(id), decommission.first_record, detail);
         }
     }
 }

@@ -1,4 +1,4 @@
-use crate::diagnosis::rules::framework::fixes::{IF_GONE, can_unregister_controllers, retire_controller};
+use crate::diagnosis::rules::framework::fixes::{IF_NODE_GONE, can_unregister_controllers, retire_controller};
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {
@@ -16,14 +16,14 @@ pub(crate) const RULE: Rule = Rule {
               level that it cannot read.",
     advice: "If the controller runs, restart it: it registers what it supports. If it has left, decommission it with \
              a patched Kafka, or unregister it from metadata.version 4.4-IV2 on.",
-    kafka: "FeatureControlManager, QuorumFeatures, KAFKA-20395",
-    messages: &[],
+    kafka_references: "FeatureControlManager, QuorumFeatures, KAFKA-20395",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for member in context.features().controllers.values() {
-        if member.decommissioned || !member.has_open_ranges() {
+        if member.decommissioned || !member.has_unbounded_ranges() {
             continue;
         }
         let open = member.ranges.iter().filter(|(_, range)| range.1 == i16::MAX);
@@ -32,6 +32,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.add(key, member.registration, open.join(", "));
     }
     violations.add_fix_when("if it runs", "restart it: it registers what it supports");
-    let when = if can_unregister_controllers(context) { IF_GONE } else { "if it has left (patched Kafka)" };
-    violations.fix_each(when, |id| retire_controller(context, id));
+    let when = if can_unregister_controllers(context) { IF_NODE_GONE } else { "if it has left (patched Kafka)" };
+    violations.add_fix_per_object(when, |id| retire_controller(context, id));
 }

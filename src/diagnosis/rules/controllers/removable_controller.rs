@@ -1,6 +1,6 @@
 use crate::diagnosis::rules::framework::fixes::retire_controller;
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::levels::CONTROLLERS_UNREGISTER;
+use crate::kafka::levels::CONTROLLER_UNREGISTRATION;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "removable-controller", severity: Severity::Warning },
@@ -12,18 +12,18 @@ pub(crate) const RULE: Rule = Rule {
     meaning: "From metadata.version 4.4-IV2 (33) on a registration can be deleted. Until that is done, stock Kafka \
               checks whether this controller supports the next level.",
     advice: "Take the id out of controller.quorum.voters on every node, then unregister the controller.",
-    kafka: "UnregisterControllerRecord, KIP-1312",
-    messages: &[],
+    kafka_references: "UnregisterControllerRecord, KIP-1312",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    if context.level() < CONTROLLERS_UNREGISTER {
+    if context.metadata_version() < CONTROLLER_UNREGISTRATION {
         return;
     }
     for (id, decommission) in context.decommissions.current() {
-        violations.add(Id::Controller(id), decommission.since, context.describe(decommission));
+        violations.add(Id::Controller(id), decommission.first_record, context.describe_decommission(decommission));
     }
     violations.add_fix("take the id out of controller.quorum.voters on every node");
-    violations.fix_each(None, |id| retire_controller(context, id));
+    violations.add_fix_per_object(None, |id| retire_controller(context, id));
 }

@@ -12,22 +12,26 @@ pub(crate) const RULE: Rule = Rule {
               is decided.",
     advice: "If that was not intended, stop it, take the id out of controller.quorum.voters and decommission it \
              again; from metadata.version 4.4-IV2 on unregister it.",
-    kafka: "ClusterControlManager.registerController, KAFKA-20395",
-    messages: &[],
+    kafka_references: "ClusterControlManager.registerController, KAFKA-20395",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (id, decommission) in context.decommissions.iter() {
         // Unregistration is the expected end of a decommission.
-        let Some(end) = decommission.end.filter(|end| context.image().records().controller(*end).is_some()) else {
+        let Some(end) = decommission.end_record.filter(|end| context.image().records().controller(*end).is_some())
+        else {
             continue;
         };
-        let detail =
-            format!("{}, cleared {} by its registration", context.describe(decommission), context.format_time(end));
+        let detail = format!(
+            "{}, cleared {} by its registration",
+            context.describe_decommission(decommission),
+            context.format_time(end)
+        );
         violations.add(Id::Controller(id), end, detail);
     }
     let when = "if that was not intended";
     violations.add_fix_when(when, "stop it, and take its id out of controller.quorum.voters");
-    violations.fix_each(when, |id| retire_controller(context, id));
+    violations.add_fix_per_object(when, |id| retire_controller(context, id));
 }

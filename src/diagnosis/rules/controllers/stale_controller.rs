@@ -1,6 +1,6 @@
 use crate::base::ids::NodeId;
 use crate::base::text::join_and;
-use crate::diagnosis::rules::framework::fixes::{IF_GONE, can_unregister_controllers, retire_controller};
+use crate::diagnosis::rules::framework::fixes::{IF_NODE_GONE, can_unregister_controllers, retire_controller};
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::levels::METADATA_VERSION;
 
@@ -12,8 +12,8 @@ pub(crate) const RULE: Rule = Rule {
               and its supported feature ranges can still block an upgrade.",
     advice: "If it will not come back, unregister it, which needs metadata.version 4.4-IV2. Below that level, stock \
              Kafka needs the node to start once on the newer release. Patched Kafka can decommission it.",
-    kafka: "QuorumFeatures, ClusterControlManager, KAFKA-20395",
-    messages: &["Invalid update version * Controller * only supports versions"],
+    kafka_references: "QuorumFeatures, ClusterControlManager, KAFKA-20395",
+    server_log_messages: &["Invalid update version * Controller * only supports versions"],
     check: Check::State(check),
 };
 
@@ -54,11 +54,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 /// Adds the steps for a stale registration, which depend only on metadata.version.
 fn add_fixes(context: &Context<'_>, gone: &[i32], violations: &mut Violations<'_>) {
     if can_unregister_controllers(context) {
-        return violations.fix_each(IF_GONE, |id| retire_controller(context, id));
+        return violations.add_fix_per_object(IF_NODE_GONE, |id| retire_controller(context, id));
     }
     let each = if gone.len() == 1 { "id" } else { "each of the ids" };
     let start =
         format!("start a controller with {each} {} on the new release once: it registers again", join_and(gone));
     violations.add_fix_when("stock Kafka", start);
-    violations.fix_each("patched Kafka", |id| retire_controller(context, id));
+    violations.add_fix_per_object("patched Kafka", |id| retire_controller(context, id));
 }

@@ -11,8 +11,8 @@ pub(crate) const RULE: Rule = Rule {
               write it into its snapshots, so it is lost with the next one.",
     advice: "Ask whoever maintains the fork what the field means. If it decommissions a controller that is no \
              longer a voter, do that again with the fork's current version.",
-    kafka: "RegisterControllerRecord, KAFKA-20395",
-    messages: &[],
+    kafka_references: "RegisterControllerRecord, KAFKA-20395",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 

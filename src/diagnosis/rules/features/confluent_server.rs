@@ -9,8 +9,8 @@ pub(crate) const RULE: Rule = Rule {
     meaning: "Confluent Server has features and record types of its own. kraftlens shows these records, but does not \
               know what they do. Apache Kafka does not start on such a log.",
     advice: "Nothing, as long as Confluent Server runs it.",
-    kafka: "MetadataRecordSerde",
-    messages: &["Unknown metadata version for Feature*confluent."],
+    kafka_references: "MetadataRecordSerde",
+    server_log_messages: &["Unknown metadata version for Feature*confluent."],
     check: Check::State(check),
 };
 
@@ -19,7 +19,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let unknown = context.state.defects().counts().filter(|(code, ..)| *code == Code::UnknownRecordType);
         let unknown = unknown.map(|(.., count)| count).sum();
         let detail = format!("{} of its own types", counted(Thousands(unknown), "record", "records"));
-        violations.set_headline("this cluster runs Confluent Server");
+        violations.set_single_summary("this cluster runs Confluent Server");
         violations.add(Id::Feature(name.clone()), record, detail);
     }
 }

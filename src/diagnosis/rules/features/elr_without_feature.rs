@@ -16,15 +16,15 @@ pub(crate) const RULE: Rule = Rule {
     meaning: "With eligible.leader.replicas.version 0 the next snapshot leaves these lists out: nodes that start \
               from it do not know who may lead without loss, others still do.",
     advice: "Bring the partitions back into their ISR before a controller restarts, or turn the feature on again.",
-    kafka: "PartitionRegistration.toRecord, FeaturesImage.isElrEnabled, KIP-966",
-    messages: &[],
+    kafka_references: "PartitionRegistration.toRecord, FeaturesImage.isElrEnabled, KIP-966",
+    server_log_messages: &[],
     check: Check::Partitions {
         is_violated: |PartitionContext { view, context, .. }| {
             !(view.elr.is_empty() && view.last_known_elr.is_empty() || context.elr_enabled)
         },
         describe: |partition| {
             let detail = format!("eligible {:?}, last known {:?}", partition.view.elr, partition.view.last_known_elr);
-            (partition.state.last(), detail)
+            (partition.state.last_record(), detail)
         },
         categories: &[],
         fixes: Some(fixes),

@@ -11,18 +11,18 @@ pub(crate) const RULE: Rule = Rule {
     ]),
     meaning: "Kafka 4.0 and later read metadata.version 3.3-IV3 (7) and newer. On an older one no node starts.",
     advice: "Raise it on 3.x before you upgrade to 4.x.",
-    kafka: "MetadataVersion.MINIMUM_VERSION",
-    messages: &["Unsupported metadata version - if you are currently upgrading"],
+    kafka_references: "MetadataVersion.MINIMUM_VERSION",
+    server_log_messages: &["Unsupported metadata version - if you are currently upgrading"],
     check: Check::State(check),
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let level = context.image().features().metadata_version();
-    if let Some((level, record)) = level.filter(|(level, _)| *level < levels::MINIMUM_4X) {
-        if context.overrides.release.is_some_and(|release| level < levels::lowest_supported(release)) {
+    if let Some((level, record)) = level.filter(|(level, _)| *level < levels::MIN_LEVEL_FOR_4X) {
+        if context.overrides.release.is_some_and(|release| level < levels::lowest_supported_level(release)) {
             violations.set_severity(Severity::Error);
         }
-        violations.set_headline(format!("no node of Kafka 4.x starts on metadata.version {}", LevelText(level)));
+        violations.set_single_summary(format!("no node of Kafka 4.x starts on metadata.version {}", LevelText(level)));
         let detail = format!("{} {}", LevelText(level), context.format_since(record));
         violations.add(Id::Feature(METADATA_VERSION.into()), record, detail);
         let upgrade = context.command(AdminCommand::UpgradeMetadata("3.9".to_owned()));

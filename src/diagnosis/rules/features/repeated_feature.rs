@@ -11,8 +11,8 @@ pub(crate) const RULE: Rule = Rule {
               the first sees another range. No release writes such a list by itself.",
     advice: "Restart the node: it registers again. If a controller has left, find out whether its registration was \
              written by hand.",
-    kafka: "BrokerRegistration, ControllerRegistration",
-    messages: &[],
+    kafka_references: "BrokerRegistration, ControllerRegistration",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
@@ -22,8 +22,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let controllers = nodes.controllers.values();
     let controllers = controllers.map(|m| (Id::Controller(m.id), m));
     for (key, member) in brokers.chain(controllers) {
-        if !member.repeated.is_empty() {
-            violations.add(key, member.registration, member.repeated.join(", "));
+        if !member.repeated_features.is_empty() {
+            violations.add(key, member.registration, member.repeated_features.join(", "));
         }
     }
 }

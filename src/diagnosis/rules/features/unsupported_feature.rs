@@ -1,5 +1,5 @@
 use crate::diagnosis::rules::framework::fixes::{
-    IF_GONE, can_unregister_controllers, retire_controller, unregister_broker,
+    IF_NODE_GONE, can_unregister_controllers, retire_controller, unregister_broker,
 };
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::features::{self, KRAFT_VERSION};
@@ -15,8 +15,8 @@ pub(crate) const RULE: Rule = Rule {
               are not checked if they are decommissioned, or below metadata.version 3.7-IV0.",
     advice: "Upgrade the node before you start it. If it will not come back, unregister it; a controller needs \
              metadata.version 4.4-IV2 for that.",
-    kafka: "ClusterControlManager.registerBroker, FeatureControlManager.replay",
-    messages: &["Unable to register because the broker does not support"],
+    kafka_references: "ClusterControlManager.registerBroker, FeatureControlManager.replay",
+    server_log_messages: &["Unable to register because the broker does not support"],
     check: Check::State(check),
 };
 
@@ -24,9 +24,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let nodes = context.features();
     if let (Some(release), Some((level, record))) =
         (context.overrides.release, context.image().features().metadata_version())
-        && let Some(needed) = levels::first_release(level).filter(|needed| *needed > release)
+        && let Some(needed) = levels::first_production_release(level).filter(|needed| *needed > release)
     {
-        violations.set_headline(format!("Kafka {release} does not start on metadata.version {}", LevelText(level)));
+        violations
+            .set_single_summary(format!("Kafka {release} does not start on metadata.version {}", LevelText(level)));
         violations.add(Id::Feature(METADATA_VERSION.into()), record, format!("raised {}", context.format_time(record)));
         violations.set_severity(Severity::Error);
         return violations.add_fix(format!("start the nodes with Kafka {needed} or later"));
@@ -37,7 +38,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let controllers = controllers.map(|m| (Id::Controller(m.id), m));
     for (id, member) in brokers.chain(controllers) {
         // kraft.version is decided by the voters, not by registrations.
-        let finalized = nodes.finalized().filter(|(name, _)| *name != KRAFT_VERSION);
+        let finalized = nodes.finalized_levels().filter(|(name, _)| *name != KRAFT_VERSION);
         let mismatches: Vec<_> = finalized.filter_map(|(name, level)| describe_mismatch(member, name, level)).collect();
         if !mismatches.is_empty() {
             violations.add(id, member.registration, mismatches.join(", "));
@@ -46,7 +47,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     violations.add_fix("upgrade the node before you start it");
     let unregister_controller =
         |id: &Id| retire_controller(context, id).filter(|_| can_unregister_controllers(context));
-    violations.fix_each(IF_GONE, |id| unregister_broker(id).or_else(|| unregister_controller(id)));
+    violations.add_fix_per_object(IF_NODE_GONE, |id| unregister_broker(id).or_else(|| unregister_controller(id)));
 }
 
 /// Describes the mismatch if the node does not support `level`.
@@ -56,7 +57,7 @@ fn describe_mismatch(member: &RegisteredNode, name: &str, level: i16) -> Option<
         return None;
     }
     // A registration that omits a feature of its release was not written by Kafka and proves nothing.
-    let release = levels::first_release(member.range(METADATA_VERSION).1);
+    let release = levels::first_production_release(member.range(METADATA_VERSION).1);
     let knows = release.and_then(|release| features::supported_range(name, release));
     if !member.ranges.contains_key(name) && knows.is_some() {
         return None;

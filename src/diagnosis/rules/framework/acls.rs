@@ -18,11 +18,11 @@ pub(crate) struct Acl<'a> {
     /// The AccessControlEntryRecord.
     pub record: RecordRef,
     /// The kind of resource.
-    pub resource: AclResourceType,
+    pub resource_type: AclResourceType,
     /// The resource name or prefix.
-    pub name: Text<'a>,
+    pub resource_name: Text<'a>,
     /// How the name is matched.
-    pub pattern: AclPatternType,
+    pub pattern_type: AclPatternType,
     /// For example `User:alice`.
     pub principal: Text<'a>,
     /// The client address, or `*` for any host.
@@ -32,8 +32,8 @@ pub(crate) struct Acl<'a> {
 }
 
 /// The wildcard for resource names, users and hosts.
-const ANY: &[u8] = b"*";
-const EVERYONE: &[u8] = b"User:*";
+const WILDCARD: &[u8] = b"*";
+const WILDCARD_PRINCIPAL: &[u8] = b"User:*";
 
 impl Acl<'_> {
     /// Describes the ACL: "allows User:alice READ on topic orders".
@@ -50,11 +50,11 @@ impl Acl<'_> {
     /// Describes the principal and host: "User:alice", "everyone from 10.0.0.1".
     fn describe_principal(&self) -> String {
         let who = match self.principal.bytes() {
-            EVERYONE => "everyone".into(),
+            WILDCARD_PRINCIPAL => "everyone".into(),
             _ => self.principal.to_str(),
         };
         match self.host.bytes() {
-            ANY => who.into_owned(),
+            WILDCARD => who.into_owned(),
             _ => format!("{who} from {}", self.host),
         }
     }
@@ -62,49 +62,49 @@ impl Acl<'_> {
     /// Whether its principal and host cover those of `other`.
     #[cfg(feature = "cli")]
     fn covers_principal_and_host(&self, other: &Self) -> bool {
-        (self.principal == other.principal || self.principal.bytes() == EVERYONE)
-            && (self.host == other.host || self.host.bytes() == ANY)
+        (self.principal == other.principal || self.principal.bytes() == WILDCARD_PRINCIPAL)
+            && (self.host == other.host || self.host.bytes() == WILDCARD)
     }
 
     /// Whether it applies to a resource.
     pub(crate) fn applies_to(&self, resource: AclResourceType, name: &str) -> bool {
         let name = name.as_bytes();
-        self.resource == resource
-            && match self.pattern {
-                AclPatternType::PREFIXED => name.starts_with(self.name.bytes()),
-                _ => self.is_wildcard_resource() || self.name.bytes() == name,
+        self.resource_type == resource
+            && match self.pattern_type {
+                AclPatternType::PREFIXED => name.starts_with(self.resource_name.bytes()),
+                _ => self.is_wildcard_resource() || self.resource_name.bytes() == name,
             }
     }
 
     /// Describes the resource pattern: "topic orders", "every topic", "topics that begin with pay".
     pub(crate) fn describe_resource(&self) -> String {
-        let kind = self.resource.readable().to_string();
+        let kind = self.resource_type.readable().to_string();
         let kind = kind.to_lowercase().replace('_', " ");
-        if self.resource == AclResourceType::CLUSTER {
+        if self.resource_type == AclResourceType::CLUSTER {
             return "the cluster".to_owned();
         }
-        match (self.pattern, self.name.bytes()) {
-            (AclPatternType::LITERAL, ANY) => format!("every {kind}"),
-            (AclPatternType::PREFIXED, _) => format!("{kind}s that begin with {}", self.name),
-            _ => format!("{kind} {}", self.name),
+        match (self.pattern_type, self.resource_name.bytes()) {
+            (AclPatternType::LITERAL, WILDCARD) => format!("every {kind}"),
+            (AclPatternType::PREFIXED, _) => format!("{kind}s that begin with {}", self.resource_name),
+            _ => format!("{kind} {}", self.resource_name),
         }
     }
 
     /// Whether it applies to every resource of its type.
     pub(crate) fn is_wildcard_resource(&self) -> bool {
-        self.pattern == AclPatternType::LITERAL && self.name.bytes() == ANY
+        self.pattern_type == AclPatternType::LITERAL && self.resource_name.bytes() == WILDCARD
     }
 
     /// Whether it applies to every user on every host, and to the cluster or to every resource of its type.
-    pub(crate) fn is_unrestricted(&self) -> bool {
-        let is_everywhere = self.is_wildcard_resource() || self.resource == AclResourceType::CLUSTER;
-        is_everywhere && self.principal.bytes() == EVERYONE && self.host.bytes() == ANY
+    pub(crate) fn is_fully_wildcard(&self) -> bool {
+        let is_everywhere = self.is_wildcard_resource() || self.resource_type == AclResourceType::CLUSTER;
+        is_everywhere && self.principal.bytes() == WILDCARD_PRINCIPAL && self.host.bytes() == WILDCARD
     }
 
     /// Sort key of the resource pattern. A prefix sorts before the names it covers.
     fn resource_key(&self) -> (i8, Text<'_>, std::cmp::Reverse<i8>) {
-        let pattern = std::cmp::Reverse(self.pattern.0);
-        (self.resource.0, self.name, pattern)
+        let pattern = std::cmp::Reverse(self.pattern_type.0);
+        (self.resource_type.0, self.resource_name, pattern)
     }
 
     fn entry_key(&self) -> (Text<'_>, Text<'_>, i8, i8) {
@@ -141,9 +141,9 @@ impl<'a> Acls<'a> {
             MetadataRecord::AccessControlEntry(acl) => Some(Acl {
                 id,
                 record,
-                resource: AclResourceType(acl.resource_type),
-                name: acl.resource_name,
-                pattern: AclPatternType(acl.pattern_type),
+                resource_type: AclResourceType(acl.resource_type),
+                resource_name: acl.resource_name,
+                pattern_type: AclPatternType(acl.pattern_type),
                 principal: acl.principal,
                 host: acl.host,
                 operation: Operation(acl.operation),
@@ -182,7 +182,7 @@ impl<'a> Acls<'a> {
             .filter(|acl| !denied.iter().any(|deny| deny.covers_principal_and_host(acl)))
             .map(|acl| {
                 let overlaps = |deny: &&&Acl<'a>| {
-                    let is_any = |text: Text<'_>| [EVERYONE, ANY].contains(&text.bytes());
+                    let is_any = |text: Text<'_>| [WILDCARD_PRINCIPAL, WILDCARD].contains(&text.bytes());
                     (deny.principal == acl.principal || is_any(deny.principal) || is_any(acl.principal))
                         && (deny.host == acl.host || is_any(deny.host) || is_any(acl.host))
                 };
@@ -214,14 +214,15 @@ impl<'a> Acls<'a> {
         for group in self.0.chunk_by(|a, b| a.resource_key() == b.resource_key()) {
             let first = &group[0];
             while prefixes.last().is_some_and(|last| {
-                last.resource != first.resource || !first.name.bytes().starts_with(last.name.bytes())
+                last.resource_type != first.resource_type
+                    || !first.resource_name.bytes().starts_with(last.resource_name.bytes())
             }) {
                 prefixes.pop();
             }
-            if first.pattern == AclPatternType::PREFIXED && prefixes.len() < MAX_PREFIXES {
+            if first.pattern_type == AclPatternType::PREFIXED && prefixes.len() < MAX_PREFIXES {
                 prefixes.push(first);
             }
-            let all = (first.resource.0, AclPatternType::LITERAL.0, Text::new(ANY));
+            let all = (first.resource_type.0, AclPatternType::LITERAL.0, Text::new(WILDCARD));
             let mut patterns: Vec<ResourcePattern<'a>> = prefixes.iter().map(|acl| resource_pattern(acl)).collect();
             for more in [all, resource_pattern(first)] {
                 if !patterns.contains(&more) {
@@ -241,7 +242,7 @@ impl<'a> Acls<'a> {
 type ResourcePattern<'a> = (i8, i8, Text<'a>);
 
 fn resource_pattern<'a>(acl: &Acl<'a>) -> ResourcePattern<'a> {
-    (acl.resource.0, acl.pattern.0, acl.name)
+    (acl.resource_type.0, acl.pattern_type.0, acl.resource_name)
 }
 
 /// ACLs indexed by all their fields, with strings interned.
@@ -285,8 +286,8 @@ impl<'a, 'l> AclIndex<'a, 'l> {
                     let Some(&resource_pattern) = self.patterns.get(resource_pattern) else {
                         continue;
                     };
-                    for principal in own_or_wildcard(acl.principal, EVERYONE) {
-                        for host in own_or_wildcard(acl.host, ANY) {
+                    for principal in own_or_wildcard(acl.principal, WILDCARD_PRINCIPAL) {
+                        for host in own_or_wildcard(acl.host, WILDCARD) {
                             let key = (resource_pattern, principal, host, operation.0, permission.0);
                             let by = self.acls.get(&key).copied();
                             if let Some(by) = by.filter(|by| !by.is_equivalent(acl)) {

@@ -5,23 +5,23 @@ use foldhash::HashMap;
 /// Low ids, the only ones in most clusters, are indexed directly.
 #[derive(Debug)]
 pub(crate) struct BrokerMap<T> {
-    direct: Vec<Option<T>>,
-    others: HashMap<i32, T>,
+    low_ids: Vec<Option<T>>,
+    other_ids: HashMap<i32, T>,
 }
 
 impl<T> Default for BrokerMap<T> {
     fn default() -> Self {
         const DIRECT_IDS: usize = 1024;
-        Self { direct: std::iter::repeat_with(|| None).take(DIRECT_IDS).collect(), others: HashMap::default() }
+        Self { low_ids: std::iter::repeat_with(|| None).take(DIRECT_IDS).collect(), other_ids: HashMap::default() }
     }
 }
 
 impl<T> BrokerMap<T> {
     #[inline]
     pub(crate) fn get(&self, id: i32) -> Option<&T> {
-        match usize::try_from(id).ok().and_then(|index| self.direct.get(index)) {
+        match usize::try_from(id).ok().and_then(|index| self.low_ids.get(index)) {
             Some(slot) => slot.as_ref(),
-            None => self.others.get(&id),
+            None => self.other_ids.get(&id),
         }
     }
 
@@ -31,15 +31,15 @@ impl<T> BrokerMap<T> {
     where
         T: Default,
     {
-        match usize::try_from(id).ok().and_then(|index| self.direct.get_mut(index)) {
+        match usize::try_from(id).ok().and_then(|index| self.low_ids.get_mut(index)) {
             Some(slot) => slot.get_or_insert_default(),
-            None => self.others.entry(id).or_default(),
+            None => self.other_ids.entry(id).or_default(),
         }
     }
 
     /// Iterates in unspecified order.
     pub(crate) fn into_iter(self) -> impl Iterator<Item = (i32, T)> {
-        let direct = (0..).zip(self.direct).filter_map(|(id, slot)| Some((id, slot?)));
-        direct.chain(self.others)
+        let direct = (0..).zip(self.low_ids).filter_map(|(id, slot)| Some((id, slot?)));
+        direct.chain(self.other_ids)
     }
 }

@@ -10,14 +10,14 @@ use std::collections::{BTreeSet, HashMap};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DirectoryStatus {
     /// Registered by the broker, or impossible to check: MIGRATING and UNASSIGNED name no directory.
-    Known,
+    Online,
 
     /// LOST: it was in a directory that failed.
     Lost,
     /// Not among the broker's current directories.
     Removed,
     /// Belongs to another broker.
-    Foreign,
+    OnOtherBroker,
 }
 
 #[derive(Debug, Default)]
@@ -34,12 +34,12 @@ struct BrokerInfo {
 #[derive(Debug)]
 pub struct BrokerIndex {
     by_id: BrokerMap<BrokerInfo>,
-    owners: foldhash::HashMap<Uuid, i32>,
+    directory_owners: foldhash::HashMap<Uuid, i32>,
 }
 
 impl BrokerIndex {
     pub(crate) fn from_image(image: &Image) -> Self {
-        let mut all = Self { by_id: BrokerMap::default(), owners: HashMap::default() };
+        let mut all = Self { by_id: BrokerMap::default(), directory_owners: HashMap::default() };
         let mut addresses: HashMap<(String, u16), i32> = HashMap::new();
         let mut sharing_address = BTreeSet::new();
         for broker in image.cluster().brokers().values() {
@@ -55,14 +55,14 @@ impl BrokerIndex {
             let mut features = registration.iter().flat_map(|record| record.features.iter());
             let level = features.find(|f| f.name.bytes() == METADATA_VERSION.as_bytes());
             let directories: Vec<Uuid> = view.map_or_else(Vec::new, |view| view.log_dirs.iter().collect());
-            all.owners.extend(directories.iter().map(|id| (*id, broker.id)));
+            all.directory_owners.extend(directories.iter().map(|id| (*id, broker.id)));
             let state = broker.state();
             let level = level.map_or(0, |f| f.max_supported_version);
             *all.by_id.entry(broker.id) =
                 BrokerInfo { state, directories, max_metadata_version: level, shares_address: false };
         }
         // Lookups are faster in a table that is mostly empty.
-        all.owners.reserve(all.owners.len());
+        all.directory_owners.reserve(all.directory_owners.len());
         for id in sharing_address {
             all.by_id.entry(id).shares_address = true;
         }
@@ -114,16 +114,16 @@ impl BrokerIndex {
     fn directory_status(&self, broker: i32, id: Uuid) -> DirectoryStatus {
         match id {
             _ if !id.is_reserved() => {}
-            Uuid::ZERO | Uuid::UNASSIGNED => return DirectoryStatus::Known,
+            Uuid::ZERO | Uuid::UNASSIGNED => return DirectoryStatus::Online,
             Uuid::LOST => return DirectoryStatus::Lost,
             _ => {}
         }
         let own = || self.by_id.get(broker).map_or(&[][..], |info| &info.directories);
-        match self.owners.get(&id) {
-            Some(owner) if *owner == broker || own().contains(&id) => DirectoryStatus::Known,
+        match self.directory_owners.get(&id) {
+            Some(owner) if *owner == broker || own().contains(&id) => DirectoryStatus::Online,
             // Kafka: if a broker registers no directories, any directory counts as online.
-            _ if own().is_empty() => DirectoryStatus::Known,
-            Some(_) => DirectoryStatus::Foreign,
+            _ if own().is_empty() => DirectoryStatus::Online,
+            Some(_) => DirectoryStatus::OnOtherBroker,
             None => DirectoryStatus::Removed,
         }
     }

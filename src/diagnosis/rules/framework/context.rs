@@ -29,7 +29,7 @@ pub struct Context<'a> {
     /// The release and the static voters, if the operator gave them.
     pub overrides: &'a Overrides,
     /// The node's `server.properties`, if it was found or given.
-    pub properties: Option<&'a ServerProperties>,
+    pub server_properties: Option<&'a ServerProperties>,
     /// The time that was given, or else when the last record was appended or the last broker stopped.
     pub now: Timestamp,
     /// The values in force.
@@ -49,11 +49,11 @@ pub struct Context<'a> {
     /// Partition counts per broker. Empty during the partition pass.
     pub placements: Placements<'a>,
     /// Partitions affected by brokers that are down. Empty during the partition pass.
-    pub down_impact: PartitionImpact,
+    pub down_broker_impact: PartitionImpact,
     /// Partitions affected by brokers that share an address. Empty during the partition pass.
     pub shared_address_impact: PartitionImpact,
     /// Offline partitions that are not simply waiting for a broker to start. Empty during the partition pass.
-    pub offline: Vec<(&'a Arc<Topic>, &'a Partition)>,
+    pub unexplained_offline: Vec<(&'a Arc<Topic>, &'a Partition)>,
     /// Current and past decommissions of controllers. Empty during the partition pass.
     pub decommissions: DecommissionHistory,
     /// The static configs that brokers report, beside their dynamic ones.
@@ -77,7 +77,7 @@ impl<'a> Context<'a> {
         Self {
             state,
             overrides,
-            properties,
+            server_properties: properties,
             now,
             configs,
             min_isr: MinIsr::from_configs(configs),
@@ -87,9 +87,9 @@ impl<'a> Context<'a> {
             brokers: BrokerIndex::from_image(state.image()),
             elr_enabled: state.image().features().level(ELR_VERSION) > 0,
             placements: Placements::default(),
-            down_impact: PartitionImpact::default(),
+            down_broker_impact: PartitionImpact::default(),
             shared_address_impact: PartitionImpact::default(),
-            offline: Vec::new(),
+            unexplained_offline: Vec::new(),
             decommissions: DecommissionHistory::default(),
             static_configs: BrokerConfigs::new(state.image(), &[]),
             acls: Acls::default(),
@@ -125,27 +125,27 @@ impl<'a> Context<'a> {
     }
 
     /// A broker's value for a key, trimmed and safe to display, with the record that set it.
-    pub(crate) fn broker_value(&self, broker: i32, key: &str) -> Option<(Option<String>, Option<RecordRef>)> {
+    pub(crate) fn broker_config_value(&self, broker: i32, key: &str) -> Option<(Option<String>, Option<RecordRef>)> {
         let setting = self.configs.broker_settings(broker, key).into_iter().next()?;
-        let is_hidden = |value: &str| self.is_damaged(setting.record) || is_secret_static_config(&setting.key, value);
+        let is_hidden = |value: &str| self.has_bad_crc(setting.record) || is_secret_static_config(&setting.key, value);
         let value = setting.value.as_deref().map(|value| if is_hidden(value) { REDACTED } else { value.trim() });
         Some((value.map(str::to_owned), setting.record))
     }
 
     /// The value of a dynamic config, or a placeholder if it may be a secret.
     pub(crate) fn redact<'v>(&self, kind: ConfigResourceType, key: &str, value: &'v str, record: RecordRef) -> &'v str {
-        if self.is_damaged(Some(record)) || is_secret_config(kind, key, value) { REDACTED } else { value }
+        if self.has_bad_crc(Some(record)) || is_secret_config(kind, key, value) { REDACTED } else { value }
     }
 
     /// A record without a valid CRC could hold another key's secret.
-    fn is_damaged(&self, record: Option<RecordRef>) -> bool {
+    fn has_bad_crc(&self, record: Option<RecordRef>) -> bool {
         record.is_some_and(|record| !self.image().records().has_valid_crc(record))
     }
 
     /// Describes when a decommission began: "decommissioned at 2026-01-01 00:00:00 UTC by 3001, the leader of epoch 2".
-    pub(crate) fn describe(&self, decommission: &Decommission) -> String {
-        let text = format!("decommissioned {}", self.format_time(decommission.since));
-        let Some(origin) = self.log().origin(decommission.since).filter(|origin| !origin.in_snapshot) else {
+    pub(crate) fn describe_decommission(&self, decommission: &Decommission) -> String {
+        let text = format!("decommissioned {}", self.format_time(decommission.first_record));
+        let Some(origin) = self.log().origin(decommission.first_record).filter(|origin| !origin.in_snapshot) else {
             return text;
         };
         match self.image().quorum().leader_of(origin.epoch) {
@@ -165,7 +165,7 @@ impl<'a> Context<'a> {
     }
 
     /// The finalized metadata.version; 0 if there is none.
-    pub(crate) fn level(&self) -> i16 {
+    pub(crate) fn metadata_version(&self) -> i16 {
         self.image().features().metadata_version().map_or(0, |(level, _)| level)
     }
 
@@ -180,7 +180,7 @@ impl<'a> Context<'a> {
         Command::local(["kraftlens", "history", &path, &object.notation(object.topic_name(self.image()))])
     }
 
-    /// Whether any broker is fenced. If so, the rule that reports it also counts the partitions in [`Self::down_impact`].
+    /// Whether any broker is fenced. If so, the rule that reports it also counts the partitions in [`Self::down_broker_impact`].
     pub(crate) fn has_fenced_broker(&self) -> bool {
         self.image().cluster().brokers().values().any(|broker| broker.fenced)
     }
@@ -196,7 +196,7 @@ impl<'a> Context<'a> {
 
     /// The node's quorum-state, unless an earlier state was requested: the file describes only the end of the log.
     pub(crate) fn quorum_state(&self) -> Option<&'a QuorumState> {
-        let is_at_end = !self.overrides.is_past_state && !self.log().has_later_records();
+        let is_at_end = !self.overrides.is_past_state && !self.log().has_records_past_until();
         self.log().side_files().quorum_state.as_ref().filter(|_| is_at_end)
     }
 
@@ -218,7 +218,10 @@ impl<'a> Context<'a> {
     pub(crate) fn was_unfenced_after(&self, broker: i32, record: RecordRef) -> bool {
         let recently_unfenced = self.recently_unfenced.get_or_init(|| {
             let brokers = self.registered_brokers();
-            brokers.filter(|b| !b.fenced && self.is_recent(b.fenced_by)).map(|b| (b.id, b.fenced_by)).collect()
+            brokers
+                .filter(|b| !b.fenced && self.is_recent(b.fencing_record))
+                .map(|b| (b.id, b.fencing_record))
+                .collect()
         });
         let offset = |record| self.log().origin(record).map(|origin| origin.offset);
         recently_unfenced.get(&broker).is_some_and(|up| offset(*up) > offset(record))

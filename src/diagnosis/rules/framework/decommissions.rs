@@ -9,13 +9,13 @@ use std::collections::{BTreeMap, VecDeque};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Decommission {
     /// The first registration with the decommission entry.
-    pub since: RecordRef,
+    pub first_record: RecordRef,
     /// The metadata.version finalized at that time, if any.
-    pub level: Option<i16>,
+    pub metadata_version: Option<i16>,
     /// The last consecutive registration with the entry.
-    pub last: RecordRef,
+    pub last_record: RecordRef,
     /// The record that ended the period: a registration without the entry, or an unregistration.
-    pub end: Option<RecordRef>,
+    pub end_record: Option<RecordRef>,
 }
 
 /// How many of the most recent periods are kept per controller.
@@ -24,7 +24,7 @@ const MAX_PERIODS: usize = 16;
 /// The decommission periods of each controller, in log order.
 #[derive(Clone, Debug, Default)]
 pub struct DecommissionHistory {
-    level: Option<i16>,
+    metadata_version: Option<i16>,
     by_controller: BTreeMap<i32, VecDeque<Decommission>>,
 }
 
@@ -32,7 +32,7 @@ impl DecommissionHistory {
     pub(crate) fn on_change(&mut self, record: RecordRef, change: &Change) {
         match change {
             Change::Feature { name, after, .. } if **name == *METADATA_VERSION => {
-                self.level = after.map(|(level, _)| level);
+                self.metadata_version = after.map(|(level, _)| level);
             }
             Change::Controller { id, after, .. } => {
                 let is_decommissioned = after.as_ref().is_some_and(|c| c.decommission.is_some());
@@ -44,16 +44,21 @@ impl DecommissionHistory {
 
     fn on_registration(&mut self, id: i32, record: RecordRef, is_decommissioned: bool) {
         let existing = self.by_controller.get_mut(&id);
-        let open = existing.and_then(|periods| periods.back_mut().filter(|last| last.end.is_none()));
+        let open = existing.and_then(|periods| periods.back_mut().filter(|last| last.end_record.is_none()));
         match (open, is_decommissioned) {
-            (Some(open), true) => open.last = record,
-            (Some(open), false) => open.end = Some(record),
+            (Some(open), true) => open.last_record = record,
+            (Some(open), false) => open.end_record = Some(record),
             (None, true) => {
                 let periods = self.by_controller.entry(id).or_default();
                 if periods.len() == MAX_PERIODS {
                     periods.pop_front();
                 }
-                periods.push_back(Decommission { since: record, level: self.level, last: record, end: None });
+                periods.push_back(Decommission {
+                    first_record: record,
+                    metadata_version: self.metadata_version,
+                    last_record: record,
+                    end_record: None,
+                });
             }
             (None, false) => {}
         }
@@ -67,6 +72,6 @@ impl DecommissionHistory {
 
     /// The periods that have not ended.
     pub(crate) fn current(&self) -> impl Iterator<Item = (i32, &Decommission)> {
-        self.iter().filter(|(_, period)| period.end.is_none())
+        self.iter().filter(|(_, period)| period.end_record.is_none())
     }
 }

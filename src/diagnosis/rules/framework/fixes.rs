@@ -1,14 +1,14 @@
-//! Actions with their commands, for the fixes that several rules share. Each fits [`Violations::fix_each`].
+//! Actions with their commands, for the fixes that several rules share. Each fits [`Violations::add_fix_per_object`].
 
 use super::{Context, Violations};
 use crate::base::ids::NodeId;
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::levels::CONTROLLERS_UNREGISTER;
+use crate::kafka::levels::CONTROLLER_UNREGISTRATION;
 use crate::kafka::tools::{AdminCommand, ConfigChange};
 use crate::model::Id;
 
 /// The condition for removing a node.
-pub(crate) const IF_GONE: &str = "if it never comes back";
+pub(crate) const IF_NODE_GONE: &str = "if it never comes back";
 
 /// The action for offline partitions whose only complete replica is in a missing log directory.
 pub(crate) const RESTORE_DISK: &str = "restore the disk and restart the broker: no other replica is known to be complete. \
@@ -32,18 +32,18 @@ pub(crate) fn retire_controller(context: &Context<'_>, object: &Id) -> Option<(S
 }
 
 pub(crate) fn can_unregister_controllers(context: &Context<'_>) -> bool {
-    context.level() >= CONTROLLERS_UNREGISTER
+    context.metadata_version() >= CONTROLLER_UNREGISTRATION
 }
 
 /// Adds the fixes that take the voters among the objects out of the quorum.
-pub(crate) fn remove_voters(context: &Context<'_>, violations: &mut Violations<'_>, when: &'static str) {
+pub(crate) fn add_remove_voter_fixes(context: &Context<'_>, violations: &mut Violations<'_>, when: &'static str) {
     let Some(set) = context.image().quorum().voters() else {
         return violations.add_fix_when(when, "take it out of controller.quorum.voters on every node");
     };
-    violations.fix_each(when, |object| {
+    violations.add_fix_per_object(when, |object| {
         let (Id::Voter(id) | Id::Controller(id)) = object else { return None };
         let voter = set.voters.iter().find(|voter| voter.id.0 == *id)?;
-        Some((format!("remove voter {id}"), AdminCommand::RemoveController(voter.id, voter.directory)))
+        Some((format!("remove voter {id}"), AdminCommand::RemoveController(voter.id, voter.directory_id)))
     });
 }
 

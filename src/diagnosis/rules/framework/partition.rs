@@ -22,7 +22,7 @@ pub struct PartitionContext<'a> {
     /// The leader's effective min.insync.replicas, and its source.
     pub min_isr: (i32, ConfigSource),
     /// A bit for each `DirectoryStatus` that one of its replicas is in.
-    directories: u8,
+    dir_status_bits: u8,
     missing_cause: OnceCell<MissingReplicaCause>,
 }
 
@@ -30,7 +30,7 @@ pub struct PartitionContext<'a> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum MissingReplicaCause {
     /// No replica is missing.
-    Nothing,
+    NoneMissing,
     /// Their brokers are down, which is reported as the cause.
     BrokerDown,
     /// Their brokers are unreachable because they registered another broker's address.
@@ -38,7 +38,7 @@ pub(crate) enum MissingReplicaCause {
     /// Their brokers have just started.
     CatchingUp,
     /// Their brokers are up.
-    Other,
+    Unexplained,
 }
 
 impl<'a> PartitionContext<'a> {
@@ -53,7 +53,15 @@ impl<'a> PartitionContext<'a> {
         let view = context.image().records().partition(partition);
         let directories = context.brokers.replica_dirs(&view).fold(0, |all, (_, status)| all | 1 << status as u8);
         let min_isr = context.min_isr.resolve(topic_min_isr, partition.leader().0);
-        Self { context, topic, state: partition, view, min_isr, directories, missing_cause: OnceCell::new() }
+        Self {
+            context,
+            topic,
+            state: partition,
+            view,
+            min_isr,
+            dir_status_bits: directories,
+            missing_cause: OnceCell::new(),
+        }
     }
 
     /// Its topic and number.
@@ -65,7 +73,7 @@ impl<'a> PartitionContext<'a> {
     #[inline]
     pub(crate) fn missing_cause(&self) -> MissingReplicaCause {
         if !self.state.is_offline() && !self.state.is_under_replicated() {
-            return MissingReplicaCause::Nothing;
+            return MissingReplicaCause::NoneMissing;
         }
         *self
             .missing_cause
@@ -73,8 +81,9 @@ impl<'a> PartitionContext<'a> {
     }
 
     fn offline_cause(&self) -> MissingReplicaCause {
-        let LeaderCandidates { ready, inactive, unclean, last_known } = self.candidates();
-        let is_stuck = ready.is_empty() && !self.will_elect_unclean(&unclean) && self.eligible_leader().is_none();
+        let LeaderCandidates { electable: ready, inactive_complete: inactive, unclean, last_known_leader: last_known } =
+            self.candidates();
+        let is_stuck = ready.is_empty() && !self.will_elect_unclean(&unclean) && self.unclean_leader_in_elr().is_none();
         let is_away = |id: i32| self.context.brokers.state(id) != BrokerState::Active;
         let waits = if inactive.is_empty() {
             // Kafka elects the last known leader when it returns.
@@ -82,7 +91,7 @@ impl<'a> PartitionContext<'a> {
         } else {
             inactive.into_iter().any(is_away)
         };
-        if is_stuck && waits { MissingReplicaCause::BrokerDown } else { MissingReplicaCause::Other }
+        if is_stuck && waits { MissingReplicaCause::BrokerDown } else { MissingReplicaCause::Unexplained }
     }
 
     fn lag_cause(&self) -> MissingReplicaCause {
@@ -94,7 +103,7 @@ impl<'a> PartitionContext<'a> {
             if brokers.shares_address(id) {
                 cause = MissingReplicaCause::SharedAddress;
             } else if !self.context.was_unfenced_after(id, self.topic.record()) {
-                return MissingReplicaCause::Other;
+                return MissingReplicaCause::Unexplained;
             } else if !self.out_of_sync().any(is_away) {
                 cause = MissingReplicaCause::CatchingUp;
             }
@@ -120,21 +129,22 @@ impl<'a> PartitionContext<'a> {
     }
 
     /// Whether the leader rejects producers with acks=all.
-    pub(crate) fn is_read_only(&self) -> bool {
+    pub(crate) fn rejects_acks_all(&self) -> bool {
         !self.state.is_offline() && self.isr_count() < self.required_isr()
     }
 
     /// How many in-sync replicas the leader requires.
     // Kafka: Partition.effectiveMinIsr, which since 3.7 caps the minimum at the replica count.
     pub(crate) fn required_isr(&self) -> i32 {
-        let clamps = self.context.brokers.max_metadata_version(self.state.leader().0) >= levels::CONTROLLERS_REGISTER;
+        let clamps =
+            self.context.brokers.max_metadata_version(self.state.leader().0) >= levels::CONTROLLER_REGISTRATION;
         let replica_count = i32::try_from(self.state.replica_count()).unwrap_or(i32::MAX);
         if clamps { self.min_isr.0.min(replica_count) } else { self.min_isr.0 }
     }
 
     /// Whether any replica is in such a directory.
     pub(crate) fn has_replica_in(&self, directory: DirectoryStatus) -> bool {
-        self.directories & 1 << directory as u8 != 0
+        self.dir_status_bits & 1 << directory as u8 != 0
     }
 
     /// The brokers whose replica is in such a directory.
@@ -161,8 +171,8 @@ impl<'a> PartitionContext<'a> {
     /// The replicas that could become leader.
     // Kafka: ReplicationControlManager's LeaderAcceptor also checks the directory.
     pub(crate) fn candidates(&self) -> LeaderCandidates {
-        use DirectoryStatus::{Foreign, Lost, Removed};
-        let gone = [Lost, Removed, Foreign].into_iter().filter(|status| self.has_replica_in(*status));
+        use DirectoryStatus::{Lost, OnOtherBroker, Removed};
+        let gone = [Lost, Removed, OnOtherBroker].into_iter().filter(|status| self.has_replica_in(*status));
         let without_disk: BTreeSet<i32> = gone.flat_map(|status| self.replicas_in(status)).collect();
         let active = |id| self.context.brokers.state(id) == BrokerState::Active && !without_disk.contains(&id);
         LeaderCandidates::new(&self.view, self.context.elr_enabled, active)
@@ -170,7 +180,7 @@ impl<'a> PartitionContext<'a> {
 
     /// The replica that an unclean election would choose, if it is in the ELR and so has all committed records. Kafka
     /// consults the ELR only when the ISR is empty.
-    pub(crate) fn eligible_leader(&self) -> Option<i32> {
+    pub(crate) fn unclean_leader_in_elr(&self) -> Option<i32> {
         let first = self.candidates().unclean.first().copied();
         first.filter(|id| self.context.elr_enabled && ReplicaSet::new(self.view.elr).contains(*id))
     }

@@ -22,13 +22,13 @@ pub struct Placement<'a> {
     /// Partitions that have it in the ISR.
     pub in_sync: u64,
     /// Partitions that it leads.
-    pub leads: u64,
+    pub leaderships: u64,
     /// Partitions that have it in the ELR or last known ELR.
-    pub eligible: u64,
+    pub in_elr: u64,
     /// Partitions whose reassignment adds or removes it.
-    pub moving: u64,
+    pub reassigning: u64,
     /// The first partition that references it.
-    pub first: Option<PartitionName<'a>>,
+    pub first_partition: Option<PartitionName<'a>>,
     /// Offline partitions that are waiting for it.
     pub offline: u64,
     /// The first of them.
@@ -36,9 +36,9 @@ pub struct Placement<'a> {
     /// Online partitions on which it is out of sync.
     pub out_of_sync: u64,
     /// Partitions that had an unclean election while it was down. It truncates them when it starts.
-    pub truncated: u64,
+    pub to_truncate: u64,
     /// The first of them.
-    pub first_truncated: Option<PartitionName<'a>>,
+    pub first_to_truncate: Option<PartitionName<'a>>,
 }
 
 impl<'a> Placement<'a> {
@@ -46,20 +46,20 @@ impl<'a> Placement<'a> {
     pub(crate) fn merge(&mut self, next: Placement<'a>) {
         self.replicas += next.replicas;
         self.in_sync += next.in_sync;
-        self.leads += next.leads;
-        self.eligible += next.eligible;
-        self.moving += next.moving;
+        self.leaderships += next.leaderships;
+        self.in_elr += next.in_elr;
+        self.reassigning += next.reassigning;
         self.offline += next.offline;
         self.out_of_sync += next.out_of_sync;
-        self.truncated += next.truncated;
-        self.first = self.first.or(next.first);
+        self.to_truncate += next.to_truncate;
+        self.first_partition = self.first_partition.or(next.first_partition);
         self.first_offline = self.first_offline.or(next.first_offline);
-        self.first_truncated = self.first_truncated.or(next.first_truncated);
+        self.first_to_truncate = self.first_to_truncate.or(next.first_to_truncate);
     }
 
     /// Whether a partition may need this broker as its leader, or for records that other replicas lack.
-    pub(crate) fn is_needed(&self) -> bool {
-        self.in_sync > 0 || self.leads > 0 || self.eligible > 0
+    pub(crate) fn is_in_isr_or_elr(&self) -> bool {
+        self.in_sync > 0 || self.leaderships > 0 || self.in_elr > 0
     }
 }
 
@@ -72,15 +72,15 @@ pub struct PartitionImpact {
     /// Partitions without a leader.
     pub offline: u64,
     /// Partitions that refuse producers with acks=all.
-    pub read_only: u64,
-    /// Online partitions with out-of-sync replicas, including `read_only`.
+    pub under_min_isr: u64,
+    /// Online partitions with out-of-sync replicas, including `under_min_isr`.
     pub out_of_sync: u64,
 }
 
 impl PartitionImpact {
     pub(crate) fn merge(&mut self, next: Self) {
         self.offline += next.offline;
-        self.read_only += next.read_only;
+        self.under_min_isr += next.under_min_isr;
         self.out_of_sync += next.out_of_sync;
     }
 }

@@ -19,9 +19,9 @@ pub struct Rule {
     /// What to do in general, in complete sentences. It may name a tool, but command lines belong in fixes.
     pub advice: &'static str,
     /// Where Kafka defines it: classes, KIPs, configs.
-    pub kafka: &'static str,
-    /// What Kafka logs because of it; see [`Code::messages`].
-    pub messages: &'static [&'static str],
+    pub kafka_references: &'static str,
+    /// What Kafka logs because of it; see [`Code::server_log_messages`].
+    pub server_log_messages: &'static [&'static str],
     /// The test itself.
     pub check: Check,
 }
@@ -60,7 +60,7 @@ pub(crate) type Category = (ConsequenceKind, fn(&PartitionContext<'_>) -> bool);
 /// A rule that needs the history as well as the final state. It must do little work per change, and its memory use must
 /// not grow with the log.
 pub trait Watcher {
-    /// Called when a record takes effect, except for new partitions and routine changes: see `EventFilter::Notable`.
+    /// Called when a record takes effect, except for new partitions and routine changes: see `EventFilter::SkipRoutineChanges`.
     fn change(&mut self, record: RecordRef, change: &Change);
 
     /// Called at the end of the replay.

@@ -47,16 +47,16 @@ pub struct Violations<'a> {
     code: RuleCode,
     advice: &'static str,
     image: &'a Image,
-    limit: usize,
+    max_listed: usize,
     baseline: Option<&'a AcceptedObjects>,
-    accepted: u64,
+    baselined: u64,
     affected: AffectedObjects,
     consequences: Vec<Consequence>,
     fixes: Vec<Fix>,
     severity: Severity,
     headline: Option<String>,
-    template: Summary,
-    kafka: Option<&'static str>,
+    summary_template: Summary,
+    kafka_behavior: Option<&'static str>,
     /// The first objects.
     first_ids: Vec<Id>,
 }
@@ -77,17 +77,17 @@ impl<'a> Violations<'a> {
             code,
             advice,
             image,
-            limit,
+            max_listed: limit,
             baseline,
-            accepted: 0,
+            baselined: 0,
             affected: AffectedObjects::default(),
             consequences: Vec::new(),
             fixes: Vec::new(),
 
             severity: code.severity,
             headline: None,
-            template,
-            kafka: None,
+            summary_template: template,
+            kafka_behavior: None,
             first_ids: Vec::new(),
         }
     }
@@ -120,11 +120,11 @@ impl<'a> Violations<'a> {
     }
 
     fn add_named(&mut self, describe: impl FnOnce() -> ((String, String), Option<RecordRef>, String)) -> bool {
-        let room = self.affected.objects.len() < self.limit;
+        let room = self.affected.objects.len() < self.max_listed;
         if room || self.baseline.is_some() || self.affected.count < Self::MAX_NAMED as u64 {
             let ((object, path), record, detail) = describe();
             if self.baseline.is_some_and(|baseline| baseline.objects.contains(&path)) {
-                self.accepted += 1;
+                self.baselined += 1;
                 return false;
             }
             if room {
@@ -141,7 +141,12 @@ impl<'a> Violations<'a> {
     }
 
     /// Adds something that is not a state object, by name and tree path.
-    pub(crate) fn add_other(&mut self, name_and_path: (String, String), record: Option<RecordRef>, detail: String) {
+    pub(crate) fn add_non_state_object(
+        &mut self,
+        name_and_path: (String, String),
+        record: Option<RecordRef>,
+        detail: String,
+    ) {
         self.add_named(|| (name_and_path, record, detail));
     }
 
@@ -150,11 +155,11 @@ impl<'a> Violations<'a> {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let mut node = "/files".to_owned();
         crate::base::text::path::push(&mut node, &name);
-        self.add_other((format!("file {name}"), node), record, detail);
+        self.add_non_state_object((format!("file {name}"), node), record, detail);
     }
 
     /// Counts objects whose details were not kept.
-    pub(crate) fn add_count(&mut self, count: u64) {
+    pub(crate) fn add_unlisted(&mut self, count: u64) {
         self.affected.count += count;
     }
 
@@ -165,28 +170,28 @@ impl<'a> Violations<'a> {
 
     fn add_to_consequence(&mut self, kind: ConsequenceKind, partitions: u64) {
         match self.consequences.iter_mut().find(|consequence| consequence.kind == kind) {
-            Some(consequence) => consequence.partitions += partitions,
+            Some(consequence) => consequence.partition_count += partitions,
             None => self.add_consequence(kind, partitions, None),
         }
     }
 
     /// Appends the objects of `next` and merges its labeled counts.
     pub(crate) fn merge(&mut self, next: Self) {
-        self.accepted += next.accepted;
+        self.baselined += next.baselined;
         self.affected.count += next.affected.count;
-        let room = self.limit - self.affected.objects.len();
+        let room = self.max_listed - self.affected.objects.len();
         self.affected.objects.extend(next.affected.objects.into_iter().take(room));
         let room = Self::MAX_NAMED - self.first_ids.len();
         self.first_ids.extend(next.first_ids.into_iter().take(room));
         for consequence in next.consequences {
-            self.add_to_consequence(consequence.kind, consequence.partitions);
+            self.add_to_consequence(consequence.kind, consequence.partition_count);
         }
     }
 
     /// Records a consequence: the number of affected partitions and the name of the first.
     pub(crate) fn add_consequence(&mut self, kind: ConsequenceKind, partitions: u64, first: Option<String>) {
         if partitions > 0 {
-            self.consequences.push(Consequence { kind, partitions, first });
+            self.consequences.push(Consequence { kind, partition_count: partitions, first_partition: first });
         }
     }
 
@@ -206,7 +211,7 @@ impl<'a> Violations<'a> {
     }
 
     /// Adds a fix for each of the first few objects for which `fix` returns an action and its command.
-    pub(crate) fn fix_each(
+    pub(crate) fn add_fix_per_object(
         &mut self,
         when: impl Into<Option<&'static str>>,
         fix: impl Fn(&Id) -> Option<(String, AdminCommand)>,
@@ -226,25 +231,25 @@ impl<'a> Violations<'a> {
     }
 
     /// Sets the summary to use instead of a count if exactly one object violates the rule.
-    pub(crate) fn set_headline(&mut self, summary: impl Into<String>) {
+    pub(crate) fn set_single_summary(&mut self, summary: impl Into<String>) {
         self.headline = Some(summary.into());
     }
 
-    /// Like `set_headline`, for a summary that makes the object's description redundant.
-    pub(crate) fn set_full_headline(&mut self, summary: String) {
-        self.set_headline(summary);
+    /// Like `set_single_summary`, for a summary that makes the object's description redundant.
+    pub(crate) fn set_sole_description(&mut self, summary: String) {
+        self.set_single_summary(summary);
         self.affected.is_in_summary = true;
     }
 
     /// Sets what Kafka does about it.
     pub(crate) fn set_kafka_behavior(&mut self, behavior: &'static str) {
-        self.kafka = Some(behavior);
+        self.kafka_behavior = Some(behavior);
     }
 
     /// Records what brokers that are down or unreachable do to partitions that still have a leader.
     pub(crate) fn add_replica_shortage(&mut self, impact: PartitionImpact) {
-        self.add_consequence(ConsequenceKind::TooFewInSync, impact.read_only, None);
-        self.add_consequence(ConsequenceKind::OutOfSync, impact.out_of_sync, None);
+        self.add_consequence(ConsequenceKind::UnderMinIsr, impact.under_min_isr, None);
+        self.add_consequence(ConsequenceKind::UnderReplicated, impact.out_of_sync, None);
     }
 
     /// The first few objects.
@@ -253,9 +258,9 @@ impl<'a> Violations<'a> {
     }
 
     /// Adds a fix for the partitions that were counted under `kind`, and the general advice for any others.
-    pub(crate) fn fix_consequence(&mut self, kind: ConsequenceKind, action: &str) {
+    pub(crate) fn add_consequence_fix(&mut self, kind: ConsequenceKind, action: &str) {
         let Some(part) = self.consequences.iter().find(|consequence| consequence.kind == kind) else { return };
-        if part.partitions >= self.affected.count {
+        if part.partition_count >= self.affected.count {
             return self.add_fix(Fix::new(action));
         }
         self.add_fix(Fix::new(action).when(kind.label()));
@@ -264,23 +269,23 @@ impl<'a> Violations<'a> {
 
     /// Overrides the rule's summary.
     pub(crate) fn set_summary(&mut self, template: Summary) {
-        self.template = template;
+        self.summary_template = template;
     }
 
     /// How many the baseline accepted.
-    pub(crate) fn accepted_count(&self) -> u64 {
-        self.accepted + if self.is_accepted() { self.affected.count } else { 0 }
+    pub(crate) fn baselined_count(&self) -> u64 {
+        self.baselined + if self.is_within_baseline() { self.affected.count } else { 0 }
     }
 
     /// Whether the count is within the limit of a baseline that could not list every object.
-    fn is_accepted(&self) -> bool {
+    fn is_within_baseline(&self) -> bool {
         let up_to = self.baseline.and_then(|baseline| baseline.up_to);
-        up_to.is_some_and(|up_to| self.affected.count + self.accepted <= up_to)
+        up_to.is_some_and(|up_to| self.affected.count + self.baselined <= up_to)
     }
 
     /// Builds the problem. Returns `None` if there are no violations or the baseline accepts them.
     pub(crate) fn into_problem(mut self) -> Option<Problem> {
-        if self.affected.count == 0 || self.is_accepted() {
+        if self.affected.count == 0 || self.is_within_baseline() {
             return None;
         }
         self.affected.is_in_summary &= self.affected.count == 1;
@@ -291,16 +296,16 @@ impl<'a> Violations<'a> {
         let location = self.affected.objects.first().map(|first| first.location.clone()).unwrap_or_default();
         let mut problem =
             Problem::new(Code::Rule(self.code), location, summary).severity(self.severity).affected(self.affected);
-        problem.kafka = self.kafka.map(str::to_owned);
+        problem.kafka_behavior = self.kafka_behavior.map(str::to_owned);
         Some(Problem { consequences: self.consequences, fixes: self.fixes, ..problem })
     }
 
     /// `orders-0 has no leader`, `brokers 1 and 2 are down`, `17 of 19 partitions have no leader`.
     fn summary(&self) -> String {
         let (count, is_one) = (Thousands(self.affected.count), self.affected.count == 1);
-        let (Summary::Counted([one, many]) | Summary::Named(_, [one, many])) = self.template;
+        let (Summary::Counted([one, many]) | Summary::Named(_, [one, many])) = self.summary_template;
         let (phrase, s) = if is_one { (one, "") } else { (many, "s") };
-        let Summary::Named(noun, _) = self.template else { return format!("{count} {phrase}") };
+        let Summary::Named(noun, _) = self.summary_template else { return format!("{count} {phrase}") };
         // Brokers and controllers are only named if they are not mixed.
         let kind =
             self.first_ids.first().map(Id::kind).filter(|kind| self.first_ids.iter().all(|id| id.kind() == *kind));

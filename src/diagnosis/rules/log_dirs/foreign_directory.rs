@@ -11,13 +11,13 @@ pub(crate) const RULE: Rule = Rule {
               nodes.",
     advice: "Give each log directory to one node only. Move the disk back to its node, or format it again so that it \
              gets a new id.",
-    kafka: "ClusterControlManager.registerBroker, DirectoryId, KIP-858",
-    messages: &[],
+    kafka_references: "ClusterControlManager.registerBroker, DirectoryId, KIP-858",
+    server_log_messages: &[],
     check: Check::Partitions {
-        is_violated: |partition| partition.has_replica_in(DirectoryStatus::Foreign),
+        is_violated: |partition| partition.has_replica_in(DirectoryStatus::OnOtherBroker),
         describe: |partition| {
-            let on = partition.context.brokers.describe_ids(partition.replicas_in(DirectoryStatus::Foreign));
-            (partition.state.last(), format!("on broker {on}, in another broker's directory"))
+            let on = partition.context.brokers.describe_ids(partition.replicas_in(DirectoryStatus::OnOtherBroker));
+            (partition.state.last_record(), format!("on broker {on}, in another broker's directory"))
         },
         categories: &[],
         fixes: None,

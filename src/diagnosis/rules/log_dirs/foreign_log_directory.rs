@@ -10,8 +10,8 @@ pub(crate) const RULE: Rule = Rule {
     meaning: "The disk is in the wrong machine, or node.id is wrong. As long as the other broker has this \
               directory.id, the controllers refuse the registration, and the broker does not come up.",
     advice: "Put the disk back into the machine of the broker that registered it, or correct node.id.",
-    kafka: "ClusterControlManager.registerBroker, KIP-858",
-    messages: &["is already registered with directory"],
+    kafka_references: "ClusterControlManager.registerBroker, KIP-858",
+    server_log_messages: &["is already registered with directory"],
     check: Check::State(check),
 };
 
@@ -24,7 +24,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         if image.broker(broker).is_some_and(|view| view.log_dirs.iter().any(|id| id == directory)) {
             let id = broker.id;
             violations.add(Id::Broker(id), broker.registration, format!("registered directory.id {directory}"));
-            violations.set_headline(format!("node {node} has a log directory of broker {id}, so it does not come up"));
+            violations
+                .set_single_summary(format!("node {node} has a log directory of broker {id}, so it does not come up"));
             violations.add_fix(format!("put the disk back into the machine of broker {id}, or set node.id={id} here"));
         }
     }

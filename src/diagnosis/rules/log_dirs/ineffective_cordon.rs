@@ -14,8 +14,8 @@ pub(crate) const RULE: Rule = Rule {
               keeps placing new replicas on the directory that somebody wants to empty.",
     advice: "Raise metadata.version to 4.3-IV0 or later, or move new replicas by hand until the directory is \
              taken out of log.dirs.",
-    kafka: "BrokerLifecycleManager, MetadataVersion.isCordonedLogDirsSupported, KIP-1066",
-    messages: &[],
+    kafka_references: "BrokerLifecycleManager, MetadataVersion.isCordonedLogDirsSupported, KIP-1066",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
@@ -23,7 +23,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let level = context.image().features().metadata_version();
     let Some((level, _)) = level.filter(|(level, _)| *level < CORDONED_DIRECTORIES) else { return };
     for broker in context.registered_brokers() {
-        if let Some((Some(value), record)) = context.broker_value(broker.id, KEY)
+        if let Some((Some(value), record)) = context.broker_config_value(broker.id, KEY)
             && !value.is_empty()
         {
             let detail = format!("{KEY}={value}, at metadata.version {}", LevelText(level));

@@ -12,15 +12,15 @@ pub(crate) const RULE: Rule = Rule {
               They stay offline until the directory is back or they are moved.",
     advice: "Repair or replace the disk and restart the broker: replicas whose directory is lost are copied again \
              from their leaders. Or move them to other brokers with kafka-reassign-partitions.sh.",
-    kafka: "DirectoryId.LOST, ReplicationControlManager.handleAssignReplicasToDirs, KIP-858",
-    messages: &[],
+    kafka_references: "DirectoryId.LOST, ReplicationControlManager.handleAssignReplicasToDirs, KIP-858",
+    server_log_messages: &[],
     check: Check::Partitions {
         is_violated: |partition| partition.has_replica_in(DirectoryStatus::Lost),
         describe: |partition| {
             let on = partition.context.brokers.describe_ids(partition.replicas_in(DirectoryStatus::Lost));
-            (partition.state.last(), format!("lost on broker {on}"))
+            (partition.state.last_record(), format!("lost on broker {on}"))
         },
         categories: &[(ConsequenceKind::Offline, |partition| partition.state.is_offline())],
-        fixes: Some(|_, violations| violations.fix_consequence(ConsequenceKind::Offline, RESTORE_DISK)),
+        fixes: Some(|_, violations| violations.add_consequence_fix(ConsequenceKind::Offline, RESTORE_DISK)),
     },
 };

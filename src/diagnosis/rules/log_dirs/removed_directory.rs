@@ -16,8 +16,8 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Compare log.dirs and the meta.properties of the broker's disks with its registration \
               (`kraftlens verify` does it), and bring the directory back, or let the broker report where the \
               replica is now.",
-    kafka: "DirectoryId.isOnline, BrokerRegistration.directoryIntersection, KIP-858",
-    messages: &[],
+    kafka_references: "DirectoryId.isOnline, BrokerRegistration.directoryIntersection, KIP-858",
+    server_log_messages: &[],
     check: Check::Partitions {
         is_violated: |partition| partition.has_replica_in(DirectoryStatus::Removed),
         describe: |partition| {
@@ -26,9 +26,9 @@ pub(crate) const RULE: Rule = Rule {
                 1 => format!("on broker {on}, which has no such directory"),
                 _ => format!("on brokers {on}, which have no such directories"),
             };
-            (partition.state.last(), detail)
+            (partition.state.last_record(), detail)
         },
         categories: &[(ConsequenceKind::Offline, |partition| partition.state.is_offline())],
-        fixes: Some(|_, violations| violations.fix_consequence(ConsequenceKind::Offline, RESTORE_DISK)),
+        fixes: Some(|_, violations| violations.add_consequence_fix(ConsequenceKind::Offline, RESTORE_DISK)),
     },
 };

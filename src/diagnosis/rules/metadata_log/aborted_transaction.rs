@@ -9,8 +9,8 @@ pub(crate) const RULE: Rule = Rule {
     meaning: "A metadata transaction groups records that must apply together. These were aborted, usually by a \
               controller failover, and have no effect.",
     advice: "Nothing: the new controller redoes what is needed. The objects in these transactions never existed.",
-    kafka: "OffsetControlManager, AbortTransactionRecord, KIP-868",
-    messages: &[],
+    kafka_references: "OffsetControlManager, AbortTransactionRecord, KIP-868",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
@@ -20,12 +20,12 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             continue;
         };
         let name = transaction.name.as_deref().unwrap_or("without a name");
-        let records = counted(transaction.records, "record", "records");
-        let mut detail = format!("{records}, begun {}", context.format_time(transaction.begin));
+        let records = counted(transaction.record_count, "record", "records");
+        let mut detail = format!("{records}, begun {}", context.format_time(transaction.begin_record));
         if let Some(reason) = reason {
             detail.push_str(&format!("; {reason}"));
         }
         let object = (format!("transaction {name}"), format!("/transactions/{n}"));
-        violations.add_other(object, Some(transaction.begin), detail);
+        violations.add_non_state_object(object, Some(transaction.begin_record), detail);
     }
 }

@@ -10,8 +10,8 @@ pub(crate) const RULE: Rule = Rule {
               churn: flapping brokers, automated topic creation and deletion, or configs that an operator writes in a \
               loop. Only logs of an hour or more are checked.",
     advice: "See what grows with `kraftlens growth`, and look at those records with `kraftlens records`.",
-    kafka: "QuorumController, KIP-876",
-    messages: &[],
+    kafka_references: "QuorumController, KIP-876",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
@@ -29,7 +29,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let Some(segment) = segment.filter(|_| activity.active_ms() >= MIN_DURATION_MS) else {
         return;
     };
-    let largest = activity.types.iter().max_by_key(|(_, tally)| tally.bytes);
+    let largest = activity.tallies_by_type.iter().max_by_key(|(_, tally)| tally.bytes);
     let largest = largest.map_or_else(String::new, |(kind, tally)| {
         let name = match kind {
             RecordType::Metadata(key) => context.log().schemas().metadata(*key).map(|s| s.name()),

@@ -13,8 +13,8 @@ pub(crate) const RULE: Rule = Rule {
               without its snapshots looks the same.",
     advice: "Check the node's server log for errors from SnapshotGenerator and SnapshotEmitter. `kraftlens verify` \
              shows whether the state can be read.",
-    kafka: "SnapshotGenerator, KIP-876",
-    messages: &[],
+    kafka_references: "SnapshotGenerator, KIP-876",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
@@ -29,7 +29,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let Some(segment) = log.segments().last().filter(|_| log.dir().is_some()) else {
         return;
     };
-    let limit = |key| context.broker_value(-1, key)?.0?.parse::<u64>().ok();
+    let limit = |key| context.broker_config_value(-1, key)?.0?.parse::<u64>().ok();
     let snapshots = context.activity().snapshots.iter();
     let since = snapshots.map(|s| s.end).max().unwrap_or(Offset(0));
     let after = log.batches().filter(|batch| {
@@ -63,7 +63,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let far_exceeds = |amount: u64, limit: u64| limit > 0 && amount > limit.saturating_mul(2);
     // A log that nobody writes to needs no snapshot, however much time it spans.
     let is_busy = batches >= longest_run_ms / MINUTE_MS;
-    let has_interval = context.level() >= LEVEL_3_4;
+    let has_interval = context.metadata_version() >= LEVEL_3_4;
     let is_late =
         has_interval && is_busy && limit(INTERVAL_KEY).is_some_and(|limit| far_exceeds(longest_run_ms, limit));
     if !is_late && !limit(BYTES_KEY).is_some_and(|limit| far_exceeds(bytes, limit)) {
@@ -75,6 +75,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     };
     let detail = format!("{since}, {:#} and {} of log since", ByteSize(bytes), HumanDuration(longest_run));
     let amount = if is_late { HumanDuration(longest_run).to_string() } else { format!("{:#} of log", ByteSize(bytes)) };
-    violations.set_headline(format!("no snapshot has been written for {amount}"));
+    violations.set_single_summary(format!("no snapshot has been written for {amount}"));
     violations.add_file(segment.path(), None, detail);
 }

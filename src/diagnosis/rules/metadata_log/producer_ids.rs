@@ -9,8 +9,8 @@ pub(crate) const RULE: Rule = Rule {
     meaning: "Brokers get consecutive blocks of 1000 producer ids. A step that is not a multiple of 1000 was not \
               written by Kafka.",
     advice: "Find out where the log was restored or written by hand.",
-    kafka: "ProducerIdControlManager, ProducerIdsBlock",
-    messages: &[],
+    kafka_references: "ProducerIdControlManager, ProducerIdsBlock",
+    server_log_messages: &[],
     check: Check::Log(|| Box::<ProducerIdWatcher>::default()),
 };
 
@@ -24,7 +24,7 @@ const MAX_JUMPS: usize = 1000;
 #[derive(Debug, Default)]
 struct ProducerIdWatcher {
     jumps: Vec<(RecordRef, i64, i64)>,
-    overflow: u64,
+    unlisted_jumps: u64,
 }
 
 impl Watcher for ProducerIdWatcher {
@@ -40,7 +40,7 @@ impl Watcher for ProducerIdWatcher {
         if self.jumps.len() < MAX_JUMPS {
             self.jumps.push((record, *before, *after));
         } else {
-            self.overflow += 1;
+            self.unlisted_jumps += 1;
         }
     }
 
@@ -49,6 +49,6 @@ impl Watcher for ProducerIdWatcher {
             let detail = format!("the next id jumped from {before} to {after}");
             violations.add(Id::ProducerIds, record, detail);
         }
-        violations.add_count(self.overflow);
+        violations.add_unlisted(self.unlisted_jumps);
     }
 }

@@ -9,8 +9,8 @@ pub(crate) const RULE: Rule = Rule {
               So the log was cut, or replaced by an older one. What came after the snapshot is lost.",
     advice: "Look for a newer copy of the log before the node starts: Kafka deletes the old segments then, and \
              continues from the snapshot.",
-    kafka: "KafkaRaftLog.createLog",
-    messages: &[],
+    kafka_references: "KafkaRaftLog.createLog",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
@@ -21,8 +21,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     };
     if context.image().quorum().voter_ids().len() == 1 {
-        violations
-            .set_headline("the log of the only voter ends before its own snapshot, so it was truncated or replaced");
+        violations.set_single_summary(
+            "the log of the only voter ends before its own snapshot, so it was truncated or replaced",
+        );
         violations.add_file(snapshot.path(), None, ahead.summary.clone());
     }
 }

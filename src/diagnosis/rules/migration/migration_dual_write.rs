@@ -1,5 +1,5 @@
-use super::migration_pending::report_state;
-use super::skipped_migration::copied_nothing;
+use super::migration_pending::report_migration_state;
+use super::skipped_migration::has_no_migrated_data;
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::codes::ZkMigrationState;
 
@@ -16,18 +16,18 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Restart each listed broker in KRaft mode. When none is left, take zookeeper.metadata.migration.enable \
              and zookeeper.connect out of the controllers and restart them one by one: that finishes it, and there is \
              no way back.",
-    kafka: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
-    messages: &[],
+    kafka_references: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     const TO_ROLL_BACK: &str = "to go back";
-    if copied_nothing(context) {
+    if has_no_migrated_data(context) {
         return;
     }
-    report_state(context, violations, ZkMigrationState::MIGRATION);
-    violations.set_headline("the metadata was copied from ZooKeeper, but the migration is not finished");
+    report_migration_state(context, violations, ZkMigrationState::MIGRATION);
+    violations.set_single_summary("the metadata was copied from ZooKeeper, but the migration is not finished");
     violations.add_general_advice();
     violations.add_fix_when(TO_ROLL_BACK, "restart KRaft brokers in ZooKeeper mode, then stop the controllers");
     // Kafka: KAFKA-20488. Brokers ignore a ZooKeeper controller whose epoch is below the last one they saw.

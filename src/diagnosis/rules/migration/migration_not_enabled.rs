@@ -1,4 +1,4 @@
-use super::migration_pending::{LAST_MIGRATION_LEVEL, is_migrating};
+use super::migration_pending::{LAST_MIGRATION_LEVEL, is_zk_broker};
 use crate::base::text::Thousands;
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::codes::ZkMigrationState;
@@ -17,26 +17,26 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Do not restart any broker in KRaft mode: leave them all in ZooKeeper mode, where they keep working. Stop \
              the controllers, empty their metadata log directories, format them again with the cluster id that \
              ZooKeeper has, and start them with zookeeper.metadata.migration.enable=true and zookeeper.connect.",
-    kafka: "ActivationRecordsGenerator, ZkMigrationState, KIP-866",
-    messages: &[],
+    kafka_references: "ActivationRecordsGenerator, ZkMigrationState, KIP-866",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
 /// Whether no migration ever began: the state is NONE, or absent at a level that would record it.
-pub(super) fn never_began(context: &Context<'_>) -> bool {
+pub(super) fn migration_never_began(context: &Context<'_>) -> bool {
     let level = context.features().metadata_version;
-    match context.image().migration() {
+    match context.image().zk_migration() {
         Some((state, _)) => ZkMigrationState(state) == ZkMigrationState::NONE,
         None => level.is_some_and(|level| level <= LAST_MIGRATION_LEVEL),
     }
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    if !never_began(context) {
+    if !migration_never_began(context) {
         return;
     }
     let image = context.image();
-    let state = match image.migration() {
+    let state = match image.zk_migration() {
         Some((_, record)) => format!("the migration state is NONE {}", context.format_since(record)),
         None => "the log has no migration record".to_owned(),
     };
@@ -46,7 +46,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         many => format!("{} topics are here", Thousands(many as u64)),
     };
     for broker in image.cluster().brokers().values() {
-        if is_migrating(context, broker) {
+        if is_zk_broker(context, broker) {
             let registered = context.format_time(broker.registration);
             let detail = format!("registered in ZooKeeper mode {registered}; {state}; {topics}");
             violations.add(Id::Broker(broker.id), broker.registration, detail);

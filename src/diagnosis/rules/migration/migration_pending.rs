@@ -18,9 +18,11 @@ pub(crate) const RULE: Rule = Rule {
              controller.quorum.voters, and restart it. If the copy started but did not finish, the log of the \
              controller that was active says why; the next one aborts it and copies again. Leave the brokers in \
              ZooKeeper mode until then.",
-    kafka: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
-    messages: &[],
-    check: Check::State(|context, violations| report_state(context, violations, ZkMigrationState::PRE_MIGRATION)),
+    kafka_references: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
+    server_log_messages: &[],
+    check: Check::State(|context, violations| {
+        report_migration_state(context, violations, ZkMigrationState::PRE_MIGRATION)
+    }),
 };
 
 /// The highest level of the releases that can migrate. Later ones do not record the migration state.
@@ -28,10 +30,14 @@ pub(super) const LAST_MIGRATION_LEVEL: i16 = 21;
 const LEVEL_3_4: i16 = 8;
 
 /// Reports a migration that is in this state.
-pub(crate) fn report_state(context: &Context<'_>, violations: &mut Violations<'_>, expected: ZkMigrationState) {
+pub(crate) fn report_migration_state(
+    context: &Context<'_>,
+    violations: &mut Violations<'_>,
+    expected: ZkMigrationState,
+) {
     let image = context.image();
-    let level = context.level();
-    let migration = image.migration().filter(|(state, _)| *state == expected.0 && level <= LAST_MIGRATION_LEVEL);
+    let level = context.metadata_version();
+    let migration = image.zk_migration().filter(|(state, _)| *state == expected.0 && level <= LAST_MIGRATION_LEVEL);
     let Some((_, record_ref)) = migration else { return };
     let mut detail = expected.readable().to_string();
     if let Some(origin) = context.log().origin(record_ref) {
@@ -42,7 +48,7 @@ pub(crate) fn report_state(context: &Context<'_>, violations: &mut Violations<'_
         let name = copy.name.as_deref().unwrap_or("without a name");
         detail.push_str(&format!(
             "; the copy from ZooKeeper (transaction {name}) began {} and has not ended",
-            context.format_time(copy.begin)
+            context.format_time(copy.begin_record)
         ));
     }
     const ENABLE_MIGRATION: &str = "set zookeeper.metadata.migration.enable=true and zookeeper.connect on";
@@ -70,9 +76,10 @@ pub(crate) fn report_state(context: &Context<'_>, violations: &mut Violations<'_
         violations.add_fix(format!("{ENABLE_MIGRATION} controller{s} {not_ready}, and restart"));
     }
     if !reasons.is_empty() {
-        violations.set_headline(format!("the migration from ZooKeeper is not finished: {}", reasons.join(", and ")));
+        violations
+            .set_single_summary(format!("the migration from ZooKeeper is not finished: {}", reasons.join(", and ")));
     }
-    let in_zk_mode = brokers.values().filter(|broker| is_migrating(context, broker));
+    let in_zk_mode = brokers.values().filter(|broker| is_zk_broker(context, broker));
     let in_zk_mode: Vec<String> = in_zk_mode.map(|broker| broker.id.to_string()).collect();
     if !in_zk_mode.is_empty() {
         detail.push_str(&format!("; brokers in ZooKeeper mode: {}", in_zk_mode.join(", ")));
@@ -84,7 +91,7 @@ pub(crate) fn report_state(context: &Context<'_>, violations: &mut Violations<'_
 }
 
 /// Whether a broker registered in ZooKeeper mode.
-pub(crate) fn is_migrating(context: &Context<'_>, broker: &Broker) -> bool {
+pub(crate) fn is_zk_broker(context: &Context<'_>, broker: &Broker) -> bool {
     let record = context.image().records().broker(broker.registration);
     record.is_some_and(|record| record.is_migrating_zk_broker.value())
 }

@@ -1,5 +1,5 @@
-use super::migration_pending::is_migrating;
-use super::skipped_migration::copied_nothing;
+use super::migration_pending::is_zk_broker;
+use super::skipped_migration::has_no_migrated_data;
 use crate::base::ids::NodeId;
 use crate::diagnosis::rules::framework::*;
 
@@ -17,20 +17,20 @@ pub(crate) const RULE: Rule = Rule {
               these are two processes. Kafka refuses to start a broker whose id is among the voters.",
     advice: "Go back to ZooKeeper, and migrate again with controllers that have unused ids. Do not renumber the broker, \
              and do not give it the controller role.",
-    kafka: "KafkaConfig.validateValues, KIP-866",
-    messages: &[],
+    kafka_references: "KafkaConfig.validateValues, KIP-866",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let voters = context.image().quorum().voter_ids();
     for broker in context.registered_brokers() {
-        if voters.contains(&NodeId(broker.id)) && is_migrating(context, broker) {
+        if voters.contains(&NodeId(broker.id)) && is_zk_broker(context, broker) {
             let detail = "registered in ZooKeeper mode, and a voter has its id";
             violations.add(Id::Broker(broker.id), broker.registration, detail);
         }
     }
-    if context.missing_records.is_none() && copied_nothing(context) {
+    if context.missing_records.is_none() && has_no_migrated_data(context) {
         violations.add_fix(
             "nothing was copied yet: stop the controllers and format them with unused ids. Do not renumber the broker, \
              and do not give it the controller role",

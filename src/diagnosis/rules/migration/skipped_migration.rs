@@ -14,8 +14,8 @@ pub(crate) const RULE: Rule = Rule {
               POST_MIGRATION. Here one of these steps is missing.",
     advice: "Do not finish this migration: if ZooKeeper still has topics, they would be lost to the cluster. Check what \
              ZooKeeper has, and start the migration again with controllers that are formatted for it.",
-    kafka: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
-    messages: &[],
+    kafka_references: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
+    server_log_messages: &[],
     check: Check::Log(|| Box::new(FirstStateWatcher::default())),
 };
 
@@ -25,7 +25,7 @@ struct FirstStateWatcher(Option<(i8, RecordRef)>);
 
 impl Watcher for FirstStateWatcher {
     fn change(&mut self, record: RecordRef, change: &Change) {
-        if let Change::Migration { before: None, after } = change {
+        if let Change::ZkMigration { before: None, after } = change {
             self.0.get_or_insert((after.0, record));
         }
     }
@@ -40,17 +40,17 @@ impl Watcher for FirstStateWatcher {
             && ZkMigrationState(state) == ZkMigrationState::POST_MIGRATION
         {
             let detail = format!("finished {}, without the earlier steps", context.format_time(record));
-            violations.set_headline("the migration from ZooKeeper skipped some of its steps");
+            violations.set_single_summary("the migration from ZooKeeper skipped some of its steps");
             violations.add(Id::ZkMigration, record, detail);
             let fix = "keep ZooKeeper until you have compared its topics with those here: this cluster lacks what was not \
                        copied";
             violations.add_fix(fix);
-        } else if let Some((state, record)) = image.migration()
+        } else if let Some((state, record)) = image.zk_migration()
             && ZkMigrationState(state) == ZkMigrationState::MIGRATION
-            && copied_nothing(context)
+            && has_no_migrated_data(context)
         {
             let detail = format!("MIGRATION {}, but no topic, config or ACL was copied", context.format_since(record));
-            violations.set_headline("the migration is in dual-write mode, but nothing came from ZooKeeper");
+            violations.set_single_summary("the migration is in dual-write mode, but nothing came from ZooKeeper");
             violations.add(Id::ZkMigration, record, detail);
             violations.add_fix("unless the cluster really has no topics, stop the controllers, and do not finish it");
             violations.add_general_advice();
@@ -59,7 +59,7 @@ impl Watcher for FirstStateWatcher {
 }
 
 /// Whether the state contains nothing that could have come from ZooKeeper.
-pub(super) fn copied_nothing(context: &Context<'_>) -> bool {
+pub(super) fn has_no_migrated_data(context: &Context<'_>) -> bool {
     let image = context.image();
     image.topics().is_empty() && image.configs().iter().next().is_none() && image.acls().iter().next().is_none()
 }

@@ -1,7 +1,7 @@
-use super::migration_not_enabled::never_began;
-use super::migration_pending::is_migrating;
+use super::migration_not_enabled::migration_never_began;
+use super::migration_pending::is_zk_broker;
 use crate::base::ids::NodeId;
-use crate::diagnosis::rules::framework::fixes::{IF_GONE, unregister_broker};
+use crate::diagnosis::rules::framework::fixes::{IF_NODE_GONE, unregister_broker};
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::codes::ZkMigrationState;
 
@@ -20,17 +20,17 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Restart the broker in KRaft mode: with process.roles=broker, and without \
              zookeeper.metadata.migration.enable and zookeeper.connect. If it is gone, move its replicas with \
              kafka-reassign-partitions.sh and unregister it.",
-    kafka: "KRaftMigrationDriver, RegisterBrokerRecord.IsMigratingZkBroker, KAFKA-20960",
-    messages: &[],
+    kafka_references: "KRaftMigrationDriver, RegisterBrokerRecord.IsMigratingZkBroker, KAFKA-20960",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    if never_began(context) {
+    if migration_never_began(context) {
         return;
     }
     let image = context.image();
-    let state = image.migration().map(|(state, record)| (ZkMigrationState(state), record));
+    let state = image.zk_migration().map(|(state, record)| (ZkMigrationState(state), record));
     let finished = match state {
         Some((ZkMigrationState::PRE_MIGRATION | ZkMigrationState::MIGRATION, _)) => return,
         Some((ZkMigrationState::POST_MIGRATION, record)) => {
@@ -39,7 +39,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         _ => String::new(),
     };
     let mut left = Vec::new();
-    for broker in context.registered_brokers().filter(|broker| is_migrating(context, broker)) {
+    for broker in context.registered_brokers().filter(|broker| is_zk_broker(context, broker)) {
         let registered = context.format_time(broker.registration);
         let held = match context.placement(broker.id).replicas {
             0 => String::new(),
@@ -52,7 +52,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     let restart = "restart it in KRaft mode: with process.roles=broker, and without \
                    zookeeper.metadata.migration.enable and zookeeper.connect";
-    violations.add_fix(Fix::new(restart).starting(left));
-    violations.add_fix_when(IF_GONE, "move its replicas elsewhere with kafka-reassign-partitions.sh");
-    violations.fix_each(IF_GONE, unregister_broker);
+    violations.add_fix(Fix::new(restart).starting_brokers(left));
+    violations.add_fix_when(IF_NODE_GONE, "move its replicas elsewhere with kafka-reassign-partitions.sh");
+    violations.add_fix_per_object(IF_NODE_GONE, unregister_broker);
 }

@@ -12,8 +12,8 @@ pub(crate) const RULE: Rule = Rule {
               are left out here.",
     advice: "Bring missing replicas back before the next restart. If all replicas are in sync, the partition has no \
              headroom: add replicas, or lower min.insync.replicas.",
-    kafka: "TopicCommand.PartitionDescription.isAtMinIsrPartitions, Partition.isAtMinIsr",
-    messages: &[],
+    kafka_references: "TopicCommand.PartitionDescription.isAtMinIsrPartitions, Partition.isAtMinIsr",
+    server_log_messages: &[],
     check: Check::Partitions {
         is_violated: |partition| {
             partition.isr_count() == partition.min_isr.0
@@ -24,7 +24,7 @@ pub(crate) const RULE: Rule = Rule {
             let detail = format!("{}, {}", partition.describe_isr(), partition.describe_min_isr());
             (partition.state.isr_record(), detail)
         },
-        categories: &[(ConsequenceKind::Group("all replicas in sync"), |partition| {
+        categories: &[(ConsequenceKind::Custom("all replicas in sync"), |partition| {
             partition.state.isr_count() == partition.state.replica_count()
         })],
         fixes: None,

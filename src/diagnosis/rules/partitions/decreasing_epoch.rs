@@ -12,8 +12,8 @@ pub(crate) const RULE: Rule = Rule {
               older copy.",
     advice: "Compare the copies of all controllers with `kraftlens compare`. If all have it, restart the brokers that \
              hold the partition, so that they load its current state.",
-    kafka: "PartitionRegistration.merge, Partition.makeLeader",
-    messages: &[],
+    kafka_references: "PartitionRegistration.merge, Partition.makeLeader",
+    server_log_messages: &[],
     check: Check::Log(|| Box::new(PartitionEventWatcher::new(describe_decrease, |_, _| false))),
 };
 

@@ -5,7 +5,7 @@ use crate::diagnosis::rules::framework::*;
 use crate::image::{Change, Partition};
 use crate::source::RecordRef;
 
-/// Called on partition changes that are not routine (see `EventFilter::Notable`). Returns a description of the event, to which
+/// Called on partition changes that are not routine (see `EventFilter::SkipRoutineChanges`). Returns a description of the event, to which
 /// the time is appended.
 type DetectEvent = fn(&Partition, &Partition) -> Option<String>;
 
@@ -33,13 +33,13 @@ pub(super) struct PartitionEventWatcher {
     is_harmless: IsHarmless,
     fix: EventFix,
     events: Vec<PartitionEvent>,
-    overflow: u64,
+    unlisted_events: u64,
 }
 
 impl PartitionEventWatcher {
     /// `detect` receives the partition before and after each change.
     pub(super) fn new(detect: DetectEvent, is_harmless: IsHarmless) -> Self {
-        Self { detect, is_harmless, fix: |_, _| None, events: Vec::new(), overflow: 0 }
+        Self { detect, is_harmless, fix: |_, _| None, events: Vec::new(), unlisted_events: 0 }
     }
 
     /// Adds a fix step, taken from the first event for which `fix` returns one.
@@ -67,7 +67,7 @@ impl Watcher for PartitionEventWatcher {
                 detail,
             });
         } else {
-            self.overflow += 1;
+            self.unlisted_events += 1;
         }
     }
 
@@ -85,7 +85,7 @@ impl Watcher for PartitionEventWatcher {
                 (Id::Partition(topic, after.id()), Some(record), format!("{detail} {}", context.format_time(record)))
             });
         }
-        violations.add_count(self.overflow);
+        violations.add_unlisted(self.unlisted_events);
         if let Some(fix) = fix {
             violations.add_fix(fix);
             violations.add_general_advice();

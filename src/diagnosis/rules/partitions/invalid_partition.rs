@@ -9,15 +9,15 @@ pub(crate) const RULE: Rule = Rule {
               No controller writes this. Brokers do not validate it, so their behavior is undefined.",
     advice: "Find out from the partition's history what wrote the record. A reassignment with \
              kafka-reassign-partitions.sh sets the replicas again.",
-    kafka: "ReplicationControlManager, Replicas.validate, Replicas.validateIsr",
-    messages: &[],
+    kafka_references: "ReplicationControlManager, Replicas.validate, Replicas.validateIsr",
+    server_log_messages: &[],
     check: Check::Partitions {
         is_violated: |partition| {
             !is_plainly_valid(partition) && find_faults(partition).iter().any(|(is_broken, _)| *is_broken)
         },
         describe: |partition| {
             let faults = find_faults(partition).into_iter().filter_map(|(is_present, text)| is_present.then_some(text));
-            (partition.state.last(), faults.collect::<Vec<_>>().join("; "))
+            (partition.state.last_record(), faults.collect::<Vec<_>>().join("; "))
         },
         categories: &[],
         fixes: Some(fixes),

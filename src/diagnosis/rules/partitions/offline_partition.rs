@@ -10,8 +10,8 @@ pub(crate) const RULE: Rule = Rule {
               broker to come back are reported under broker-down.",
     advice: "Start a broker that is in the ISR or the ELR of the partition. Only when none of them comes back, elect \
              a leader from the rest in an unclean election: records that it lacks are lost.",
-    kafka: "ControllerMetadataMetrics, PartitionRegistration.hasLeader",
-    messages: &["Cannot trigger unclean leader election for offline partition"],
+    kafka_references: "ControllerMetadataMetrics, PartitionRegistration.hasLeader",
+    server_log_messages: &["Cannot trigger unclean leader election for offline partition"],
     check: Check::State(check),
 };
 
@@ -19,42 +19,42 @@ pub(crate) const RULE: Rule = Rule {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Outlook {
     /// An active controller elects a complete replica.
-    Elected,
+    CleanElection,
     /// A complete replica is up, but Kafka does not consider it.
-    Eligible,
+    ElectableFromElr,
     /// An active controller elects one that lacks records.
-    ElectedWithLoss,
+    UncleanElection,
     /// No replica is known to be complete.
-    Unknown,
+    NoCompleteReplica,
 }
 
 impl Outlook {
     fn predict(checked: &PartitionContext<'_>) -> Self {
         let candidates = checked.candidates();
-        if !candidates.ready.is_empty() {
-            Self::Elected
-        } else if checked.eligible_leader().is_some() {
-            Self::Eligible
+        if !candidates.electable.is_empty() {
+            Self::CleanElection
+        } else if checked.unclean_leader_in_elr().is_some() {
+            Self::ElectableFromElr
         } else if checked.will_elect_unclean(&candidates.unclean) {
-            Self::ElectedWithLoss
+            Self::UncleanElection
         } else {
-            Self::Unknown
+            Self::NoCompleteReplica
         }
     }
 
     fn label(self) -> &'static str {
         match self {
-            Self::Elected => "elected without loss",
-            Self::Eligible => "can be elected without loss",
-            Self::ElectedWithLoss => "elected with loss",
-            Self::Unknown => "no complete replica",
+            Self::CleanElection => "elected without loss",
+            Self::ElectableFromElr => "can be elected without loss",
+            Self::UncleanElection => "elected with loss",
+            Self::NoCompleteReplica => "no complete replica",
         }
     }
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut first: Vec<(Outlook, PartitionContext<'_>)> = Vec::new();
-    for &(topic, partition) in &context.offline {
+    for &(topic, partition) in &context.unexplained_offline {
         let checked = PartitionContext::new(context, topic, partition, context.min_isr.topic_override(topic));
         let object =
             || (Id::Partition(topic.id(), partition.id()), Some(partition.leader_record()), describe_outlook(&checked));
@@ -62,7 +62,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             continue;
         }
         let outlook = Outlook::predict(&checked);
-        violations.count_consequence(ConsequenceKind::Group(outlook.label()));
+        violations.count_consequence(ConsequenceKind::Custom(outlook.label()));
         if first.iter().all(|(known, _)| *known != outlook) {
             first.push((outlook, checked));
         }
@@ -76,29 +76,29 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 
 /// The fix for the first partition with this outlook.
 fn fix_for(outlook: Outlook, checked: &PartitionContext<'_>) -> Fix {
-    let LeaderCandidates { ready, last_known, unclean, .. } = checked.candidates();
+    let LeaderCandidates { electable: ready, last_known_leader: last_known, unclean, .. } = checked.candidates();
     let name = checked.name();
     let election =
         checked.context.command(AdminCommand::ElectUnclean(checked.topic.name().to_string(), checked.state.id()));
     let leader = match outlook {
-        Outlook::Elected => ready.first().copied(),
-        Outlook::Eligible => checked.eligible_leader(),
-        Outlook::ElectedWithLoss | Outlook::Unknown => {
+        Outlook::CleanElection => ready.first().copied(),
+        Outlook::ElectableFromElr => checked.unclean_leader_in_elr(),
+        Outlook::UncleanElection | Outlook::NoCompleteReplica => {
             last_known.filter(|id| unclean.contains(id)).or_else(|| unclean.first().copied())
         }
     };
     let leader = leader.map_or_else(|| "another broker".to_owned(), |id| format!("broker {id}"));
     match outlook {
-        Outlook::Elected => {
+        Outlook::CleanElection => {
             Fix::new(format!("check that a controller is active: it elects {leader} for {name} without loss"))
         }
-        Outlook::Eligible => {
+        Outlook::ElectableFromElr => {
             Fix::new(format!("elect {leader} for {name}, which loses no committed record")).command(election)
         }
-        Outlook::ElectedWithLoss => {
+        Outlook::UncleanElection => {
             Fix::new(format!("wait: a controller elects {leader} for {name}, and any records it lacks are lost"))
         }
-        Outlook::Unknown => {
+        Outlook::NoCompleteReplica => {
             Fix::new(format!("elect {leader} for {name}, which loses any records it lacks")).command(election)
         }
     }
@@ -106,7 +106,8 @@ fn fix_for(outlook: Outlook, checked: &PartitionContext<'_>) -> Fix {
 
 /// Describes which replica can lead next, and whether records would be lost.
 fn describe_outlook(checked: &PartitionContext<'_>) -> String {
-    let LeaderCandidates { ready, inactive: awaited, last_known, unclean } = checked.candidates();
+    let LeaderCandidates { electable: ready, inactive_complete: awaited, last_known_leader: last_known, unclean } =
+        checked.candidates();
     let describe_ids = |ids: &[i32]| checked.context.brokers.describe_ids(ids.iter().copied());
     let membership =
         |id: i32| if checked.view.isr.iter().any(|other| other == id) { "in the ISR" } else { "in the ELR" };
@@ -116,7 +117,7 @@ fn describe_outlook(checked: &PartitionContext<'_>) -> String {
         let (list, others) = (membership(*first), unless_none(format!("; {complete} has all records too")));
         return format!("{first} is up and {list}: an active controller elects it without loss{others}");
     }
-    if let Some(first) = checked.eligible_leader() {
+    if let Some(first) = checked.unclean_leader_in_elr() {
         return format!("{first} is up and in the ELR, so it has all committed records; {complete} is in the ISR");
     }
     if checked.will_elect_unclean(&unclean) {

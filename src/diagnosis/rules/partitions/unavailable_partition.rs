@@ -12,8 +12,8 @@ pub(crate) const RULE: Rule = Rule {
               kafka-topics --unavailable-partitions counts these together with partitions without a leader; \
               OfflinePartitionsCount leaves them out.",
     advice: "Check that a controller is active. It elects new leaders automatically.",
-    kafka: "TopicCommand.PartitionDescription.hasUnavailablePartitions, KRaftMetadataCache",
-    messages: &[],
+    kafka_references: "TopicCommand.PartitionDescription.hasUnavailablePartitions, KRaftMetadataCache",
+    server_log_messages: &[],
     check: Check::Partitions {
         is_violated: |partition| {
             let leader = partition.state.leader().0;

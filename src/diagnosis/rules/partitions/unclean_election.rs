@@ -10,8 +10,8 @@ pub(crate) const RULE: Rule = Rule {
               still in the log, if the partition has recovered since.",
     advice: "Inform the topic owners, with the time. Topics that must not lose data need \
              unclean.leader.election.enable=false.",
-    kafka: "PartitionChangeBuilder, LeaderRecoveryState, TopicDelta",
-    messages: &[],
+    kafka_references: "PartitionChangeBuilder, LeaderRecoveryState, TopicDelta",
+    server_log_messages: &[],
     check: Check::Log(|| Box::new(PartitionEventWatcher::new(detect_election, is_harmless).with_fix(backup_advice))),
 };
 
@@ -41,7 +41,7 @@ fn is_harmless(context: &Context<'_>, event: &PartitionEvent) -> bool {
     let now = image.topics().by_id(*topic).and_then(|topic| Some((topic, topic.partition(after.id())?)));
     let view = image.partition(before);
     let last = view.last_known_elr;
-    now.is_some_and(|(topic, now)| super::recovering_partition::is_reported(context, topic, now))
+    now.is_some_and(|(topic, now)| super::recovering_partition::is_lossy_recovery(context, topic, now))
         || before.replica_count() == 1
         || (view.isr.is_empty() && view.elr.is_empty() && last.len() == 1 && last.first() == Some(after.leader().0))
 }

@@ -16,12 +16,15 @@ pub(crate) const RULE: Rule = Rule {
               replication factor. If brokers are down, see broker-down.",
     advice: "Find out why the other replicas are out of sync. Lowering min.insync.replicas to the number that is \
              in sync lets producers continue, with fewer copies of what they write.",
-    kafka: "Partition.isUnderMinIsr, KafkaConfigSchema.resolveEffectiveTopicConfig",
-    messages: &["is insufficient to satisfy the min.isr requirement", "NOT_ENOUGH_REPLICAS"],
+    kafka_references: "Partition.isUnderMinIsr, KafkaConfigSchema.resolveEffectiveTopicConfig",
+    server_log_messages: &["is insufficient to satisfy the min.isr requirement", "NOT_ENOUGH_REPLICAS"],
     check: Check::Partitions {
         is_violated: |partition| {
-            partition.is_read_only()
-                && matches!(partition.missing_cause(), MissingReplicaCause::Nothing | MissingReplicaCause::Other)
+            partition.rejects_acks_all()
+                && matches!(
+                    partition.missing_cause(),
+                    MissingReplicaCause::NoneMissing | MissingReplicaCause::Unexplained
+                )
         },
         describe: |partition| {
             let required = partition.required_isr();
@@ -37,7 +40,7 @@ pub(crate) const RULE: Rule = Rule {
             (ConsequenceKind::TooFewReplicas, |partition| {
                 partition.state.isr_count() >= partition.state.replica_count()
             }),
-            (ConsequenceKind::Group("Kafka's default of 1"), |partition| partition.min_isr.1 == ConfigSource::Default),
+            (ConsequenceKind::Custom("Kafka's default of 1"), |partition| partition.min_isr.1 == ConfigSource::Default),
         ],
         fixes: Some(fixes),
     },
@@ -46,5 +49,5 @@ pub(crate) const RULE: Rule = Rule {
 fn fixes(_: &Context<'_>, violations: &mut Violations<'_>) {
     let action = "set min.insync.replicas no higher than the number of replicas, or add replicas with \
                   kafka-reassign-partitions.sh";
-    violations.fix_consequence(ConsequenceKind::TooFewReplicas, action);
+    violations.add_consequence_fix(ConsequenceKind::TooFewReplicas, action);
 }

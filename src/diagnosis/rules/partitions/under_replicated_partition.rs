@@ -9,11 +9,11 @@ pub(crate) const RULE: Rule = Rule {
               a reassignment adds do not count, nor do those on brokers that are down: see broker-down.",
     advice: "Check the server logs of the lagging broker and of the leader: the disk or the network does not keep up, \
              or the replica failed.",
-    kafka: "TopicCommand.PartitionDescription.isUnderReplicated, Partition.isUnderReplicated",
-    messages: &[],
+    kafka_references: "TopicCommand.PartitionDescription.isUnderReplicated, Partition.isUnderReplicated",
+    server_log_messages: &[],
     check: Check::Partitions {
         is_violated: |partition| {
-            !partition.state.is_offline() && partition.missing_cause() == MissingReplicaCause::Other
+            !partition.state.is_offline() && partition.missing_cause() == MissingReplicaCause::Unexplained
         },
         describe: |partition| {
             let missing = partition.context.brokers.describe_ids(partition.out_of_sync());

@@ -17,8 +17,8 @@ pub(crate) const RULE: Rule = Rule {
              controller.quorum.voters, certificates, or authentication. Controllers cannot log in to each other with \
              SCRAM when none of them leads, because the users are in the metadata log: use SASL/PLAIN or TLS client \
              certificates on the controller listener. Do not format, and do not delete quorum-state.",
-    kafka: "QuorumState, CandidateState, KIP-900",
-    messages: &[
+    kafka_references: "QuorumState, CandidateState, KIP-900",
+    server_log_messages: &[
         "Starting voters are VoterSet(voters={})",
         "AuthorizerNotReadyException",
         "we still don't know the high water mark",
@@ -50,7 +50,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if file.leader_id.0 >= 0 || failed < threshold {
         return;
     }
-    violations.set_headline(match last {
+    violations.set_single_summary(match last {
         0 => format!("this node was started, but has seen no leader in {failed} epochs"),
         _ => format!("this node has received nothing since epoch {last}, though {failed} more epochs have passed"),
     });

@@ -13,8 +13,8 @@ pub(crate) const RULE: Rule = Rule {
               row the controller never became active, or the broker of the same node never registered. A broker gives \
               up after initial.broker.registration.timeout.ms (a minute), and stops the process.",
     advice: "Read the first error in the node's server log. Another restart will not help.",
-    kafka: "BrokerLifecycleManager, KafkaRaftClient.initialize",
-    messages: &["unable to register with the controller quorum"],
+    kafka_references: "BrokerLifecycleManager, KafkaRaftClient.initialize",
+    server_log_messages: &["unable to register with the controller quorum"],
     check: Check::State(check),
 };
 
@@ -24,7 +24,7 @@ const MIN_STARTS: usize = 3;
 const MAX_RUN_MS: i64 = 300_000;
 
 /// The elections of the starts that this rule reports; empty if there are too few.
-pub(super) fn starts<'a>(context: &'a Context<'_>) -> &'a [LeaderElection] {
+pub(super) fn failed_start_elections<'a>(context: &'a Context<'_>) -> &'a [LeaderElection] {
     let (image, activity) = (context.image(), context.activity());
     let [voter] = image.quorum().voter_ids()[..] else { return &[] };
     let brokers = activity.registrations.iter().filter(|node| node.role == NodeRole::Broker);
@@ -33,7 +33,7 @@ pub(super) fn starts<'a>(context: &'a Context<'_>) -> &'a [LeaderElection] {
         Some(start.offset) > registered
             && start.active_until.is_none_or(|end| end.0.saturating_sub(start.time.0) < MAX_RUN_MS)
     };
-    let starts = activity.elections.rsplit(|start| !has_failed(start)).next().unwrap_or_default();
+    let failed_start_elections = activity.elections.rsplit(|start| !has_failed(start)).next().unwrap_or_default();
     let is_broker = || {
         image.cluster().brokers().contains_key(&voter.0)
             || context.identity.is_some_and(|(own, _)| own == voter) && has_broker_files(context.log())
@@ -44,21 +44,22 @@ pub(super) fn starts<'a>(context: &'a Context<'_>) -> &'a [LeaderElection] {
             |start: &LeaderElection| start.active_until.is_some_and(|end| end.0.abs_diff(start.time.0) >= 1000);
         return activity.elections.rsplit(has_led).next().unwrap_or_default();
     }
-    if starts.len() >= MIN_STARTS && is_broker() { starts } else { &[] }
+    if failed_start_elections.len() >= MIN_STARTS && is_broker() { failed_start_elections } else { &[] }
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let starts = starts(context);
-    let (Some(first), Some(last)) = (starts.first(), starts.last()) else { return };
-    let (node, count) = (last.leader, starts.len());
+    let failed_start_elections = failed_start_elections(context);
+    let (Some(first), Some(last)) = (failed_start_elections.first(), failed_start_elections.last()) else { return };
+    let (node, count) = (last.leader, failed_start_elections.len());
     let record = context.image().quorum().leader_of(last.epoch).map(|leadership| leadership.record);
     let detail = format!("{count} starts from {} to {}", Utc(first.time), Utc(last.time));
     violations.add(Id::EpochLeader(last.epoch), record, detail);
     if last.active_until.is_none() {
-        violations
-            .set_headline(format!("node {node} stopped at once in its last {count} starts: its server log says why"));
+        violations.set_single_summary(format!(
+            "node {node} stopped at once in its last {count} starts: its server log says why"
+        ));
     } else {
-        violations.set_headline(format!("node {node} is a broker, too, and did not register in {count} starts"));
+        violations.set_single_summary(format!("node {node} is a broker, too, and did not register in {count} starts"));
         violations.add_fix("check that the address in controller.quorum.voters leads to the controller listener");
     }
 }

@@ -18,8 +18,8 @@ pub(crate) const RULE: Rule = Rule {
              The usual causes are a slow disk under the metadata log, too little CPU, long GC pauses, or a network \
              that drops connections. Until that is fixed, a higher controller.quorum.fetch.timeout.ms (default: 2000) \
              helps.",
-    kafka: "LeaderChangeMessage, KafkaRaftClient",
-    messages: &[],
+    kafka_references: "LeaderChangeMessage, KafkaRaftClient",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
@@ -47,7 +47,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let mut neighbors = starts[after.saturating_sub(1)..].iter().take(2);
         !neighbors.any(|start| start.abs_diff(election.time.0) <= RESTART_WINDOW_MS)
     };
-    let reported = [leader_without_followers::elections(context), failed_starts::starts(context)];
+    let reported =
+        [leader_without_followers::unfollowed_elections(context), failed_starts::failed_start_elections(context)];
     let is_new = |election: &&LeaderElection| {
         reported.iter().filter_map(|run| run.first()).all(|from| election.offset < from.offset)
     };
@@ -65,7 +66,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let (from, epoch) = (Utc(first.time), last.epoch);
         let detail =
             format!("{count} elections within {duration} from {from}, up to epoch {epoch}; leaders were {leaders}");
-        violations.set_headline(format!("the active controller changed {count} times within {duration}"));
+        violations.set_single_summary(format!("the active controller changed {count} times within {duration}"));
         let record = context.image().quorum().leader_of(first.epoch).map(|leadership| leadership.record);
         violations.add(Id::EpochLeader(first.epoch), record, detail);
     }

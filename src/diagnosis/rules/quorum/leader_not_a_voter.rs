@@ -8,8 +8,8 @@ pub(crate) const RULE: Rule = Rule {
               itself. Kafka does not write this: the log was edited, or spliced from several logs.",
     advice: "Compare the copies of all controllers (kraftlens compare) before any of them is started, and keep one \
              whose epochs are led by voters.",
-    kafka: "LeaderChangeMessage, LeaderState.appendLeaderChangeMessage",
-    messages: &[],
+    kafka_references: "LeaderChangeMessage, LeaderState.appendLeaderChangeMessage",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 

@@ -16,8 +16,8 @@ pub(crate) const RULE: Rule = Rule {
               active controller, and nothing is committed.",
     advice: "Check that the other voters can connect to the leader: its address, the firewall, certificates and \
              authentication. Do not format, and do not delete quorum-state.",
-    kafka: "LeaderState.timeUntilCheckQuorumExpires, KafkaRaftClient",
-    messages: &[
+    kafka_references: "LeaderState.timeUntilCheckQuorumExpires, KafkaRaftClient",
+    server_log_messages: &[
         "we still don't know the high water mark",
         "Did not receive fetch request from the majority of the voters",
     ],
@@ -28,23 +28,28 @@ pub(crate) const RULE: Rule = Rule {
 const MIN_ELECTIONS: usize = 4;
 
 /// The elections that this rule reports; empty if there are too few.
-pub(super) fn elections<'a>(context: &'a Context<'_>) -> &'a [LeaderElection] {
-    let elections = context.activity().failed_elections();
-    if elections.len() >= MIN_ELECTIONS && context.image().quorum().voter_ids().len() > 1 { elections } else { &[] }
+pub(super) fn unfollowed_elections<'a>(context: &'a Context<'_>) -> &'a [LeaderElection] {
+    let unfollowed_elections = context.activity().failed_elections();
+    if unfollowed_elections.len() >= MIN_ELECTIONS && context.image().quorum().voter_ids().len() > 1 {
+        unfollowed_elections
+    } else {
+        &[]
+    }
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let (quorum, elections) = (context.image().quorum(), elections(context));
-    let (Some(first), Some(last)) = (elections.first(), elections.last()) else { return };
+    let (quorum, unfollowed_elections) = (context.image().quorum(), unfollowed_elections(context));
+    let (Some(first), Some(last)) = (unfollowed_elections.first(), unfollowed_elections.last()) else { return };
     let (leader, since) = (last.leader, Utc(first.time));
     let won: Vec<_> = quorum.leaders().iter().filter(|won| won.epoch >= first.epoch && won.leader == leader).collect();
-    violations.set_headline(format!(
+    violations.set_single_summary(format!(
         "nothing has been committed since {since}: node {leader} is elected, but no voter follows it"
     ));
-    let detail = format!("{} elections up to epoch {}, and no record from any winner", elections.len(), last.epoch);
+    let detail =
+        format!("{} elections up to epoch {}, and no record from any winner", unfollowed_elections.len(), last.epoch);
     violations.add(Id::EpochLeader(first.epoch), quorum.leader_of(first.epoch).map(|won| won.record), detail);
     // A leader change lists only the votes that made the majority.
-    let granting: BTreeSet<NodeId> = won.iter().flat_map(|won| &won.granting).copied().collect();
+    let granting: BTreeSet<NodeId> = won.iter().flat_map(|won| &won.granting_voters).copied().collect();
     let others = quorum.voter_ids().into_iter().filter(|id| *id != leader);
     let (voted, not_voted): (Vec<_>, Vec<_>) = others.partition(|id| granting.contains(id));
     if !voted.is_empty() {

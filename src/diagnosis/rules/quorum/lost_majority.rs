@@ -1,7 +1,7 @@
 use crate::base::ids::NodeId;
 use crate::base::text::join_and;
 use crate::diagnosis::rules::framework::*;
-use crate::history::activity::{NodeExit, Shutdown, stopped_majority};
+use crate::history::activity::{NodeExit, Shutdown, stopped_voter_majority};
 use crate::model::SideFile;
 
 pub(crate) const RULE: Rule = Rule {
@@ -12,8 +12,8 @@ pub(crate) const RULE: Rule = Rule {
               controller: no partition gets a new leader, and no broker can start. The log just ends, as after a \
               shutdown, but the files of this node show that it was not stopped.",
     advice: "Start the nodes that are down, with their disks. Nothing needs to be repaired.",
-    kafka: "LeaderState.timeUntilCheckQuorumExpires, KIP-595",
-    messages: &[
+    kafka_references: "LeaderState.timeUntilCheckQuorumExpires, KIP-595",
+    server_log_messages: &[
         "we still don't know the high water mark",
         "unable to register with the controller quorum",
         "Did not receive fetch request from the majority of the voters",
@@ -23,25 +23,27 @@ pub(crate) const RULE: Rule = Rule {
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let (Some(down), Some(file), Some((own, _))) =
-        (stopped_majority(context.image()), context.quorum_state(), context.identity)
+        (stopped_voter_majority(context.image()), context.quorum_state(), context.identity)
     else {
         return;
     };
     let brokers = down.iter().filter_map(|id| context.image().cluster().brokers().get(id));
-    let Some(last) = brokers.map(|broker| broker.fenced_by).min_by_key(|record| context.uptime_since(*record)) else {
+    let Some(last) = brokers.map(|broker| broker.fencing_record).min_by_key(|record| context.uptime_since(*record))
+    else {
         return;
     };
     // From 4.0 on a follower keeps its last leader in quorum-state while it asks for pre-votes.
     let has_no_leader = file.leader_id.0 < 0
         || down.contains(&file.leader_id.0) && context.uptime_since(last) <= Shutdown::MAX_NODE_STOP_MS;
-    if has_no_leader && !down.contains(&own.0) && NodeExit::detect(context.log()) == NodeExit::Open {
+    if has_no_leader && !down.contains(&own.0) && NodeExit::detect(context.log()) == NodeExit::RunningOrKilled {
         let (nodes, time) = (join_and(&down), context.format_time(last));
         let nodes = if down.len() == 1 { format!("node {nodes}") } else { format!("nodes {nodes}") };
-        violations
-            .set_headline(format!("the quorum lost its majority {time}: node {own} kept running without {nodes}"));
+        violations.set_single_summary(format!(
+            "the quorum lost its majority {time}: node {own} kept running without {nodes}"
+        ));
         let detail = format!("no active controller in epoch {}", file.leader_epoch);
         violations.add(Id::SideFile(SideFile::QuorumState), last, detail);
         let start = Fix::new(format!("start {nodes}; nothing needs to be repaired"));
-        violations.add_fix(start.starting(down.iter().map(|id| NodeId(*id))));
+        violations.add_fix(start.starting_brokers(down.iter().map(|id| NodeId(*id))));
     }
 }

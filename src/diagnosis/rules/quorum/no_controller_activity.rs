@@ -8,8 +8,8 @@ pub(crate) const RULE: Rule = Rule {
     meaning: "An active controller writes a record twice a second even when idle (metadata.max.idle.interval.ms). A \
               minute or more without a record means that the controllers were stopped, or could not elect a leader.",
     advice: "If the controllers were not stopped on purpose, check their logs for that period.",
-    kafka: "NoOpRecord, KIP-835",
-    messages: &[],
+    kafka_references: "NoOpRecord, KIP-835",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 

@@ -16,8 +16,8 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Restart the controllers one by one, then the brokers. If that does not help, look for \
              ControllerRegistrationManager in the logs of the controllers, and check that their host names resolve. \
              Do not format or delete anything.",
-    kafka: "ControllerRegistrationManager, BrokerLifecycleManager",
-    messages: &[],
+    kafka_references: "ControllerRegistrationManager, BrokerLifecycleManager",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
@@ -26,9 +26,9 @@ const MIN_DURATION_MS: i64 = 300_000;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let cluster = context.image().cluster();
-    let level = context.level();
+    let level = context.metadata_version();
     let has_beginning = context.log().segments().first().is_some_and(|_| context.log().snapshot().is_none());
-    if level < levels::CONTROLLERS_REGISTER || !has_beginning || context.missing_records.is_some() {
+    if level < levels::CONTROLLER_REGISTRATION || !has_beginning || context.missing_records.is_some() {
         return;
     }
     let activity = context.activity();
@@ -36,10 +36,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
     if let Some(leader) =
-        context.image().quorum().leaders().last().filter(|_| failed_starts::starts(context).is_empty())
+        context.image().quorum().leaders().last().filter(|_| failed_starts::failed_start_elections(context).is_empty())
     {
         let duration = HumanDuration(activity.active_ms());
-        violations.set_headline(format!("no controller and no broker has registered in {duration}"));
+        violations.set_single_summary(format!("no controller and no broker has registered in {duration}"));
         let detail = format!("leads as node {}, for {duration}", leader.leader);
         violations.add(Id::EpochLeader(leader.epoch), leader.record, detail);
     }

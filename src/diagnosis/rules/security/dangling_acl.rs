@@ -11,18 +11,18 @@ pub(crate) const RULE: Rule = Rule {
     meaning: "ACLs survive the deletion of a topic, and apply to any later topic with the same name. They may also \
               have been created ahead of the topic.",
     advice: "If the topic will not be created, remove its ACLs with kafka-acls.sh.",
-    kafka: "AclControlManager, ReplicationControlManager.deleteTopic",
-    messages: &[],
+    kafka_references: "AclControlManager, ReplicationControlManager.deleteTopic",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
     // Prefixed ACLs are meant to cover future resources.
-    let literal = |acl: &&Acl<'_>| acl.pattern == AclPatternType::LITERAL && !acl.is_wildcard_resource();
+    let literal = |acl: &&Acl<'_>| acl.pattern_type == AclPatternType::LITERAL && !acl.is_wildcard_resource();
     for acl in context.acls.iter().filter(literal) {
-        let name = acl.name.to_str();
-        let exists = match acl.resource {
+        let name = acl.resource_name.to_str();
+        let exists = match acl.resource_type {
             AclResourceType::TOPIC => image.topics().by_name(&name).is_some(),
             AclResourceType::DELEGATION_TOKEN => image.tokens().get(&*name).is_some(),
             _ => true,

@@ -12,15 +12,15 @@ pub(crate) const RULE: Rule = Rule {
               on them have no effect.",
     advice: "Unless this is intended, remove it with kafka-acls.sh. Access is denied by default as long as \
              allow.everyone.if.no.acl.found is false.",
-    kafka: "StandardAuthorizerData.authorize, StandardAcl",
-    messages: &[],
+    kafka_references: "StandardAuthorizerData.authorize, StandardAcl",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for acl in context.acls.iter() {
         let denies_all = acl.operation == AclOperation::ALL_OPERATIONS && acl.permission == AclPermissionType::DENY;
-        if denies_all && acl.is_unrestricted() {
+        if denies_all && acl.is_fully_wildcard() {
             violations.add(Id::Acl(acl.id), acl.record, acl.describe());
         }
     }

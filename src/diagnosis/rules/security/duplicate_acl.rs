@@ -8,8 +8,8 @@ pub(crate) const RULE: Rule = Rule {
               them. They slow down startup and have no effect.",
     advice: "kafka-acls.sh removes all duplicates at once, so remove the ACL and add it again. Clients that need it \
              are denied in between.",
-    kafka: "AclControlManager, StandardAcl",
-    messages: &[],
+    kafka_references: "AclControlManager, StandardAcl",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 

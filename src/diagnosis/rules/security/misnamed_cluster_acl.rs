@@ -12,15 +12,15 @@ pub(crate) const RULE: Rule = Rule {
               called or what its id is. An ACL with another name neither allows nor denies anything.",
     advice: "Add it again for the name kafka-cluster, which the option --cluster of kafka-acls.sh does, and remove \
              this one.",
-    kafka: "Resource.CLUSTER_NAME, StandardAuthorizerData",
-    messages: &[],
+    kafka_references: "Resource.CLUSTER_NAME, StandardAuthorizerData",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for acl in context.acls.iter() {
-        if acl.resource == AclResourceType::CLUSTER && !acl.applies_to(AclResourceType::CLUSTER, "kafka-cluster") {
-            let detail = format!("{}, named {}", acl.describe(), acl.name);
+        if acl.resource_type == AclResourceType::CLUSTER && !acl.applies_to(AclResourceType::CLUSTER, "kafka-cluster") {
+            let detail = format!("{}, named {}", acl.describe(), acl.resource_name);
             violations.add(Id::Acl(acl.id), acl.record, detail);
         }
     }

@@ -15,8 +15,8 @@ pub(crate) const RULE: Rule = Rule {
               --add-scram on another node, or at a later time, is silently ignored. If the beginning of the log is gone, \
               the user may also have been deleted, and this is only a note.",
     advice: "Create the user with kafka-configs.sh. Formatting again does not help.",
-    kafka: "ActivationRecordsGenerator, BootstrapDirectory, KIP-900",
-    messages: &[],
+    kafka_references: "ActivationRecordsGenerator, BootstrapDirectory, KIP-900",
+    server_log_messages: &[],
     check: Check::Log(|| Box::new(DeletionWatcher::default())),
 };
 
@@ -27,7 +27,7 @@ struct DeletionWatcher(Vec<RecordRef>);
 impl Watcher for DeletionWatcher {
     fn change(&mut self, _: RecordRef, change: &Change) {
         const MAX_DELETIONS: usize = 10_000;
-        if let Change::Record { before: Some(before), after: None } = change
+        if let Change::AclScramOrToken { before: Some(before), after: None } = change
             && self.0.len() < MAX_DELETIONS
         {
             self.0.push(*before);
@@ -49,7 +49,8 @@ impl Watcher for DeletionWatcher {
                 _ => false,
             };
             if image.scram().get(key).is_none() && !self.0.iter().any(is_user) {
-                violations.set_headline(format!("formatting asked for the SCRAM user {user}, who does not exist"));
+                violations
+                    .set_single_summary(format!("formatting asked for the SCRAM user {user}, who does not exist"));
                 violations.add(Id::Scram(*mechanism, user.clone()), None, "only in this node's bootstrap.checkpoint");
             }
         }

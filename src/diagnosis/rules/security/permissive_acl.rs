@@ -12,8 +12,8 @@ pub(crate) const RULE: Rule = Rule {
               more than DESCRIBE on the cluster or on all resources of a type. Anyone with ALTER on the cluster can \
               grant themselves any permission.",
     advice: "Find out who needs it, grant it to them by name, and remove this one with kafka-acls.sh.",
-    kafka: "StandardAuthorizerData.authorize, StandardAcl",
-    messages: &[],
+    kafka_references: "StandardAuthorizerData.authorize, StandardAcl",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
@@ -26,7 +26,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 | AclOperation::DESCRIBE_TOKENS
                 | AclOperation::IDEMPOTENT_WRITE
         );
-        if acl.permission == AclPermissionType::ALLOW && !harmless && acl.is_unrestricted() {
+        if acl.permission == AclPermissionType::ALLOW && !harmless && acl.is_fully_wildcard() {
             violations.add(Id::Acl(acl.id), acl.record, acl.describe());
         }
     }

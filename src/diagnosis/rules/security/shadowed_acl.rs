@@ -9,8 +9,8 @@ pub(crate) const RULE: Rule = Rule {
               allows, and DENY always wins. A shadowed ALLOW may still imply DESCRIBE.",
     advice: "If the broader ACL is intended, remove the narrow one with kafka-acls.sh. If access is denied by \
              mistake, remove or narrow the DENY.",
-    kafka: "StandardAuthorizerData.authorize",
-    messages: &[],
+    kafka_references: "StandardAuthorizerData.authorize",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 

@@ -14,8 +14,8 @@ pub(crate) const RULE: Rule = Rule {
               the controllers differ.",
     advice: "Compare the clocks of the controllers, and delegation.token.expiry.time.ms with \
              delegation.token.max.lifetime.ms on each. Then create the token again with kafka-delegation-tokens.sh.",
-    kafka: "DelegationTokenControlManager.createDelegationToken, KAFKA-17315",
-    messages: &[],
+    kafka_references: "DelegationTokenControlManager.createDelegationToken, KAFKA-17315",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 

@@ -13,8 +13,8 @@ pub(crate) const RULE: Rule = Rule {
               0, which merges a user's unknown credentials.",
     advice: "Set the password again with kafka-configs.sh, using SCRAM-SHA-256 or SCRAM-SHA-512. Nothing removes the \
              old credential.",
-    kafka: "ScramMechanism.fromType, ScramImage, ScramPublisher",
-    messages: &[],
+    kafka_references: "ScramMechanism.fromType, ScramImage, ScramPublisher",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 

@@ -14,8 +14,8 @@ pub(crate) const RULE: Rule = Rule {
               matched by brokers of 4.4 and later, and may be added from metadata.version 4.4-IV1 (32) on: an older \
               range takes effect with the upgrade.",
     advice: "Add an ACL with the address that the authorizer's log shows, and remove this one with kafka-acls.sh.",
-    kafka: "StandardAuthorizerData.findResult, CidrUtils",
-    messages: &[],
+    kafka_references: "StandardAuthorizerData.findResult, CidrUtils",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
@@ -24,7 +24,7 @@ pub(crate) const RULE: Rule = Rule {
 const CIDR_LEVEL: i16 = 32;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let level = context.level();
+    let level = context.metadata_version();
     for acl in context.acls.iter() {
         if let Some(reason) = mismatch_reason(&acl.host.to_str(), level) {
             let detail = format!("{}: {reason}", acl.describe());

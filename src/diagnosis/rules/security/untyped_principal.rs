@@ -11,8 +11,8 @@ pub(crate) const RULE: Rule = Rule {
               exception, so every request for the resource fails, except for super users. Kafka's own tools refuse \
               such an ACL: something else wrote it.",
     advice: "Remove the ACL with kafka-acls.sh as a super user, and add it again with User: before the name.",
-    kafka: "StandardAcl.kafkaPrincipal, StandardAuthorizerData",
-    messages: &["Could not parse principal from"],
+    kafka_references: "StandardAcl.kafkaPrincipal, StandardAuthorizerData",
+    server_log_messages: &["Could not parse principal from"],
     check: Check::State(check),
 };
 

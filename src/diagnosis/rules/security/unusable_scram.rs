@@ -9,8 +9,8 @@ pub(crate) const RULE: Rule = Rule {
     meaning: "The stored key and the server key are hashes: 32 bytes with SHA-256, and 64 with SHA-512. With keys of \
               another length the user cannot log in.",
     advice: "Set the password again with kafka-configs.sh.",
-    kafka: "ScramFormatter, ScramSaslServer.verifyClientProof",
-    messages: &[],
+    kafka_references: "ScramFormatter, ScramSaslServer.verifyClientProof",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 

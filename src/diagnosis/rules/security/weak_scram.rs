@@ -11,8 +11,8 @@ pub(crate) const RULE: Rule = Rule {
     meaning: "The fewer iterations, the faster passwords are guessed from a copy of this log. Kafka accepts none \
               below 4096, so something else wrote them.",
     advice: "Set the password again with kafka-configs.sh, with 4096 iterations or more.",
-    kafka: "ScramMechanism.minIterations, ScramControlManager",
-    messages: &[],
+    kafka_references: "ScramMechanism.minIterations, ScramControlManager",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 

@@ -14,8 +14,8 @@ pub(crate) const RULE: Rule = Rule {
     meaning: "Clients can push their configs to brokers that set client.configs.policy.class.name (a draft). If \
               brokers differ in this setting, the result depends on which broker a client connects to.",
     advice: "Set client.configs.policy.class.name to the same value on every broker.",
-    kafka: "client.configs.policy.class.name",
-    messages: &[],
+    kafka_references: "client.configs.policy.class.name",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
@@ -24,9 +24,10 @@ pub(super) const SIZE_KEY: &str = "client.configs.max.bytes";
 
 /// The policy of each broker whose config is known; `None` if the feature is off.
 pub(super) fn policies(context: &Context<'_>) -> Vec<(i32, Option<String>)> {
-    let policy = |id: i32| match context.broker_value(id, POLICY_KEY) {
+    let policy = |id: i32| match context.broker_config_value(id, POLICY_KEY) {
         Some((class, _)) => Some((id, class.filter(|class| !class.is_empty()))),
-        None => (context.static_configs.knows_static_configs(id) || context.properties.is_some()).then_some((id, None)),
+        None => (context.static_configs.knows_static_configs(id) || context.server_properties.is_some())
+            .then_some((id, None)),
     };
     context.registered_brokers().filter_map(|broker| policy(broker.id)).collect()
 }
@@ -43,13 +44,13 @@ pub(super) fn report_outliers(
     }
     let Some((common, count)) = counts.into_iter().max_by_key(|(_, count)| *count) else { return };
     for (broker, value) in values.iter().filter(|(_, value)| value.as_deref() != Some(common)) {
-        let detail = format!("{}; {} {common}", value.as_deref().unwrap_or("not set"), describe_others(count));
+        let detail = format!("{}; {} {common}", value.as_deref().unwrap_or("not set"), format_others_have(count));
         violations.add(Id::Broker(*broker), context.registration(*broker), detail);
     }
 }
 
 /// The subject of "... have this value".
-pub(super) fn describe_others(count: usize) -> String {
+pub(super) fn format_others_have(count: usize) -> String {
     if count == 1 { "another broker has".to_owned() } else { format!("{count} others have") }
 }
 

@@ -11,14 +11,14 @@ pub(crate) const RULE: Rule = Rule {
     meaning: "A client whose configs exceed client.configs.max.bytes (a draft) gets CONFIG_TOO_LARGE from some \
               brokers but not from others. Only brokers with a client config policy are compared.",
     advice: "Set client.configs.max.bytes to the same value on every broker.",
-    kafka: "client.configs.max.bytes",
-    messages: &[],
+    kafka_references: "client.configs.max.bytes",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let with_policy = policies(context).into_iter().filter(|(_, policy)| policy.is_some());
-    let size = |broker| Some((broker, Some(format!("{} bytes", context.broker_value(broker, SIZE_KEY)?.0?))));
+    let size = |broker| Some((broker, Some(format!("{} bytes", context.broker_config_value(broker, SIZE_KEY)?.0?))));
     let sizes: Vec<_> = with_policy.filter_map(|(broker, _)| size(broker)).collect();
     report_outliers(context, violations, &sizes);
 }

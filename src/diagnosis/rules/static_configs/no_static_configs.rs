@@ -16,13 +16,13 @@ pub(crate) const RULE: Rule = Rule {
               what they run with.",
     advice: "Upgrade or restart them. Until then pass their file with --server-properties to see their effective \
              configs.",
-    kafka: "RegisterBrokerRecord",
-    messages: &[],
+    kafka_references: "RegisterBrokerRecord",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let reports = |id: i32| context.static_configs.reported(id).is_some();
+    let reports = |id: i32| context.static_configs.reported_configs(id).is_some();
     if !context.registered_brokers().any(|broker| reports(broker.id)) {
         return;
     }

@@ -13,14 +13,14 @@ pub(crate) const RULE: Rule = Rule {
               --server-properties are no problem.",
     advice: "Find out which build or plugin reports the value, and stop that first. Then change the secret, because \
              the old records keep it.",
-    kafka: "RegisterBrokerRecord, KIP-1326",
-    messages: &[],
+    kafka_references: "RegisterBrokerRecord, KIP-1326",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for broker in context.registered_brokers() {
-        for (key, setting) in context.static_configs.reported(broker.id).into_iter().flatten() {
+        for (key, setting) in context.static_configs.reported_configs(broker.id).into_iter().flatten() {
             // A bundle also masks values that only might be secret, so then the key alone decides.
             let is_secret = |value: &str| is_secret_static_config(key, if setting.is_masked() { "" } else { value });
             if setting.value.as_ref().is_some_and(|value| !value.is_empty() && is_secret(value)) {

@@ -1,8 +1,8 @@
 use crate::base::ids::NodeId;
 use crate::base::problem::Code;
 use crate::diagnosis::rules::framework::*;
-use crate::diagnosis::rules::migration::migration_pending::is_migrating;
-use crate::log::{STATIC_VOTERS, ServerProperties};
+use crate::diagnosis::rules::migration::migration_pending::is_zk_broker;
+use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -16,8 +16,8 @@ pub(crate) const RULE: Rule = Rule {
     meaning: "With this server.properties the node does not start, or does not find or join the other voters. Nothing \
               is lost or damaged. Reported only when the file is given.",
     advice: "Correct the file and start the node again. Do not format anything, and do not delete quorum-state.",
-    kafka: "KafkaConfig.validateValues, QuorumConfig, KIP-853",
-    messages: &[
+    kafka_references: "KafkaConfig.validateValues, QuorumConfig, KIP-853",
+    server_log_messages: &[
         "we still don't know the high water mark",
         "unable to register with the controller quorum",
         "Starting voters are VoterSet(voters={})",
@@ -30,7 +30,7 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let Some(file) = context.properties else {
+    let Some(file) = context.server_properties else {
         return;
     };
     let all = [
@@ -46,7 +46,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         check_super_users(context, file),
     ];
     for Misconfiguration { detail, fix } in all.into_iter().flatten() {
-        violations.set_full_headline(detail.clone());
+        violations.set_sole_description(detail.clone());
         violations.add_file(&file.path, None, detail);
         violations.add_fix(fix);
     }
@@ -59,8 +59,8 @@ struct Misconfiguration {
 }
 
 /// The node's id, unless a voter and a broker in ZooKeeper mode share it: no change of roles repairs that.
-fn own_id(context: &Context<'_>, file: &ServerProperties) -> Option<i32> {
-    let is_migrating = |id: &i32| context.image().cluster().brokers().get(id).is_some_and(|b| is_migrating(context, b));
+fn unambiguous_node_id(context: &Context<'_>, file: &ServerProperties) -> Option<i32> {
+    let is_migrating = |id: &i32| context.image().cluster().brokers().get(id).is_some_and(|b| is_zk_broker(context, b));
     file.node_id().filter(|id| !is_migrating(id))
 }
 
@@ -79,19 +79,23 @@ fn check_node_id(context: &Context<'_>, file: &ServerProperties) -> Option<Misco
 // Kafka: KafkaConfig.validateValues.
 fn check_roles(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     let voters = file.static_voters().ok().filter(|voters| !voters.is_empty())?;
-    let node = own_id(context, file)?;
+    let node = unambiguous_node_id(context, file)?;
     let is_controller = list_value(file, "process.roles")?.contains(&"controller");
     match (is_controller, voters.contains(&node)) {
         (true, false) => Some(Misconfiguration {
-            detail: format!("process.roles has controller, but {STATIC_VOTERS} lacks node {node}: it refuses to start"),
+            detail: format!(
+                "process.roles has controller, but {STATIC_VOTERS_KEY} lacks node {node}: it refuses to start"
+            ),
             fix: format!(
-                "add node {node} to {STATIC_VOTERS} if it is a voter, otherwise remove controller from process.roles"
+                "add node {node} to {STATIC_VOTERS_KEY} if it is a voter, otherwise remove controller from process.roles"
             ),
         }),
         (false, true) => Some(Misconfiguration {
-            detail: format!("{STATIC_VOTERS} has node {node}, but process.roles lacks controller: it refuses to start"),
+            detail: format!(
+                "{STATIC_VOTERS_KEY} has node {node}, but process.roles lacks controller: it refuses to start"
+            ),
             fix: format!(
-                "add controller to process.roles if node {node} is a voter, otherwise remove it from {STATIC_VOTERS}"
+                "add controller to process.roles if node {node} is a voter, otherwise remove it from {STATIC_VOTERS_KEY}"
             ),
         }),
         _ => None,
@@ -104,7 +108,7 @@ fn check_static_voters(context: &Context<'_>, file: &ServerProperties) -> Option
     let last = image.quorum().leaders().last().filter(|last| !last.voters.is_empty())?;
     if image.quorum().voters().is_some()
         || image.kraft_level() != Some(0)
-        || file.get(STATIC_VOTERS).is_some_and(|voters| !voters.trim().is_empty())
+        || file.get(STATIC_VOTERS_KEY).is_some_and(|voters| !voters.trim().is_empty())
     {
         return None;
     }
@@ -115,10 +119,10 @@ fn check_static_voters(context: &Context<'_>, file: &ServerProperties) -> Option
         Some(format!("{id}@{}:{}", endpoint.host.to_str(), endpoint.port))
     };
     let voters = last.voters.iter().map(|id| address(id).unwrap_or_else(|| format!("{id}@HOST:PORT")));
-    let line = format!("{STATIC_VOTERS}={}", voters.collect::<Vec<_>>().join(","));
+    let line = format!("{STATIC_VOTERS_KEY}={}", voters.collect::<Vec<_>>().join(","));
     Some(Misconfiguration {
         detail: format!(
-            "the quorum is static, but the file has no {STATIC_VOTERS}: the node knows no voter, and none is elected"
+            "the quorum is static, but the file has no {STATIC_VOTERS_KEY}: the node knows no voter, and none is elected"
         ),
         fix: format!("put this line into the file of every node, as bootstrap servers do not replace it: {line}"),
     })
@@ -132,7 +136,7 @@ fn check_voter_addresses(context: &Context<'_>, file: &ServerProperties) -> Opti
         return None;
     }
     let listed =
-        ["controller.quorum.bootstrap.servers", STATIC_VOTERS, "advertised.listeners"].map(|key| file.get(key));
+        ["controller.quorum.bootstrap.servers", STATIC_VOTERS_KEY, "advertised.listeners"].map(|key| file.get(key));
     let listed: Vec<String> = listed.into_iter().flatten().map(str::to_lowercase).collect();
     let hosts = || voters.voters.iter().flat_map(|voter| &voter.endpoints).map(|endpoint| &endpoint.host);
     let is_known = |host: &str| {
@@ -218,7 +222,7 @@ fn list_value<'a>(file: &'a ServerProperties, key: &str) -> Option<Vec<&'a str>>
 
 /// A role that the node has in the log but not in the file.
 fn check_missing_role(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
-    let (node, roles) = (own_id(context, file)?, list_value(file, "process.roles")?);
+    let (node, roles) = (unambiguous_node_id(context, file)?, list_value(file, "process.roles")?);
     let needed = [
         ("controller", "is a voter", context.image().quorum().voter_ids().contains(&NodeId(node))),
         ("broker", "has replicas", context.placements.contains_key(&node)),
@@ -266,7 +270,7 @@ fn check_log_dirs(context: &Context<'_>, file: &ServerProperties) -> Option<Misc
 fn check_required_keys(file: &ServerProperties) -> Option<Misconfiguration> {
     file.get("process.roles").and(file.get("listeners"))?;
     let needed: [&[&str]; 2] =
-        [&["controller.listener.names"], &["controller.quorum.bootstrap.servers", STATIC_VOTERS]];
+        [&["controller.listener.names"], &["controller.quorum.bootstrap.servers", STATIC_VOTERS_KEY]];
     let key = needed.into_iter().find(|keys| keys.iter().all(|key| file.get(key).is_none()))?.first()?;
     Some(Misconfiguration {
         detail: format!("the file has no {key}: the node refuses to start"),
@@ -310,7 +314,7 @@ fn check_quorum_addresses(context: &Context<'_>, file: &ServerProperties) -> Opt
                 .map(|e| (format!("{}:{}", e.host.to_str(), e.port), "controller", node.controller_id)),
         );
     }
-    [STATIC_VOTERS, "controller.quorum.bootstrap.servers"].into_iter().find_map(|key| {
+    [STATIC_VOTERS_KEY, "controller.quorum.bootstrap.servers"].into_iter().find_map(|key| {
         list_value(file, key)?.into_iter().find_map(|entry| {
             let (wanted, address) =
                 entry.split_once('@').map_or((None, entry), |(id, address)| (id.parse().ok(), address));

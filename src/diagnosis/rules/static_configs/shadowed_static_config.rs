@@ -16,8 +16,8 @@ pub(crate) const RULE: Rule = Rule {
     meaning: "A dynamic config overrides server.properties, even after a restart, so editing the file has no effect. \
               Reported when the file's value is neither Kafka's default nor what most other brokers use.",
     advice: "Keep one of the two. To make the file apply again, delete the dynamic config with kafka-configs.sh.",
-    kafka: "DynamicBrokerConfig, RegisterBrokerRecord",
-    messages: &[],
+    kafka_references: "DynamicBrokerConfig, RegisterBrokerRecord",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
@@ -26,13 +26,14 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let dynamic =
         context.image().configs().iter().filter(|(resource, _)| resource.kind == ConfigResourceType::BROKER.0);
     let keys: BTreeSet<_> = dynamic.flat_map(|(_, configs)| configs.keys()).collect();
-    let reports: Vec<_> = context.registered_brokers().filter_map(|b| Some((b.id, configs.reported(b.id)?))).collect();
+    let reports: Vec<_> =
+        context.registered_brokers().filter_map(|b| Some((b.id, configs.reported_configs(b.id)?))).collect();
     let mut per_broker = BTreeSet::new();
     for key in keys {
-        let common = LazyCell::new(|| configs.compare(key.clone()).statics.into_iter().next());
+        let common = LazyCell::new(|| configs.compare(key.clone()).static_groups.into_iter().next());
         for (broker, own) in reports.iter().filter_map(|(broker, report)| Some((*broker, report.get(key)?))) {
             let (Some(text), Some(effective)) = (&own.value, configs.effective(broker, key)) else { continue };
-            let (value, effective_value) = (configs.value(own), configs.value(&effective));
+            let (value, effective_value) = (configs.display_value(own), configs.display_value(&effective));
             // A value is deliberate if it differs from Kafka's default or from most other brokers.
             let is_default = definition(ConfigResourceType::BROKER, key).is_some_and(|known| known.is_default(text));
             let is_outlier = || common.as_ref().is_some_and(|common| common.value != value && common.brokers.len() > 1);
@@ -47,7 +48,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             violations.add(Id::StaticConfig(broker, key.clone()), own.record, detail);
         }
     }
-    violations.fix_each("to make the file apply", |id| {
+    violations.add_fix_per_object("to make the file apply", |id| {
         let Id::StaticConfig(broker, key) = id else { return None };
         let name = per_broker.contains(&(*broker, key.clone())).then(|| broker.to_string());
         let change = ConfigChange::delete("brokers", name.as_deref(), key);

@@ -13,8 +13,8 @@ pub(crate) const RULE: Rule = Rule {
     meaning: "Brokers on the same release agree, so the difference comes from the software, usually a new default. A \
               broker's release is inferred from the highest metadata.version it supports.",
     advice: "Nothing, if you are in the middle of an upgrade. If a value must not change, set it in server.properties.",
-    kafka: "RegisterBrokerRecord, AbstractKafkaConfig",
-    messages: &[],
+    kafka_references: "RegisterBrokerRecord, AbstractKafkaConfig",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 

@@ -1,4 +1,4 @@
-use super::client_push_policy::{POLICY_KEY, SIZE_KEY, describe_others};
+use super::client_push_policy::{POLICY_KEY, SIZE_KEY, format_others_have};
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::secrets::is_secret_static_config;
 use crate::model::analysis::{ConfigAgreement, KeyComparison, ValueGroup};
@@ -18,19 +18,20 @@ pub(crate) const RULE: Rule = Rule {
               dynamically overridden ones are ignored, and secrets are not compared.",
     advice: "Align the files and restart the brokers that differ. If all brokers should use one value and the config \
              can be changed at run time, set it as the cluster default with kafka-configs.sh.",
-    kafka: "RegisterBrokerRecord, AbstractKafkaConfig",
-    messages: &[],
+    kafka_references: "RegisterBrokerRecord, AbstractKafkaConfig",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
 /// For each release, by its highest metadata.version: its brokers grouped by value, the largest group first.
-type Releases = BTreeMap<i16, Vec<ValueGroup>>;
+type ValuesByRelease = BTreeMap<i16, Vec<ValueGroup>>;
 
 /// The reported keys whose static values are in force and differ between brokers. Leaves out keys that are per node by
 /// nature, and those of client config push, which have their own rules.
-pub(super) fn differing_keys(context: &Context<'_>) -> Vec<(Arc<str>, Releases)> {
+pub(super) fn differing_keys(context: &Context<'_>) -> Vec<(Arc<str>, ValuesByRelease)> {
     let configs = &context.static_configs;
-    let reports: Vec<_> = context.registered_brokers().filter_map(|broker| configs.reported(broker.id)).collect();
+    let reports: Vec<_> =
+        context.registered_brokers().filter_map(|broker| configs.reported_configs(broker.id)).collect();
     let keys: BTreeSet<&Arc<str>> = reports.iter().flat_map(|report| report.keys()).collect();
     // Most keys are the same everywhere, which is much cheaper to see than a comparison.
     let value = |report: usize, key: &str| reports[report].get(key).map(|setting| &setting.value);
@@ -44,14 +45,14 @@ pub(super) fn differing_keys(context: &Context<'_>) -> Vec<(Arc<str>, Releases)>
         keys.into_iter().filter(|key| ![POLICY_KEY, SIZE_KEY].contains(&&***key) && differs(key) && !is_masked(key));
     let comparisons = keys.map(|key| configs.compare(Arc::clone(key)));
     let comparisons =
-        comparisons.filter(|key| key.agreement != ConfigAgreement::PerNode && key.overridden_by.is_none());
+        comparisons.filter(|key| key.agreement != ConfigAgreement::PerNode && key.overriding_synonym.is_none());
     comparisons.map(|comparison| (Arc::clone(&comparison.key), split_by_release(context, &comparison))).collect()
 }
 
-fn split_by_release(context: &Context<'_>, comparison: &KeyComparison) -> Releases {
-    let overridden: BTreeSet<&i32> = comparison.overrides.values().flatten().collect();
-    let mut releases = Releases::new();
-    for ValueGroup { value, brokers } in &comparison.statics {
+fn split_by_release(context: &Context<'_>, comparison: &KeyComparison) -> ValuesByRelease {
+    let overridden: BTreeSet<&i32> = comparison.dynamic_brokers.values().flatten().collect();
+    let mut releases = ValuesByRelease::new();
+    for ValueGroup { value, brokers } in &comparison.static_groups {
         for &broker in brokers.iter().filter(|broker| !overridden.contains(broker)) {
             let groups = releases.entry(context.brokers.max_metadata_version(broker)).or_default();
             match groups.last_mut().filter(|group| group.value == *value) {
@@ -68,7 +69,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (key, releases) in differing_keys(context) {
         for (common, others) in releases.values().filter_map(|groups| groups.split_first()) {
             for (broker, value) in others.iter().flat_map(|group| group.brokers.iter().map(|id| (*id, &group.value))) {
-                let detail = format!("{value}; {} {}", describe_others(common.brokers.len()), common.value);
+                let detail = format!("{value}; {} {}", format_others_have(common.brokers.len()), common.value);
                 violations.add(Id::StaticConfig(broker, Arc::clone(&key)), context.registration(broker), detail);
             }
         }

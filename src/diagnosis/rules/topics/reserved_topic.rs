@@ -9,8 +9,8 @@ pub(crate) const RULE: Rule = Rule {
               same directory as the metadata log, so it can never hold data. The metadata is intact.",
     advice: "Find out who creates it, and delete the topic with kafka-topics.sh. That leaves the directory alone. Do \
              not delete, move or rename __cluster_metadata-0 by hand.",
-    kafka: "Topic.CLUSTER_METADATA_TOPIC_NAME",
-    messages: &["already contained topic ID AAAAAAAAAAAAAAAAAAAAAQ"],
+    kafka_references: "Topic.CLUSTER_METADATA_TOPIC_NAME",
+    server_log_messages: &["already contained topic ID AAAAAAAAAAAAAAAAAAAAAQ"],
     check: Check::State(check),
 };
 

@@ -13,8 +13,8 @@ pub(crate) const RULE: Rule = Rule {
     meaning: "Metric names do not distinguish a period from an underscore, so both topics report under one name. \
               Kafka refuses to create the second topic, so these were created some other way.",
     advice: "Read metrics of these topics with care, and move one of them to another name.",
-    kafka: "Topic.unifyCollisionChars, ReplicationControlManager.createTopics",
-    messages: &[],
+    kafka_references: "Topic.unifyCollisionChars, ReplicationControlManager.createTopics",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 

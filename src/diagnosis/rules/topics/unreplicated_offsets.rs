@@ -12,8 +12,8 @@ pub(crate) const RULE: Rule = Rule {
               partitions. Clusters with a single broker are not checked.",
     advice: "Add replicas with kafka-reassign-partitions.sh. Changing offsets.topic.replication.factor does not affect \
              an existing topic.",
-    kafka: "offsets.topic.replication.factor, transaction.state.log.replication.factor",
-    messages: &[],
+    kafka_references: "offsets.topic.replication.factor, transaction.state.log.replication.factor",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 

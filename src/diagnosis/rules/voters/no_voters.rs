@@ -13,8 +13,8 @@ pub(crate) const RULE: Rule = Rule {
               Setting controller.quorum.voters does not help, because it is ignored.",
     advice: "Use the metadata of another controller. If none has voters, the last set is in an older copy or \
              snapshot: `kraftlens history` shows those that this log had.",
-    kafka: "KRaftControlRecordStateMachine, KIP-853",
-    messages: &[],
+    kafka_references: "KRaftControlRecordStateMachine, KIP-853",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 

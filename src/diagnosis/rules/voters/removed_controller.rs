@@ -10,8 +10,8 @@ pub(crate) const RULE: Rule = Rule {
               static quorum it asks for votes, as long as its own file has it in controller.quorum.voters.",
     advice: "Leave the node off. To make it a voter again, start it and add it with kafka-metadata-quorum.sh; in a \
              static quorum change controller.quorum.voters on every node.",
-    kafka: "KafkaRaftClient, ControllerRegistrationManager, KIP-853",
-    messages: &[],
+    kafka_references: "KafkaRaftClient, ControllerRegistrationManager, KIP-853",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
@@ -33,7 +33,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let removed = sets.iter().rposition(|(_, votes)| *votes).and_then(|last| sets.get(last + 1));
     let Some((record, _)) = removed else { return };
     let removed = format!("removed {}", context.format_time(*record));
-    violations.set_full_headline(format!("controller {node} is no longer a voter: it was {removed}"));
+    violations.set_sole_description(format!("controller {node} is no longer a voter: it was {removed}"));
     violations.add(Id::Voter(node.0), *record, removed);
     let (if_started, rejoin) = if is_dynamic {
         let add = Fix::new("start it, then run this on it").command(context.command(AdminCommand::AddController));

@@ -17,8 +17,8 @@ pub(crate) const RULE: Rule = Rule {
              kafka-metadata-quorum.sh. Without a leader both commands time out. If the missing voters never come \
              back, stop this node, copy its metadata directory, write the directory.id of the voter into \
              meta.properties, and start it: that is a last resort.",
-    kafka: "VoterSet.isVoter, ReplicaKey, KIP-853",
-    messages: &["sent a voter key*match the local key", "INVALID_VOTER_KEY"],
+    kafka_references: "VoterSet.isVoter, ReplicaKey, KIP-853",
+    server_log_messages: &["sent a voter key*match the local key", "INVALID_VOTER_KEY"],
     check: Check::State(check),
 };
 
@@ -28,31 +28,31 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     };
     let voter = set.voters.iter().find(|voter| voter.id == node);
-    let known = voter.filter(|voter| voter.directory != Uuid::ZERO);
-    if let Some(voter) = known.filter(|voter| Some(voter.directory) != directory) {
+    let known = voter.filter(|voter| voter.directory_id != Uuid::ZERO);
+    if let Some(voter) = known.filter(|voter| Some(voter.directory_id) != directory) {
         let own = match directory {
             Some(directory) => format!("directory.id {directory}"),
             None => "no directory.id".to_owned(),
         };
-        let owner = set.voters.iter().find(|other| directory.is_some_and(|own| other.directory == own));
-        let detail = format!("{own} here, {} among the voters", voter.directory);
+        let owner = set.voters.iter().find(|other| directory.is_some_and(|own| other.directory_id == own));
+        let detail = format!("{own} here, {} among the voters", voter.directory_id);
         violations.add(Id::Voter(node.0), set.record, detail);
         if let Some(owner) = owner {
-            violations.set_headline(format!("node {node} has the disk of voter {}, so it has no vote", owner.id));
+            violations.set_single_summary(format!("node {node} has the disk of voter {}, so it has no vote", owner.id));
             let action =
                 format!("put the disk back into the machine of node {}, and find that of node {node}", owner.id);
             return violations.add_fix(action);
         }
         if directory.is_none() {
-            violations.set_headline(format!("node {node} has no directory.id, so it has no vote"));
-            let action = format!("write directory.id={} into its meta.properties before it starts", voter.directory);
+            violations.set_single_summary(format!("node {node} has no directory.id, so it has no vote"));
+            let action = format!("write directory.id={} into its meta.properties before it starts", voter.directory_id);
             return violations.add_fix(action);
         }
-        violations.set_headline(format!(
+        violations.set_single_summary(format!(
             "node {node} does not have the disk that voter {node} registered, so it has no vote"
         ));
         violations.add_fix_when(Fix::WHEN_NO_LEADER, "start the other voters first");
-        let remove = context.command(AdminCommand::RemoveController(node, voter.directory));
+        let remove = context.command(AdminCommand::RemoveController(node, voter.directory_id));
         violations.add_fix(Fix::new("remove the old voter").when(Fix::WHEN_QUORUM_HAS_LEADER).command(remove));
         let add = context.command(AdminCommand::AddController);
         violations.add_fix(
@@ -60,7 +60,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         );
         let last_resort = format!(
             "save a copy of the metadata directory, write directory.id={} into meta.properties, and start this node",
-            voter.directory
+            voter.directory_id
         );
         violations.add_fix_when("if the others are lost", last_resort);
     }

@@ -10,8 +10,8 @@ pub(crate) const RULE: Rule = Rule {
               tool that restores clusters.",
     advice: "Make sure that no removed voter still runs with its old log. Compare the copies of all controllers \
              (kraftlens compare) if one did.",
-    kafka: "VoterSet.hasOverlappingMajority, KIP-853",
-    messages: &[],
+    kafka_references: "VoterSet.hasOverlappingMajority, KIP-853",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
@@ -19,7 +19,7 @@ pub(crate) const RULE: Rule = Rule {
 fn difference<'a>(one: &'a VoterSet, other: &VoterSet) -> Vec<&'a Voter> {
     let is_in = |voter: &Voter| {
         let mut others = other.voters.iter();
-        others.any(|o| o.id == voter.id && o.directory == voter.directory)
+        others.any(|o| o.id == voter.id && o.directory_id == voter.directory_id)
     };
     one.voters.iter().filter(|voter| !is_in(voter)).collect()
 }
@@ -38,7 +38,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let time = context.format_time(after.record);
         for (voters, detail) in [(gone, "removed"), (new, "added")] {
             for voter in voters {
-                let detail = format!("{detail} {time}, with directory {}", voter.directory);
+                let detail = format!("{detail} {time}, with directory {}", voter.directory_id);
                 violations.add(Id::Voter(voter.id.0), after.record, detail);
             }
         }

@@ -18,8 +18,8 @@ pub(crate) const RULE: Rule = Rule {
     advice: "In a dynamic quorum take controller.quorum.voters out of the files, and set \
              controller.quorum.bootstrap.servers. In a static one give every node the same \
              controller.quorum.voters: bootstrap servers alone give it no voters.",
-    kafka: "QuorumFeatures, controller.quorum.voters, IgnoredStaticVoters",
-    messages: &["voter set*is different from the*state file"],
+    kafka_references: "QuorumFeatures, controller.quorum.voters, IgnoredStaticVoters",
+    server_log_messages: &["voter set*is different from the*state file"],
     check: Check::State(check),
 };
 
@@ -27,7 +27,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let nodes = context.features();
     let configured = &nodes.static_voters;
     // Without a list the quorum is dynamic, or another rule reports it.
-    if configured.ids.is_empty() || !matches!(configured.source, VoterSource::Named | VoterSource::Config(_)) {
+    if configured.ids.is_empty() || !matches!(configured.source, VoterSource::CommandLine | VoterSource::Config(_)) {
         return;
     }
     let quorum = context.image().quorum();

@@ -1,4 +1,4 @@
-use crate::diagnosis::rules::framework::fixes::{IF_GONE, remove_voters};
+use crate::diagnosis::rules::framework::fixes::{IF_NODE_GONE, add_remove_voter_fixes};
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::levels;
 
@@ -12,8 +12,8 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Start the controller, or check its log to see why it does not register. If it will not come back, take \
              it out of the voters: with kafka-metadata-quorum.sh, or in a static quorum from controller.quorum.voters \
              in the file of every node.",
-    kafka: "ControllerRegistrationManager, QuorumFeatures",
-    messages: &["has not registered, and may not support this feature"],
+    kafka_references: "ControllerRegistrationManager, QuorumFeatures",
+    server_log_messages: &["has not registered, and may not support this feature"],
     check: Check::State(check),
 };
 
@@ -21,7 +21,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
     let level = image.features().metadata_version();
     // A log that has just begun has no registrations yet.
-    let register = level.is_some_and(|(level, _)| level >= levels::CONTROLLERS_REGISTER)
+    let register = level.is_some_and(|(level, _)| level >= levels::CONTROLLER_REGISTRATION)
         && !image.cluster().controllers().is_empty();
     if image.cluster().brokers().values().all(|broker| broker.fenced)
         && level.is_some_and(|(_, set)| context.is_recent(set))
@@ -35,5 +35,5 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         }
     }
     violations.add_fix("start the controller, or check its log to see why it does not register");
-    remove_voters(context, violations, IF_GONE);
+    add_remove_voter_fixes(context, violations, IF_NODE_GONE);
 }

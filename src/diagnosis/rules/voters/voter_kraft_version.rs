@@ -1,4 +1,4 @@
-use crate::diagnosis::rules::framework::fixes::{IF_GONE, remove_voters};
+use crate::diagnosis::rules::framework::fixes::{IF_NODE_GONE, add_remove_voter_fixes};
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {
@@ -12,8 +12,8 @@ pub(crate) const RULE: Rule = Rule {
               current level cannot read the voter set that it is part of: it stops, and the quorum loses a member.",
     advice: "Upgrade the controller; when it starts it brings its entry up to date. If it will not come back, remove \
              it from the voters.",
-    kafka: "VoterSet.supportsVersion, UpdateVoterHandler, KIP-853",
-    messages: &[],
+    kafka_references: "VoterSet.supportsVersion, UpdateVoterHandler, KIP-853",
+    server_log_messages: &[],
     check: Check::State(check),
 };
 
@@ -23,12 +23,12 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     };
     for voter in &set.voters {
-        let (min, max) = voter.kraft_version;
+        let (min, max) = voter.kraft_version_range;
         if !(min..=max).contains(&level) {
             let detail = format!("kraft.version is {level}, but it supports {min} to {max}");
             violations.add(Id::Voter(voter.id.0), set.record, detail);
         }
     }
     violations.add_fix("upgrade the controller; when it starts it brings its entry up to date");
-    remove_voters(context, violations, IF_GONE);
+    add_remove_voter_fixes(context, violations, IF_NODE_GONE);
 }

@@ -179,8 +179,8 @@ fn read_checked_partition_metadata(storage: &Files, dir: &Path, defects: &mut De
         defects.push(
             Defect::new(Code::SideFileMismatch, Location::file(path.as_path()), message)
                 .severity(Severity::Error)
-                .values(METADATA_TOPIC_ID, file.topic_id)
-                .kafka("refuses to start: the topic id is not the one it expects"),
+                .expected_found(METADATA_TOPIC_ID, file.topic_id)
+                .kafka_behavior("refuses to start: the topic id is not the one it expects"),
         );
     }
     Some(file)
@@ -216,7 +216,7 @@ fn load_or_report<T>(
     parse: impl FnOnce(Arc<Path>, &[u8]) -> ParseResult<T>,
 ) -> Option<T> {
     let report = |error| match error {
-        SideFileError::Denied(denied) => Defect::denied(path, &denied),
+        SideFileError::Denied(denied) => Defect::permission_denied(path, &denied),
         SideFileError::Invalid(what) => {
             bad_side_file_defect(path, format!("{} cannot be parsed: {what}", file_name(path)))
         }
@@ -227,7 +227,7 @@ fn load_or_report<T>(
 /// The defect for a side file that prevents the node from starting.
 // Kafka: FileQuorumStateStore, CheckpointFile, PartitionMetadataFile and MetaPropertiesEnsemble all throw.
 fn bad_side_file_defect(path: &Path, message: String) -> Defect {
-    Defect::new(Code::BadSideFile, Location::file(path), message).kafka("refuses to start")
+    Defect::new(Code::BadSideFile, Location::file(path), message).kafka_behavior("refuses to start")
 }
 
 /// Validates `bootstrap.checkpoint`, which a node reads at every start regardless of its role and log.

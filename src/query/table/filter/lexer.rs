@@ -34,7 +34,7 @@ pub(super) fn tokenize(text: &str) -> Result<Vec<Token>, FilterError> {
             (TokenKind::Symbol(symbol), symbol.len())
         } else if matches!(first, '"' | '\'') {
             let unclosed = || FilterError::new(&(start..text.len()), "unclosed quote");
-            quoted(rest, first).ok_or_else(|| unclosed().with_hint(format!("add the closing {first}")))?
+            lex_quoted(rest, first).ok_or_else(|| unclosed().with_hint(format!("add the closing {first}")))?
         } else if first == '!' {
             return Err(FilterError::new(&(start..start + 1), "! is not an operator").with_hint("use not, != or !~"));
         } else {
@@ -60,7 +60,7 @@ fn word_length(rest: &str) -> usize {
 
 /// Lexes a quoted value and returns it with its length, quotes included. In double quotes, `\"`, `\\`, `\n`, `\r` and
 /// `\t` are escapes; other backslashes are kept for regular expressions. Single quotes have no escapes.
-fn quoted(rest: &str, quote: char) -> Option<(TokenKind, usize)> {
+fn lex_quoted(rest: &str, quote: char) -> Option<(TokenKind, usize)> {
     let mut value = String::new();
     let mut chars = rest.char_indices().skip(1);
     while let Some((position, c)) = chars.next() {

@@ -31,7 +31,7 @@ pub(super) fn describe_type(kind: FieldType) -> &'static str {
 
 /// The value of an enumeration in its usual case. Fails for a value that the field can never have.
 pub(super) fn canonical_enum_value(field: &Field, text: String, span: &Range<usize>) -> Result<String, FilterError> {
-    let values = field.values();
+    let values = field.allowed_values();
     match values.iter().find(|value| value.eq_ignore_ascii_case(&text)) {
         Some(value) => Ok((*value).to_owned()),
         None if values.is_empty() || text.starts_with("unknown (") => Ok(text),

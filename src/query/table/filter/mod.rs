@@ -46,7 +46,7 @@ impl Filter {
     /// A substring search: in the topic name for topics and partitions, otherwise in all default columns. It ignores
     /// case unless `text` contains an uppercase letter. `topic-3` also finds a partition. A glob must match the whole
     /// value.
-    pub(crate) fn containing(text: &str, kind: Kind) -> Self {
+    pub(crate) fn from_substring(text: &str, kind: Kind) -> Self {
         let fields = searched_fields(kind);
         if let Some(glob) = Pattern::new(text) {
             let matches = |field| Expression::Predicate(Predicate::Matches(field, Matcher::Glob(glob.clone())));
@@ -64,8 +64,8 @@ impl Filter {
         Self(Expression::Any([anywhere].into_iter().chain(one_partition).collect()))
     }
 
-    /// A search for a regular expression, in the same columns as [`Filter::containing`].
-    pub(crate) fn matching(regex: &regex::Regex, kind: Kind) -> Self {
+    /// A search for a regular expression, in the same columns as [`Filter::from_substring`].
+    pub(crate) fn from_regex(regex: &regex::Regex, kind: Kind) -> Self {
         let matches = |field| Expression::Predicate(Predicate::Matches(field, Matcher::Regex(regex.clone())));
         Self(Expression::Any(searched_fields(kind).into_iter().map(matches).collect()))
     }
@@ -123,16 +123,16 @@ enum Predicate {
 struct Substring {
     text: String,
     ignore_case: bool,
-    at_end: bool,
+    is_suffix: bool,
 }
 
 impl Substring {
     fn new(text: &str) -> Self {
-        Self { text: text.to_owned(), ignore_case: !text.contains(char::is_uppercase), at_end: false }
+        Self { text: text.to_owned(), ignore_case: !text.contains(char::is_uppercase), is_suffix: false }
     }
 
     fn suffix(text: &str) -> Self {
-        Self { at_end: true, ..Self::new(text) }
+        Self { is_suffix: true, ..Self::new(text) }
     }
 
     fn is_in(&self, text: &str) -> bool {
@@ -141,7 +141,7 @@ impl Substring {
             return true;
         }
         let same = |part: &[u8]| if self.ignore_case { part.eq_ignore_ascii_case(wanted) } else { part == wanted };
-        if self.at_end {
+        if self.is_suffix {
             return same(&text[text.len().saturating_sub(wanted.len())..]);
         }
         text.windows(wanted.len()).any(same)

@@ -72,7 +72,7 @@ impl DumpLogFormatter {
                 if !self.reveal && redaction::hides_value(batch.has_valid_crc(), Some(key), value) {
                     out.push_str(redaction::REDACTED);
                 } else {
-                    let json = JsonWriter { exact: false, redact: redaction::redactor(self.reveal, key) };
+                    let json = JsonWriter { is_lossless: false, redact: redaction::redactor(self.reveal, key) };
                     self.write_json(out, |out| json.record(&record, out));
                 }
             }
@@ -119,7 +119,7 @@ impl DumpLogFormatter {
     }
 }
 
-fn length(bytes: Option<&[u8]>) -> i64 {
+fn length_or_minus_one(bytes: Option<&[u8]>) -> i64 {
     bytes.map_or(-1, |bytes| bytes.len() as i64)
 }
 
@@ -153,8 +153,8 @@ impl RecordFormatter for DumpLogFormatter {
         let named_offset = name.strip_suffix(".log").and_then(|stem| stem.split('.').next()?.parse::<i64>().ok());
         match (named_offset, file.kind()) {
             (Some(base), _) => out.push_str(&format!("Log starting offset: {base}\n")),
-            (None, FileKind::Segment { base }) => out.push_str(&format!("Log starting offset: {base}\n")),
-            (None, FileKind::Snapshot { end, epoch }) => {
+            (None, FileKind::Segment { base_offset: base }) => out.push_str(&format!("Log starting offset: {base}\n")),
+            (None, FileKind::Snapshot { snapshot_end: end, epoch }) => {
                 out.push_str(&format!("Snapshot end offset: {end}, epoch: {epoch}\n"));
             }
             (None, FileKind::Bootstrap | FileKind::UnnamedSnapshot { .. }) => {
@@ -211,8 +211,8 @@ impl RecordFormatter for DumpLogFormatter {
     fn record(&self, context: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
         let (batch, record) = (context.batch, context.record);
         out.add("| offset: ").number(record.offset().0).add(" ").add(timestamp_type_name(batch));
-        out.add(": ").number(record.timestamp().0).add(" keySize: ").number(length(record.key()));
-        out.add(" valueSize: ").number(length(record.value())).add(" sequence: ");
+        out.add(": ").number(record.timestamp().0).add(" keySize: ").number(length_or_minus_one(record.key()));
+        out.add(" valueSize: ").number(length_or_minus_one(record.value())).add(" sequence: ");
         out.number(batch.header().sequence(record.offset_delta())).add(" headerKeys: [");
         let hidden = !self.reveal && !batch.has_valid_crc();
         for (n, (key, _)) in record.headers().enumerate() {
@@ -250,7 +250,7 @@ impl RecordFormatter for DumpLogFormatter {
             _ => true,
         };
         if !quiet {
-            self.report_fatal(format_args!("no batch at position {}", file.scanned_to()), out);
+            self.report_fatal(format_args!("no batch at position {}", file.tail_start()), out);
         }
         let name = self.display_path(file.path().file_name().unwrap_or_default().as_ref());
         out.push_str(&format!("Found {} invalid bytes at the end of {name}\n", tail.len()));

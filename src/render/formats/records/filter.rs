@@ -20,7 +20,7 @@ pub(crate) struct RecordFilter {
 
 impl RecordFilter {
     /// Whether every record is selected.
-    pub(crate) fn is_all(&self) -> bool {
+    pub(crate) fn matches_everything(&self) -> bool {
         self.types.is_empty() && self.object.is_none() && self.from.is_none() && self.to.is_none()
     }
 
@@ -54,7 +54,7 @@ pub(crate) enum RecordType {
 impl RecordType {
     fn matches(self, context: &RecordContext<'_, '_>) -> bool {
         match (self, context.content) {
-            (Self::Metadata(key), RecordContent::Data(_) | RecordContent::External(_)) => {
+            (Self::Metadata(key), RecordContent::Data(_) | RecordContent::ExternalSchema(_)) => {
                 let value = context.record.value().unwrap_or_default();
                 Frame::parse(value).is_ok_and(|frame| frame.api_key == key)
             }

@@ -43,11 +43,11 @@ pub(crate) trait RecordFormatter: Sync {
 #[derive(Default)]
 pub(crate) struct LineCache {
     /// The keys from `epoch` to `version`, cached by timestamp, apiKey and version.
-    pub(super) head: Memo<(Timestamp, i16, i16)>,
+    pub(super) epoch_to_version_json: Memo<(Timestamp, i16, i16)>,
     /// The key `object` of a partition up to its number, cached by topic id.
-    pub(super) topic: Memo<Uuid>,
+    pub(super) partition_prefix_json: Memo<Uuid>,
     /// The absent fields, cached by apiKey, version and tags.
-    pub(super) absent: Memo<(i16, i16, u32)>,
+    pub(super) absent_fields_json: Memo<(i16, i16, u32)>,
 }
 
 #[derive(Default)]
@@ -55,7 +55,7 @@ pub(super) struct Memo<K>(Option<K>, String);
 
 impl<K: PartialEq> Memo<K> {
     /// Returns the cached text, calling `write` first if `key` is `None` or has changed.
-    pub(super) fn text(&mut self, key: Option<K>, write: impl FnOnce(&mut String)) -> &str {
+    pub(super) fn get_or_write(&mut self, key: Option<K>, write: impl FnOnce(&mut String)) -> &str {
         if key.is_none() || key != self.0 {
             self.1.clear();
             write(&mut self.1);
@@ -67,7 +67,7 @@ impl<K: PartialEq> Memo<K> {
 
 /// Describes a truncated or replaced log.
 pub(crate) fn describe_divergence(divergence: &Divergence) -> String {
-    let offset = divergence.offset;
+    let offset = divergence.diverges_at;
     match divergence.new_start {
         None => format!("the node truncated its log at offset {offset}: ignore the records shown from there on"),
         Some(new_start) => format!(

@@ -14,37 +14,37 @@ use crate::record::schema::{self, Schemas};
 use crate::record::{
     ControlRecord, Frame, JsonTemplate, MetadataRecord, ParseError, ParsedControlRecord, ParsedRecord, Text,
 };
-use crate::render::records::redaction::{self, REDACTED, hides_field};
+use crate::render::records::redaction::{self, REDACTED, should_redact_field};
 use crate::render::records::{RecordContent, RecordContext, unknown_tags};
 use std::fmt::Display;
 
 pub(crate) struct JsonlFormatter {
     reveal: bool,
-    raw: bool,
+    shows_raw_bytes: bool,
     /// The current file's path, as a JSON string.
-    file: String,
+    file_json: String,
 }
 
 impl JsonlFormatter {
     pub(crate) fn new(reveal: bool, raw: bool) -> Self {
-        Self { reveal, raw, file: String::new() }
+        Self { reveal, shows_raw_bytes: raw, file_json: String::new() }
     }
 }
 
 impl RecordFormatter for JsonlFormatter {
     fn fork(&self) -> Box<dyn RecordFormatter> {
-        Box::new(Self { file: self.file.clone(), ..*self })
+        Box::new(Self { file_json: self.file_json.clone(), ..*self })
     }
 
     fn file(&mut self, file: &LogFile, _: &mut String) {
-        self.file.clear();
-        add_string(&mut self.file, &file.path().to_string_lossy());
+        self.file_json.clear();
+        add_string(&mut self.file_json, &file.path().to_string_lossy());
     }
 
     fn batch(&mut self, batch: &Batch<'_>, out: &mut String) {
         let header = batch.header();
         let is_crc_wrong = !batch.has_valid_crc();
-        out.add("{\"kind\":\"batch\",\"file\":").add(&self.file).add(",\"position\":").number(batch.position().0);
+        out.add("{\"kind\":\"batch\",\"file\":").add(&self.file_json).add(",\"position\":").number(batch.position().0);
         out.add(",\"baseOffset\":").number(header.base_offset.0).add(",\"lastOffset\":").number(header.last_offset().0);
         out.add(",\"epoch\":").number(header.epoch.0).add(",\"time\":");
         add_time(out, header.max_timestamp);
@@ -74,15 +74,15 @@ impl RecordFormatter for JsonlFormatter {
             batch.is_trusted(),
             batch.is_applicable(),
         ));
-        if self.raw {
+        if self.shows_raw_bytes {
             raw::header_json(batch, out);
         }
         out.push_str("}\n");
     }
 
     fn record(&self, context: &RecordContext<'_, '_>, cache: &mut LineCache, out: &mut String) {
-        RecordLine { context, reveal: self.reveal }.write(&self.file, cache, out);
-        if self.raw {
+        RecordLine { context, reveal: self.reveal }.write(&self.file_json, cache, out);
+        if self.shows_raw_bytes {
             raw::record_json(context, self.reveal, out);
         }
         out.push_str("}\n");
@@ -93,7 +93,7 @@ impl RecordFormatter for JsonlFormatter {
         out.push_str(&format!(
             "{{\"kind\":\"fault\",\"file\":{},\"position\":{position},\"batchPosition\":{},\"index\":{},\
              \"length\":{},\"fault\":",
-            self.file,
+            self.file_json,
             batch.position(),
             fault.index,
             or_null(fault.length),
@@ -109,7 +109,7 @@ impl RecordFormatter for JsonlFormatter {
     }
 
     fn diverged(&mut self, divergence: &Divergence, out: &mut String) {
-        let (offset, begins) = (divergence.offset, or_null(divergence.new_start));
+        let (offset, begins) = (divergence.diverges_at, or_null(divergence.new_start));
         out.push_str(&format!("{{\"kind\":\"cut\",\"offset\":{offset},\"begins\":{begins}}}\n"));
     }
 }
@@ -152,7 +152,7 @@ impl RecordLine<'_, '_, '_> {
         let hidden = !self.reveal
             && match content {
                 RecordContent::Data(_) => redaction::hides_value(trusted, key, value),
-                RecordContent::External(external) => {
+                RecordContent::ExternalSchema(external) => {
                     external.dynamic().is_none_or(|decoded| redaction::hides_external(trusted, decoded))
                 }
                 RecordContent::Control(_) => false,
@@ -160,12 +160,14 @@ impl RecordLine<'_, '_, '_> {
         out.add("{\"kind\":\"record\",\"file\":").add(file).add(",\"position\":").number(position.0);
         out.add(",\"offset\":").number(offset.0).add(",\"offsetInFile\":").number(record.offset().0);
         let cache_key = frame.filter(|_| !is_control).map(|frame| (record.timestamp(), frame.api_key, frame.version));
-        out.push_str(cache.head.text(cache_key, |out| self.write_head(frame, out)));
+        out.push_str(
+            cache.epoch_to_version_json.get_or_write(cache_key, |out| self.write_epoch_to_version(frame, out)),
+        );
         match content.record() {
             _ if hidden => {}
             // A snapshot has the partitions of a topic in a row, and their names differ only in the last digits.
             Some(MetadataRecord::Partition(partition)) if partition.partition_id >= 0 => {
-                let topic = cache.topic.text(Some(partition.topic_id), |out| {
+                let topic = cache.partition_prefix_json.get_or_write(Some(partition.topic_id), |out| {
                     self.write_object(out);
                     out.truncate(out.rfind('-').unwrap_or_default());
                 });
@@ -188,17 +190,19 @@ impl RecordLine<'_, '_, '_> {
             let before = out.len();
             if let Some(tags) = plan.write(frame.body, out.add(",\"data\":")) {
                 let write = |out: &mut String| write_absent_fields(&plan.schema.layout, plan.version, tags, out);
-                return out.push_str(cache.absent.text(Some((frame.api_key, frame.version, tags)), write));
+                return out.push_str(
+                    cache.absent_fields_json.get_or_write(Some((frame.api_key, frame.version, tags)), write),
+                );
             }
             out.truncate(before);
         }
         match content {
             RecordContent::Data(content) => self.write_data(out, content, value, key, hidden),
-            RecordContent::External(record) => self.write_decoded(out, record, hidden),
+            RecordContent::ExternalSchema(record) => self.write_external(out, record, hidden),
             RecordContent::Control(Ok(parsed)) => self.write_control(out, parsed, value),
             RecordContent::Control(Err(fault)) => {
                 add_string(out.add(",\"fault\":"), &fault.to_string());
-                self.write_value(out, self.hides_control_bytes());
+                self.write_raw_value(out, self.hides_control_bytes());
             }
         }
     }
@@ -211,7 +215,7 @@ impl RecordLine<'_, '_, '_> {
     }
 
     /// Writes the keys from `epoch` to `version`.
-    fn write_head(&self, frame: Option<Frame<'_>>, out: &mut String) {
+    fn write_epoch_to_version(&self, frame: Option<Frame<'_>>, out: &mut String) {
         let RecordContext { batch, record, content, time, .. } = self.context;
         let (key, is_control) = (frame.map(|frame| frame.api_key), batch.header().is_control());
         let epoch = match batch.file().kind().epoch() {
@@ -226,7 +230,7 @@ impl RecordLine<'_, '_, '_> {
         add_bool(out, ",\"trusted\":", batch.is_trusted());
         add_bool(out, ",\"applied\":", batch.is_applicable());
         let (name, code, number) = match content {
-            RecordContent::Data(_) | RecordContent::External(_) => {
+            RecordContent::Data(_) | RecordContent::ExternalSchema(_) => {
                 let schema = key.and_then(|key| batch.log().schemas().metadata(key));
                 (schema.map(|schema| schema.kafka_name()), ",\"apiKey\":", key)
             }
@@ -297,46 +301,48 @@ impl RecordLine<'_, '_, '_> {
         let hides_bytes = self.hides_bytes(key);
         let fault = match content {
             Ok(_) => None,
-            Err(ParseError::Leftover(_, _, left)) => {
+            Err(ParseError::TrailingBytes(_, _, left)) => {
                 add_bytes(out.add(",\"leftover\":"), left, hides_bytes);
                 Some(format!("{} bytes left over", left.len()))
             }
             Err(ParseError::Frame(fault)) => Some(fault.to_string()),
             Err(ParseError::UnknownType(_)) => Some("unknown type".to_owned()),
             Err(ParseError::UnknownVersion(_)) => Some("unknown version".to_owned()),
-            Err(ParseError::Body(_, fault)) => Some(format!("{fault}, at byte {} of the value", fault.position)),
+            Err(ParseError::MalformedBody(_, fault)) => {
+                Some(format!("{fault}, at byte {} of the value", fault.position))
+            }
         };
         if let Some(fault) = &fault {
             add_string(out.add(",\"fault\":"), fault);
         }
-        if hidden && matches!(content, Ok(_) | Err(ParseError::Leftover(..))) {
+        if hidden && matches!(content, Ok(_) | Err(ParseError::TrailingBytes(..))) {
             return add_redacted(out.add(",\"data\":"));
         }
         match dynamic::decode(Schemas::builtin(), value) {
             Ok(record) => {
                 let hide = redaction::redactor(self.reveal, record.frame.api_key);
-                JsonWriter { exact: true, redact: hide }.fields(&record.data, out.add(",\"data\":"));
-                write_absent_fields(record.data.layout(), record.data.version(), record.data.known_tags(), out);
+                JsonWriter { is_lossless: true, redact: hide }.fields(&record.data, out.add(",\"data\":"));
+                write_absent_fields(record.data.layout(), record.data.version(), record.data.known_tag_mask(), out);
                 if !matches!(content, Ok(parsed) if parsed.unknown_tags == 0) {
                     write_unknown_tags(&record.data, hides_bytes, out);
                 }
             }
-            Err(_) => self.write_value(out, hides_bytes),
+            Err(_) => self.write_raw_value(out, hides_bytes),
         }
     }
 
     /// Writes a record decoded with a user-supplied or assumed schema.
-    fn write_decoded(&self, out: &mut String, record: &DecodedRecord<'_>, hidden: bool) {
+    fn write_external(&self, out: &mut String, record: &DecodedRecord<'_>, hidden: bool) {
         let Some(decoded) = record.dynamic() else {
             return;
         };
         let hides_bytes = self.hides_bytes(Some(decoded.frame.api_key));
         let fault = match record {
-            DecodedRecord::Assumed(..) => {
+            DecodedRecord::AssumedCompatible(..) => {
                 Some(format!("unknown version, read with the layout of version {}", decoded.frame.version))
             }
             DecodedRecord::Incompatible(_, fault) => Some(format!("not applied: {fault}")),
-            DecodedRecord::Leftover(_) => {
+            DecodedRecord::TrailingBytes(_) => {
                 let left = decoded.leftover;
                 add_bytes(out.add(",\"leftover\":"), left, hides_bytes);
                 Some(format!("{} bytes left over", left.len()))
@@ -349,7 +355,7 @@ impl RecordLine<'_, '_, '_> {
         if hidden {
             add_redacted(out.add(",\"data\":"));
         } else {
-            write_fields(out, &decoded.data, (!self.reveal).then_some(hides_field), hides_bytes);
+            write_fields(out, &decoded.data, (!self.reveal).then_some(should_redact_field), hides_bytes);
         }
     }
 
@@ -362,21 +368,21 @@ impl RecordLine<'_, '_, '_> {
             ControlRecord::Abort { coordinator_epoch } | ControlRecord::Commit { coordinator_epoch } => {
                 out.add(",\"data\":{\"coordinatorEpoch\":").number(coordinator_epoch).add("}");
             }
-            ControlRecord::Unknown { .. } => self.write_value(out.add(",\"fault\":\"unknown type\""), hides_bytes),
+            ControlRecord::Unknown { .. } => self.write_raw_value(out.add(",\"fault\":\"unknown type\""), hides_bytes),
             _ => {
                 let key = self.context.record.key().unwrap_or_default();
                 match dynamic::decode_control(Schemas::builtin(), key, value) {
                     Ok(Some(control)) => {
-                        write_fields(out, &control.data, (!self.reveal).then_some(hides_field), hides_bytes);
+                        write_fields(out, &control.data, (!self.reveal).then_some(should_redact_field), hides_bytes);
                     }
-                    _ => self.write_value(out, hides_bytes),
+                    _ => self.write_raw_value(out, hides_bytes),
                 }
             }
         }
     }
 
     /// Writes the undecoded value.
-    fn write_value(&self, out: &mut String, hidden: bool) {
+    fn write_raw_value(&self, out: &mut String, hidden: bool) {
         out.push_str(",\"value\":");
         match self.context.record.value() {
             Some(value) => add_bytes(out, value, hidden),
@@ -386,11 +392,11 @@ impl RecordLine<'_, '_, '_> {
 }
 
 /// Exact JSON without redaction.
-const UNREDACTED: JsonWriter = JsonWriter { exact: true, redact: None };
+const UNREDACTED: JsonWriter = JsonWriter { is_lossless: true, redact: None };
 
 fn write_fields(out: &mut String, data: &Struct<'_>, hide: Option<RedactFn>, hides_bytes: bool) {
-    JsonWriter { exact: true, redact: hide }.fields(data, out.add(",\"data\":"));
-    write_absent_fields(data.layout(), data.version(), data.known_tags(), out);
+    JsonWriter { is_lossless: true, redact: hide }.fields(data, out.add(",\"data\":"));
+    write_absent_fields(data.layout(), data.version(), data.known_tag_mask(), out);
     write_unknown_tags(data, hides_bytes, out);
 }
 

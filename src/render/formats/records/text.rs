@@ -18,10 +18,10 @@ pub(crate) struct TextFormatter {
     /// Whether each NoOp record gets its own line.
     shows_noops: bool,
     /// Whether bytes are shown as well.
-    raw: bool,
+    shows_raw_bytes: bool,
     /// The line of a NoOp batch, deferred until one of its records is shown, and whether any were folded.
     deferred_batch: Option<(String, bool)>,
-    run: Option<NoOpRun>,
+    noop_run: Option<NoOpRun>,
 }
 
 /// A run of consecutive NoOp records.
@@ -33,12 +33,12 @@ struct NoOpRun {
 
 impl TextFormatter {
     pub(crate) fn new(paint: Paint, reveal: bool, shows_noops: bool, raw: bool) -> Self {
-        Self { paint, reveal, shows_noops, raw, deferred_batch: None, run: None }
+        Self { paint, reveal, shows_noops, shows_raw_bytes: raw, deferred_batch: None, noop_run: None }
     }
 
     /// Writes the line of folded records, if there is one.
     fn flush_noops(&mut self, out: &mut String) {
-        let Some(run) = self.run.take() else {
+        let Some(run) = self.noop_run.take() else {
             return;
         };
         let ((first, begin), (last, end)) = (run.first, run.last);
@@ -122,7 +122,7 @@ impl TextFormatter {
 
 impl RecordFormatter for TextFormatter {
     fn fork(&self) -> Box<dyn RecordFormatter> {
-        Box::new(Self::new(self.paint, self.reveal, self.shows_noops, self.raw))
+        Box::new(Self::new(self.paint, self.reveal, self.shows_noops, self.shows_raw_bytes))
     }
 
     fn batch(&mut self, batch: &Batch<'_>, out: &mut String) {
@@ -134,7 +134,7 @@ impl RecordFormatter for TextFormatter {
         }
         self.flush_noops(out);
         out.add(&line).add("\n");
-        if self.raw {
+        if self.shows_raw_bytes {
             raw::header_text(batch, self.paint, out);
         }
     }
@@ -150,7 +150,7 @@ impl RecordFormatter for TextFormatter {
         let offset = context.record.offset();
         let line = RecordLine { context, reveal: self.reveal, highlighter: self.paint, value_only: false };
         out.push_str(&format!("{mark} {offset:>width$}  {line}\n", width = last.len()));
-        if self.raw {
+        if self.shows_raw_bytes {
             raw::record_text(context, self.reveal, self.paint, out);
         }
     }
@@ -160,12 +160,12 @@ impl RecordFormatter for TextFormatter {
             context.content,
             RecordContent::Data(Ok(ParsedRecord { record: MetadataRecord::NoOp(_), unknown_tags: 0, .. }))
         );
-        is_noop && !self.shows_noops && is_applied_and_trusted(context.batch) && is_plain(context)
+        is_noop && !self.shows_noops && is_applied_and_trusted(context.batch) && has_only_value(context)
     }
 
     fn fold(&mut self, offset: Offset, time: Timestamp) {
         let point = (offset, time);
-        let run = self.run.get_or_insert(NoOpRun { count: 0, first: point, last: point });
+        let run = self.noop_run.get_or_insert(NoOpRun { count: 0, first: point, last: point });
         run.count += 1;
         run.last = point;
         if let Some((_, folded)) = &mut self.deferred_batch {
@@ -223,7 +223,7 @@ fn holds_only_noops(batch: &Batch<'_>) -> bool {
 }
 
 /// Whether a record has nothing but its value.
-fn is_plain(context: &RecordContext<'_, '_>) -> bool {
+fn has_only_value(context: &RecordContext<'_, '_>) -> bool {
     context.record.key().is_none()
         && context.record.headers().next().is_none()
         && context.record.attributes() == 0

@@ -43,7 +43,7 @@ pub(crate) struct WalkSummary {
     /// Defects found in any record, shown or not.
     pub(crate) defects: Defects,
     /// How many records were shown.
-    pub(crate) shown: u64,
+    pub(crate) shown_count: u64,
 }
 
 /// Prints the selected records of `files`. Returns their count and the defects found.
@@ -58,7 +58,7 @@ pub(crate) fn walk<'l>(
     let mut by_file = log.defects().by_file();
     for file in files {
         let defects = by_file.remove(&Some(&**file.path()));
-        walk.file(log, file, defects.unwrap_or_default())?;
+        walk.walk_file(log, file, defects.unwrap_or_default())?;
     }
     Ok(walk.summary)
 }
@@ -67,11 +67,11 @@ pub(crate) fn walk<'l>(
 pub(crate) struct AppendedBatches<'l> {
     pub(crate) log: &'l Log,
     /// The image before the new batches.
-    pub(crate) before: &'l Image,
+    pub(crate) image_before: &'l Image,
     /// The indexes of the new batches.
     pub(crate) batches: Range<usize>,
     /// The file that was shown last.
-    pub(crate) last: Option<Arc<Path>>,
+    pub(crate) last_shown_file: Option<Arc<Path>>,
     /// The new byte-level defects.
     pub(crate) defects: &'l [Defect],
 }
@@ -83,10 +83,10 @@ pub(crate) fn walk_appended<'l>(
     transactions: &Transactions,
     printer: &mut Printer<'_>,
 ) -> io::Result<WalkSummary> {
-    let mut walk = Walk::new(TopicNames::from_image(appended.before), filter, transactions, printer);
+    let mut walk = Walk::new(TopicNames::from_image(appended.image_before), filter, transactions, printer);
     let files = appended.log.segments().iter();
     let file_of = |path: &Path| files.clone().find(|file| **file.path() == *path);
-    let mut last = appended.last.clone();
+    let mut last = appended.last_shown_file.clone();
     let mut defects = appended.defects.iter().peekable();
     for batch in appended.batches.clone().filter_map(|index| appended.log.batch(index)) {
         let file = batch.file();
@@ -101,12 +101,12 @@ pub(crate) fn walk_appended<'l>(
             defect.location.file.as_ref() == Some(file.path()) && defect.location.position <= Some(batch.position())
         };
         while let Some(defect) = defects.next_if(is_before_batch) {
-            walk.defect(defect)?;
+            walk.print_defect(defect)?;
         }
-        walk.batch(&batch)?;
+        walk.walk_batch(&batch)?;
     }
     for defect in defects {
-        walk.defect(defect)?;
+        walk.print_defect(defect)?;
     }
     Ok(walk.summary)
 }
@@ -115,7 +115,7 @@ pub(crate) fn walk_appended<'l>(
 fn tail<'l>(log: &'l Log, file: &LogFile) -> &'l [u8] {
     let bytes = log.source().bytes(file.buffer());
     let to_index = |position: u64| usize::try_from(position).unwrap_or(usize::MAX);
-    let tail = to_index(file.scanned_to().0)..to_index(file.size());
+    let tail = to_index(file.tail_start().0)..to_index(file.size());
     bytes.get(tail).unwrap_or_default()
 }
 
@@ -140,7 +140,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
         printer: &'w mut Printer<'o>,
     ) -> Self {
         // While following, a transaction may have begun before the first batch.
-        let is_open = transactions.begins_open();
+        let is_open = transactions.has_carried_over();
         Self {
             names,
             transactions,
@@ -152,32 +152,32 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
         }
     }
 
-    fn file(&mut self, log: &'l Log, file: &'l LogFile, mut defects: Vec<&Defect>) -> io::Result<()> {
+    fn walk_file(&mut self, log: &'l Log, file: &'l LogFile, mut defects: Vec<&Defect>) -> io::Result<()> {
         self.printer.emit(|formatter, out| formatter.file(file, out))?;
         defects.sort_by_key(|defect| defect.location.position);
         let mut defects = defects.into_iter().peekable();
         for batch in log.file_batches(file) {
             while let Some(defect) = defects.next_if(|defect| defect.location.position <= Some(batch.position())) {
-                self.defect(defect)?;
+                self.print_defect(defect)?;
             }
-            self.batch(&batch)?;
+            self.walk_batch(&batch)?;
         }
         for defect in defects {
-            self.defect(defect)?;
+            self.print_defect(defect)?;
         }
         self.printer.emit(|formatter, out| formatter.file_end(file, tail(log, file), out))
     }
 
     /// Prints a byte-level defect, unless records are being filtered.
-    fn defect(&mut self, defect: &Defect) -> io::Result<()> {
-        if self.filter.is_all() {
+    fn print_defect(&mut self, defect: &Defect) -> io::Result<()> {
+        if self.filter.matches_everything() {
             self.printer.emit(|formatter, out| formatter.defect(defect, out))?;
         }
         Ok(())
     }
 
-    fn batch(&mut self, batch: &Batch<'l>) -> io::Result<()> {
-        let mut is_batch_printed = self.filter.is_all();
+    fn walk_batch(&mut self, batch: &Batch<'l>) -> io::Result<()> {
+        let mut is_batch_printed = self.filter.matches_everything();
         if is_batch_printed {
             self.printer.emit(|formatter, out| formatter.batch(batch, out))?;
         }
@@ -190,14 +190,14 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
                     let transaction = self.track_transaction(record);
                     pending.push((position, transaction));
                     if pending.len() == MAX_PENDING_RECORDS {
-                        self.records(batch, &pending, &mut is_batch_printed)?;
+                        self.print_records(batch, &pending, &mut is_batch_printed)?;
                         pending.clear();
                     }
                 }
                 // Legacy batches are already reported as a defect, and their records are not read.
                 Err(_) if batch.header().magic < 2 => {}
                 Err(fault) => {
-                    self.records(batch, &pending, &mut is_batch_printed)?;
+                    self.print_records(batch, &pending, &mut is_batch_printed)?;
                     pending.clear();
                     if batch.is_trusted() || (batch.is_applicable() && !batch.is_truncated()) {
                         self.summary.defects.push(batch.record_error_defect(fault));
@@ -208,15 +208,20 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
                 }
             }
         }
-        self.records(batch, &pending, &mut is_batch_printed)
+        self.print_records(batch, &pending, &mut is_batch_printed)
     }
 
     /// Formats records on all cores, and prints them in order.
-    fn records(&mut self, batch: &Batch<'l>, pending: &[RecordSlot], is_batch_printed: &mut bool) -> io::Result<()> {
+    fn print_records(
+        &mut self,
+        batch: &Batch<'l>,
+        pending: &[RecordSlot],
+        is_batch_printed: &mut bool,
+    ) -> io::Result<()> {
         let context = FormatContext { names: &self.names, transactions: self.transactions, filter: self.filter };
-        let mut print = |printer: &mut Printer<'_>, Chunk { parts, defects, shown, .. }| {
+        let mut print = |printer: &mut Printer<'_>, Chunk { parts, defects, shown_count: shown, .. }| {
             self.summary.defects.extend(defects);
-            self.summary.shown += shown;
+            self.summary.shown_count += shown;
             for part in parts {
                 if !std::mem::replace(is_batch_printed, true) {
                     printer.emit(|formatter, out| formatter.batch(batch, out))?;
@@ -275,11 +280,11 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
 #[derive(Default)]
 struct Chunk {
     /// An empty buffer for the first lines.
-    spare: String,
+    spare_buffer: String,
     cache: LineCache,
     parts: Vec<ChunkPart>,
     defects: Defects,
-    shown: u64,
+    shown_count: u64,
 }
 
 enum ChunkPart {
@@ -305,11 +310,11 @@ impl<'l> FormatContext<'_, 'l> {
         rows: Range<usize>,
     ) -> (Chunk, usize) {
         let pending = &all[rows.clone()];
-        let mut chunk = Chunk { spare: chunk_buffer(&rows), ..Chunk::default() };
+        let mut chunk = Chunk { spare_buffer: chunk_buffer(&rows), ..Chunk::default() };
         let snapshot_end = batch.in_snapshot().then(|| {
             let file = batch.file();
-            let end = file.kind().end().map_or(Offset(-1), |end| end.plus(-1));
-            (end, file.header_time())
+            let end = file.kind().snapshot_end().map_or(Offset(-1), |end| end.plus(-1));
+            (end, file.last_contained_time())
         });
         let (position, index) = pending.first().map(|(position, _)| *position).unwrap_or_default();
         let mut records = batch.records().resume_at(position, index);
@@ -352,13 +357,13 @@ impl<'l> FormatContext<'_, 'l> {
 
 impl Chunk {
     fn add(&mut self, context: &RecordContext<'_, '_>, formatter: &dyn RecordFormatter) {
-        self.shown += 1;
+        self.shown_count += 1;
         if formatter.is_folded(context) {
             self.parts.push(ChunkPart::Folded(context.record.offset(), context.record.timestamp()));
         } else if let Some(ChunkPart::Lines(lines)) = self.parts.last_mut() {
             formatter.record(context, &mut self.cache, lines);
         } else {
-            let mut lines = std::mem::take(&mut self.spare);
+            let mut lines = std::mem::take(&mut self.spare_buffer);
             formatter.record(context, &mut self.cache, &mut lines);
             self.parts.push(ChunkPart::Lines(lines));
         }

@@ -37,22 +37,22 @@ struct RecordsView {
     names_task: Option<Task<()>>,
     rows: VecDeque<RecordRow>,
     /// Where to continue reading above and below; None at either end.
-    above: Option<RecordPosition>,
-    below: Option<RecordPosition>,
+    resume_above: Option<RecordPosition>,
+    resume_below: Option<RecordPosition>,
     task: Option<Task<RowChunk>>,
     /// Whether the view has just jumped.
     has_jumped: bool,
     list: ListCursor,
     grid: Grid,
-    lines: Vec<GridRow>,
+    visible_rows: Vec<GridRow>,
     /// How many batches the log had when it was read last.
     batch_count: usize,
     /// The place to come back to when a filter is left.
-    anchor: Option<RecordPosition>,
+    pre_filter_position: Option<RecordPosition>,
     width: usize,
     /// The moment that the view was last opened at, and the offset of the selected record since.
-    moment: Option<Offset>,
-    offset: Option<Offset>,
+    opened_at: Option<Offset>,
+    selected_offset: Option<Offset>,
 }
 
 /// The records around the moment being shown: at the end of the log the last ones.
@@ -71,13 +71,13 @@ impl RecordsView {
         self.list = ListCursor::with_header(1);
         self.grid = Grid::new(vec![
             Column::number("offset"),
-            Column::subject("time"),
+            Column::full_text("time"),
             Column::text("type"),
-            Column::subject("about"),
+            Column::full_text("about"),
             Column::text("value"),
             Column::number("epoch"),
         ]);
-        (self.above, self.below) = (Some(position), Some(position));
+        (self.resume_above, self.resume_below) = (Some(position), Some(position));
     }
 
     /// Reads more rows where there may soon be too few. Returns whether there was anything to do.
@@ -85,7 +85,7 @@ impl RecordsView {
         let wanted = height.max(1) * READ_AHEAD_SCREENS;
         let cursor = self.list.cursor();
         let behind = self.rows.len().saturating_sub(cursor);
-        let (from, forward) = match (self.below, self.above) {
+        let (from, forward) = match (self.resume_below, self.resume_above) {
             (Some(below), _) if behind <= wanted => (below, true),
             (_, Some(above)) if cursor <= wanted => (above, false),
             _ => return false,
@@ -99,22 +99,22 @@ impl RecordsView {
     fn add_chunk(&mut self, chunk: RowChunk) {
         let new = chunk.rows.len();
         if chunk.forward {
-            self.below = chunk.next;
+            self.resume_below = chunk.next;
             self.rows.extend(chunk.rows);
             let excess = self.rows.len().saturating_sub(MAX_ROWS).min(self.list.top());
             if excess > 0 {
                 self.rows.drain(..excess);
-                self.above = self.rows.front().map(|row| row.position);
+                self.resume_above = self.rows.front().map(|row| row.position);
                 self.list.shift(-(excess as isize));
             }
         } else {
-            self.above = chunk.next;
+            self.resume_above = chunk.next;
             chunk.rows.into_iter().rev().for_each(|row| self.rows.push_front(row));
             self.list.fit(self.rows.len(), 0);
             self.list.shift(new as isize);
             if self.rows.len() > MAX_ROWS {
                 self.rows.truncate(MAX_ROWS);
-                self.below = self.rows.back().map(|row| row.position.next());
+                self.resume_below = self.rows.back().map(|row| row.position.next());
             }
         }
         self.list.fit(self.rows.len(), 0);
@@ -127,11 +127,11 @@ impl RecordsView {
     /// Where the selected row is, also while there is none.
     fn position(&self) -> Option<RecordPosition> {
         let row = self.selected_row().map(|row| row.position);
-        row.or(self.below).or(self.above)
+        row.or(self.resume_below).or(self.resume_above)
     }
 
     /// The texts of the rows on the screen.
-    fn read_lines(&mut self, ctx: &Context, height: usize) {
+    fn build_visible_rows(&mut self, ctx: &Context, height: usize) {
         let log = log(ctx);
         let shown = self.rows.iter().skip(self.list.top()).take(height);
         let lines = shown.map(|row| {
@@ -154,10 +154,10 @@ impl RecordsView {
             let cell = |(text, is_dim)| Span::styled(text, if is_dim { theme::DIM } else { theme::TEXT }).into();
             GridRow { status, style, cells: texts.into_iter().zip(dimmed).map(cell).collect() }
         });
-        self.lines = lines.collect();
+        self.visible_rows = lines.collect();
         // One long name must not push the values out of sight for the rest of the log.
-        self.grid.shrink();
-        self.grid.measure(&self.lines);
+        self.grid.reset_widths();
+        self.grid.widen_to_fit(&self.visible_rows);
     }
 }
 
@@ -181,7 +181,7 @@ pub(crate) fn is_at_offset(ctx: &Context, record_ref: RecordRef, offset: Offset)
 
 impl View for RecordsView {
     fn commands(&self) -> &'static [Command] {
-        &[Command::ToggleAll]
+        &[Command::ToggleShowAll]
     }
 
     fn title(&self) -> String {
@@ -189,7 +189,7 @@ impl View for RecordsView {
     }
 
     fn summary(&self, _: &Context) -> Option<String> {
-        let scope = if self.filter.noops { "all" } else { "without NoOp records" };
+        let scope = if self.filter.shows_noops { "all" } else { "without NoOp records" };
         Some(match self.filter.matcher.text() {
             "" => scope.to_owned(),
             text => format!("with {}, {scope}", escape(text)),
@@ -201,7 +201,7 @@ impl View for RecordsView {
     }
 
     fn placement(&self) -> Placement {
-        Placement::Beside { from: 190, percent: 28 }
+        Placement::Beside { min_width: 190, width_percent: 28 }
     }
 
     fn selected(&self, _: &Context) -> Option<Selection> {
@@ -212,15 +212,15 @@ impl View for RecordsView {
         match command {
             Command::Open => return Response::Go(Target::Details),
             Command::Left | Command::Right => self.grid.scroll(command == Command::Right),
-            Command::ToggleAll => {
-                self.filter.noops = !self.filter.noops;
+            Command::ToggleShowAll => {
+                self.filter.shows_noops = !self.filter.shows_noops;
                 if let Some(position) = self.position() {
                     self.go_to(position);
                 }
             }
-            Command::First if self.above.is_some() => self.go_to(RecordPosition::before(0)),
-            Command::Last if self.below.is_some() => {
-                self.go_to(RecordPosition::before(log(ctx).batch_count()));
+            Command::First if self.resume_above.is_some() => self.go_to(RecordPosition::batch_start(0)),
+            Command::Last if self.resume_below.is_some() => {
+                self.go_to(RecordPosition::batch_start(log(ctx).batch_count()));
             }
             _ => drop(self.list.handle(command, height)),
         }
@@ -238,10 +238,10 @@ impl View for RecordsView {
         }
         take_result(&mut self.names_task);
         let batches = log(ctx).batch_count();
-        let at_end = self.below.is_none() && self.list.cursor() + 1 >= self.rows.len();
-        if batches > self.batch_count && self.below.is_none() {
+        let at_end = self.resume_below.is_none() && self.list.cursor() + 1 >= self.rows.len();
+        if batches > self.batch_count && self.resume_below.is_none() {
             // The log that is followed has grown.
-            self.below = Some(RecordPosition::before(self.batch_count));
+            self.resume_below = Some(RecordPosition::batch_start(self.batch_count));
         }
         let has_grown = std::mem::replace(&mut self.batch_count, batches) < batches;
         loop {
@@ -261,14 +261,14 @@ impl View for RecordsView {
         }
         self.list.fit(self.rows.len(), height);
         // The first line has the names of the columns.
-        self.read_lines(ctx, height.saturating_sub(1));
+        self.build_visible_rows(ctx, height.saturating_sub(1));
         let origin = self.selected_row().and_then(|row| log(ctx).origin(row.record_ref?));
-        self.offset = origin.filter(|o| !o.in_snapshot).map(|o| o.offset);
+        self.selected_offset = origin.filter(|o| !o.in_snapshot).map(|o| o.offset);
     }
 
     fn draw(&self, _: &Context, canvas: &mut Canvas<'_>) {
         match (self.rows.is_empty(), &self.task) {
-            (false, _) => self.grid.draw(&self.lines, &self.list, canvas),
+            (false, _) => self.grid.draw(&self.visible_rows, &self.list, canvas),
             (true, None) => Grid::draw_empty("none", canvas),
             // A log of gigabytes takes minutes.
             (true, Some(_)) => Grid::draw_empty("searching the log …", canvas),
@@ -297,7 +297,7 @@ impl View for RecordsView {
 
     fn begin_filter(&mut self) {
         let selected = self.selected_row().map(|row| row.position);
-        self.anchor = selected.or(self.anchor).or_else(|| self.position());
+        self.pre_filter_position = selected.or(self.pre_filter_position).or_else(|| self.position());
     }
 
     fn set_filter(&mut self, text: &str) {
@@ -305,7 +305,7 @@ impl View for RecordsView {
             return;
         }
         self.filter.matcher = Matcher::new(text);
-        if let Some(position) = self.anchor.or_else(|| self.position()) {
+        if let Some(position) = self.pre_filter_position.or_else(|| self.position()) {
             self.go_to(position);
         }
     }
@@ -314,7 +314,7 @@ impl View for RecordsView {
         if !keep {
             self.set_filter("");
         }
-        self.anchor = self.anchor.filter(|_| !self.filter.matcher.is_empty());
+        self.pre_filter_position = self.pre_filter_position.filter(|_| !self.filter.matcher.is_empty());
         Response::Handled
     }
 
@@ -328,37 +328,37 @@ impl View for RecordsView {
     fn reveal(&mut self, target: &Target, ctx: &Context) {
         let Target::Record(record_ref) = *target else { return };
         let log = log(ctx);
-        let noop = log.record_batch(record_ref).zip(log.record(record_ref));
-        self.filter.noops |= noop.is_some_and(|(batch, record)| reader::is_noop(&batch, &record));
-        (self.filter.matcher, self.anchor) = (Matcher::default(), None);
+        let noop = log.batch_of_record(record_ref).zip(log.record(record_ref));
+        self.filter.shows_noops |= noop.is_some_and(|(batch, record)| reader::is_noop(&batch, &record));
+        (self.filter.matcher, self.pre_filter_position) = (Matcher::default(), None);
         if let Some(position) = RecordPosition::find(log, record_ref) {
             self.go_to(position);
         }
     }
 
     fn reload(&mut self, ctx: &Context) {
-        (self.anchor, self.names, self.names_task) = Default::default();
+        (self.pre_filter_position, self.names, self.names_task) = Default::default();
         let log = log(ctx);
         (self.filter.secrets, self.batch_count) = (ctx.secrets, log.batch_count());
         let here = Some(ctx.moment.offset);
-        let has_moved = std::mem::replace(&mut self.moment, here) != here;
-        let wanted = if has_moved { here.filter(|_| !ctx.moment.is_end) } else { self.offset };
+        let has_moved = std::mem::replace(&mut self.opened_at, here) != here;
+        let wanted = if has_moved { here.filter(|_| !ctx.moment.is_end) } else { self.selected_offset };
         let record_ref = wanted.and_then(|offset| record_at(log, offset));
         let position = record_ref.and_then(|record_ref| RecordPosition::find(log, record_ref));
         // A snapshot has no offsets: the same place in it.
         let position = position.or_else(|| self.position().filter(|_| !has_moved));
-        self.go_to(position.unwrap_or(RecordPosition::before(log.batch_count())));
+        self.go_to(position.unwrap_or(RecordPosition::batch_start(log.batch_count())));
     }
 
     fn command_line(&self, ctx: &Context) -> Vec<String> {
         let mut args = vec!["records".to_owned()];
-        let shown = self.rows.iter().skip(self.list.top()).take(self.lines.len());
+        let shown = self.rows.iter().skip(self.list.top()).take(self.visible_rows.len());
         let offsets = shown.filter_map(|row| Some(log(ctx).origin(row.record_ref?)?.offset.to_string()));
         let offsets: Vec<String> = offsets.collect();
         if let (Some(first), Some(last)) = (offsets.first(), offsets.last()) {
             args.extend(["--from", first, "--to", last].map(str::to_owned));
         }
-        if self.filter.noops {
+        if self.filter.shows_noops {
             args.push("--noops".to_owned());
         }
         args

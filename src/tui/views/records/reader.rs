@@ -1,6 +1,6 @@
 //! Reads the log forward or backward until a screen is filled.
 
-use crate::base::text::{Clock, escape};
+use crate::base::text::{ShortUtc, escape};
 use crate::image::{Progress as _, State};
 use crate::log::{Batch, Log, Record};
 use crate::model::TopicNames;
@@ -37,7 +37,7 @@ impl AllTopicNames {
         let names = Self::try_new(state, |state| {
             let (image, mut names) = (state.image(), TopicNames::from_image(state.image()));
             for batch in image.log().batches().filter(|batch| !batch.header().is_control()) {
-                progress.check().ok_or(())?;
+                progress.check_canceled().ok_or(())?;
                 for record in batch.records().flatten().filter(|record| api_key(record) == Some(TOPIC_API_KEY)) {
                     if let Some(topic @ MetadataRecord::Topic(_)) = image.records().read(record.reference()) {
                         names.insert_if_absent(&topic);
@@ -58,26 +58,26 @@ fn api_key(record: &Record<'_>) -> Option<i16> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct RecordPosition {
     pub(super) batch: usize,
-    pub(super) nth: usize,
+    pub(super) record_index: usize,
 }
 
 impl RecordPosition {
     /// Before the first record of a batch.
-    pub(super) fn before(batch: usize) -> Self {
-        Self { batch, nth: 0 }
+    pub(super) fn batch_start(batch: usize) -> Self {
+        Self { batch, record_index: 0 }
     }
 
     /// The position after this record.
     pub(super) fn next(self) -> Self {
-        Self { nth: self.nth + 1, ..self }
+        Self { record_index: self.record_index + 1, ..self }
     }
 
     /// Before the record at a handle.
     pub(super) fn find(log: &Log, record_ref: RecordRef) -> Option<Self> {
-        let batch = log.record_batch(record_ref)?;
+        let batch = log.batch_of_record(record_ref)?;
         let mut records = batch.records();
         let nth = records.position(|r| r.is_ok_and(|record| record.reference() == record_ref))?;
-        Some(Self { batch: batch.index(), nth })
+        Some(Self { batch: batch.index(), record_index: nth })
     }
 }
 
@@ -92,7 +92,7 @@ pub(super) struct RecordRow {
 #[derive(Clone, Debug, Default)]
 pub(super) struct RecordFilter {
     /// Whether NoOp records are among them.
-    pub(super) noops: bool,
+    pub(super) shows_noops: bool,
     pub(super) matcher: Matcher,
     pub(super) secrets: Secrets,
 }
@@ -134,16 +134,23 @@ pub(super) fn read(
         if remaining == 0 || began.elapsed() > TIME_SLICE {
             break;
         }
-        let index = if forward || position.nth > 0 { Some(position.batch) } else { position.batch.checked_sub(1) };
+        let index =
+            if forward || position.record_index > 0 { Some(position.batch) } else { position.batch.checked_sub(1) };
         let Some((index, batch)) = index.and_then(|index| Some((index, log.batch(index)?))) else {
             next = None;
             break;
         };
-        let inside = |nth: usize| if forward { nth >= position.nth } else { position.nth == 0 || nth < position.nth };
+        let inside = |nth: usize| {
+            if forward {
+                nth >= position.record_index
+            } else {
+                position.record_index == 0 || nth < position.record_index
+            }
+        };
         let all = batch.records().enumerate();
         let wanted = all.filter(|(nth, _)| inside(*nth));
         let wanted = wanted.filter_map(|(nth, record)| {
-            let position = RecordPosition { batch: index, nth };
+            let position = RecordPosition { batch: index, record_index: nth };
             match record {
                 Ok(record) => filter
                     .accepts(log, names, &batch, &record)
@@ -157,14 +164,14 @@ pub(super) fn read(
             rows.extend(wanted.take(remaining));
             let is_full = rows.len() - before == remaining;
             let last = rows.last().filter(|_| is_full);
-            let after = RecordPosition::before(index + 1);
+            let after = RecordPosition::batch_start(index + 1);
             Some(last.map_or(after, |row| row.position.next()))
         } else {
             let found: Vec<RecordRow> = wanted.collect();
             let first = found.len().saturating_sub(remaining);
             rows.extend(found.iter().skip(first).rev());
             let earliest = found.get(first).filter(|_| first > 0);
-            Some(earliest.map_or(RecordPosition::before(index), |row| row.position))
+            Some(earliest.map_or(RecordPosition::batch_start(index), |row| row.position))
         };
         progress.advance(1).then_some(())?;
     }
@@ -177,14 +184,14 @@ pub(super) fn read(
 impl RecordFilter {
     fn accepts<'l>(&self, log: &'l Log, names: &TopicNames<'l>, batch: &Batch<'_>, record: &Record<'_>) -> bool {
         // Always show unusual records.
-        if !self.noops && batch.is_trusted() && is_noop(batch, record) {
+        if !self.shows_noops && batch.is_trusted() && is_noop(batch, record) {
             return false;
         }
         if self.matcher.is_empty() {
             return true;
         }
         let cells = with_record(log, record.reference(), names, |record| cells(record, self.secrets));
-        cells.is_some_and(|cells| self.matcher.keeps(cells))
+        cells.is_some_and(|cells| self.matcher.accepts_row(cells))
     }
 }
 
@@ -203,7 +210,7 @@ pub(super) fn cells(record: &RecordContext<'_, '_>, secrets: Secrets) -> [String
         (true, _) => "-".to_owned(),
     };
     let time = match record.time.0 {
-        0.. => Clock(record.time).to_string(),
+        0.. => ShortUtc(record.time).to_string(),
         _ => "-".to_owned(),
     };
     let type_name = record_type_label(record);
@@ -247,7 +254,7 @@ pub(super) fn describe(
     });
     listed.unwrap_or_else(|| {
         let batch = log.batch(row.position.batch);
-        let fault = batch.and_then(|batch| batch.records().nth(row.position.nth)?.err());
+        let fault = batch.and_then(|batch| batch.records().nth(row.position.record_index)?.err());
         let reason = fault.map_or_else(String::new, |fault| fault.to_string());
         let offset = batch.map_or_else(String::new, |b| b.header().base_offset.to_string());
         let epoch = batch.map_or_else(String::new, |b| b.header().epoch.to_string());

@@ -72,8 +72,8 @@ impl FilterInput {
                     _ if broker_condition(matcher.pattern(), kind).is_some() => {
                         return Filter::parse(&self.as_condition(kind)?, kind).ok();
                     }
-                    Syntax::Regex(regex) => Filter::matching(regex, kind),
-                    Syntax::Literal(_) | Syntax::Glob(_) => Filter::containing(matcher.pattern(), kind),
+                    Syntax::Regex(regex) => Filter::from_regex(regex, kind),
+                    Syntax::Literal(_) | Syntax::Glob(_) => Filter::from_substring(matcher.pattern(), kind),
                 };
                 Some(if matcher.negated { !filter } else { filter })
             }

@@ -50,25 +50,25 @@ pub(crate) struct TableView {
     /// The field of each column.
     fields: Vec<&'static Field>,
     /// Whether those are all fields, or the usual ones.
-    all_fields: bool,
+    shows_all_fields: bool,
     /// The field that rows are sorted by, and whether the greatest come first.
-    sorted: Option<(&'static Field, bool)>,
+    sort_order: Option<(&'static Field, bool)>,
     grid: Grid,
     width: usize,
     /// How many rows there were last, without the filter.
-    total: usize,
+    unfiltered_count: usize,
     result: Option<QueryResult>,
     needs_query: bool,
     task: Option<Task<QueryResult>>,
     list: ListCursor,
     /// The row to stay at while a filter is typed, and until the last result is there.
-    anchor: Option<RowIndex>,
+    pre_filter_row: Option<RowIndex>,
     is_typing: bool,
     /// What to stay at in another state.
     saved_selection: Option<SavedSelection>,
     /// Whether the first row is to be selected, whichever that will be.
     select_first: bool,
-    lines: Vec<GridRow>,
+    visible_rows: Vec<GridRow>,
 }
 
 impl TableView {
@@ -94,20 +94,20 @@ impl TableView {
             scope,
             filter_input: FilterInput::default(),
             fields: Vec::new(),
-            all_fields: false,
-            sorted: None,
+            shows_all_fields: false,
+            sort_order: None,
             grid: Grid::default(),
             width: 0,
-            total: 0,
+            unfiltered_count: 0,
             result: None,
             needs_query: true,
             task: None,
             list: ListCursor::with_header(1),
-            anchor: None,
+            pre_filter_row: None,
             is_typing: false,
             saved_selection: None,
             select_first: false,
-            lines: Vec::new(),
+            visible_rows: Vec::new(),
         };
         view.set_columns();
         Box::new(view)
@@ -118,13 +118,13 @@ impl TableView {
         // Ids of 16 bytes and epochs take much room and say little: the details have them.
         let is_usual = |field: &Field| {
             let is_redundant = is_one_topic && field.name == "topic";
-            field.is_default_column && field.value_type != FieldType::Id && !field.volatile && !is_redundant
+            field.is_default_column && field.value_type != FieldType::Id && !field.is_volatile && !is_redundant
         };
-        self.fields = self.kind.fields().filter(|field| self.all_fields || is_usual(field)).collect();
+        self.fields = self.kind.fields().filter(|field| self.shows_all_fields || is_usual(field)).collect();
         let column = |(index, field): (usize, &&Field)| match field.name {
             _ if field.value_type.is_numeric() => Column::number(&column_title(field)),
             name if index == 0 || ["name", "resource", "resourceName", "user"].contains(&name) => {
-                Column::subject(&column_title(field))
+                Column::full_text(&column_title(field))
             }
             _ => Column::text(&column_title(field)),
         };
@@ -132,7 +132,7 @@ impl TableView {
     }
 
     /// What the selected row contains.
-    fn enter(&self, ctx: &Context) -> Response {
+    fn open_selected(&self, ctx: &Context) -> Response {
         Response::Go(match self.node(self.list.cursor(), ctx) {
             Some(node @ Node::Topic(..)) => Target::Node(node),
             Some(Node::Object(Id::Broker(id))) => Target::Table {
@@ -146,20 +146,20 @@ impl TableView {
     }
 
     /// The cells of the rows on the screen.
-    fn read_lines(&mut self, ctx: &Context, height: usize) {
+    fn build_visible_rows(&mut self, ctx: &Context, height: usize) {
         let rows: Vec<RowIndex> =
             (self.list.top()..self.len()).take(height).filter_map(|index| self.row(index)).collect();
         let Some(result) = &self.result else { return };
         let (tree, image) = (ctx.tree(), ctx.state.image());
         let brokers = image.cluster().brokers();
-        self.lines = result.owned_table.with_dependent(|_, table| {
+        self.visible_rows = result.owned_table.with_dependent(|_, table| {
             let mut cursor = table.cursor();
             let line = |row| {
                 let object = cursor.seek(row)?;
                 let node = tree.node(object.id().clone());
                 let cell = |field: &&Field| {
                     if ["replicas", "isr"].contains(&field.name)
-                        && !ctx.is_stopped()
+                        && !ctx.is_cluster_stopped()
                         && let Value::List(ids) = table.value(field, object)
                         && !ids.is_empty()
                     {
@@ -182,12 +182,12 @@ impl TableView {
                     }
                     _ => ctx.status(&tree.annotation(&node)),
                 };
-                let style = if ctx.changed.contains(&node) { theme::CHANGED } else { theme::TEXT };
+                let style = if ctx.changed_nodes.contains(&node) { theme::CHANGED } else { theme::TEXT };
                 Some(GridRow { status, style, cells: self.fields.iter().map(cell).collect() })
             };
             rows.into_iter().filter_map(line).collect()
         });
-        self.grid.measure(&self.lines);
+        self.grid.widen_to_fit(&self.visible_rows);
     }
 }
 
@@ -197,9 +197,9 @@ fn broker_list(ids: &[Value], image: &Image) -> Line<'static> {
         let broker = id.as_i64().and_then(|id| image.cluster().brokers().get(&id.try_into().ok()?));
         broker.is_some_and(|broker| !broker.fenced)
     };
-    let spans = ids
-        .iter()
-        .flat_map(|id| [Span::raw(","), Span::styled(id.inline(), if is_up(id) { theme::TEXT } else { theme::DOWN })]);
+    let spans = ids.iter().flat_map(|id| {
+        [Span::raw(","), Span::styled(id.inline(), if is_up(id) { theme::TEXT } else { theme::BROKER_DOWN })]
+    });
     spans.skip(1).collect()
 }
 
@@ -222,8 +222,8 @@ fn column_title(field: &Field) -> String {
 impl View for TableView {
     fn commands(&self) -> &'static [Command] {
         match self.kind {
-            Kind::Topic | Kind::Broker => &[Command::Details, Command::Configs, Command::Sort, Command::ToggleAll],
-            _ => &[Command::Sort, Command::ToggleAll],
+            Kind::Topic | Kind::Broker => &[Command::Details, Command::Configs, Command::Sort, Command::ToggleShowAll],
+            _ => &[Command::Sort, Command::ToggleShowAll],
         }
     }
 
@@ -239,7 +239,7 @@ impl View for TableView {
     }
 
     fn summary(&self, _: &Context) -> Option<String> {
-        let (shown, all) = (Thousands(self.len() as u64), Thousands(self.result.as_ref()?.total as u64));
+        let (shown, all) = (Thousands(self.len() as u64), Thousands(self.result.as_ref()?.unfiltered_count as u64));
         Some(match &self.scope {
             _ if self.filter_input.is_active() => format!("{shown} of {all} {}", self.filter_input.describe()),
             Some(_) => counted(shown, self.kind.name(), self.kind.plural()),
@@ -248,7 +248,7 @@ impl View for TableView {
     }
 
     fn height(&self) -> usize {
-        self.total + usize::from(self.total > 0)
+        self.unfiltered_count + usize::from(self.unfiltered_count > 0)
     }
 
     fn selected(&self, ctx: &Context) -> Option<Selection> {
@@ -257,10 +257,10 @@ impl View for TableView {
 
     fn handle(&mut self, command: Command, ctx: &Context, height: usize) -> Response {
         match command {
-            Command::Open => return self.enter(ctx),
+            Command::Open => return self.open_selected(ctx),
             Command::Left | Command::Right => self.grid.scroll(command == Command::Right),
-            Command::ToggleAll => {
-                self.all_fields = !self.all_fields;
+            Command::ToggleShowAll => {
+                self.shows_all_fields = !self.shows_all_fields;
                 self.set_columns();
             }
             _ => drop(self.list.handle(command, height)),
@@ -276,18 +276,18 @@ impl View for TableView {
         if let Some(result) = take_result(&mut self.task) {
             self.set_result(result, ctx);
         }
-        self.anchor = self.anchor.filter(|_| self.is_typing || self.task.is_some());
-        self.total = self.result.as_ref().map_or(self.total, |result| result.total);
-        self.grid.sorted = self
-            .sorted
+        self.pre_filter_row = self.pre_filter_row.filter(|_| self.is_typing || self.task.is_some());
+        self.unfiltered_count = self.result.as_ref().map_or(self.unfiltered_count, |result| result.unfiltered_count);
+        self.grid.sort_order = self
+            .sort_order
             .and_then(|(by, descending)| Some((self.fields.iter().position(|field| *field == by)?, descending)));
         self.list.fit(self.len(), height);
-        self.read_lines(ctx, self.list.page(height));
+        self.build_visible_rows(ctx, self.list.page_height(height));
     }
 
     fn draw(&self, _: &Context, canvas: &mut Canvas<'_>) {
-        match (self.lines.is_empty(), &self.result) {
-            (false, _) => self.grid.draw(&self.lines, &self.list, canvas),
+        match (self.visible_rows.is_empty(), &self.result) {
+            (false, _) => self.grid.draw(&self.visible_rows, &self.list, canvas),
             (true, Some(_)) => Grid::draw_empty("none", canvas),
             (true, None) => Grid::draw_empty("reading …", canvas),
         }
@@ -303,7 +303,7 @@ impl View for TableView {
 
     fn columns(&self) -> (Vec<String>, usize) {
         let titles = self.grid.columns.iter().map(|column| column.title.clone());
-        (titles.collect(), self.grid.sorted.map_or(0, |(index, _)| index))
+        (titles.collect(), self.grid.sort_order.map_or(0, |(index, _)| index))
     }
 
     /// Stays at the top unless the user has moved the cursor.
@@ -311,8 +311,8 @@ impl View for TableView {
         let Some(&field) = self.fields.get(column) else { return };
         // Counts have a plural unit, such as bytes, and start with the greatest; ids do not.
         let is_count = field.value_type.is_numeric() && field.unit.ends_with('s');
-        let current = self.sorted.filter(|(by, _)| *by == field);
-        self.sorted = Some((field, current.map_or(is_count, |(_, descending)| !descending)));
+        let current = self.sort_order.filter(|(by, _)| *by == field);
+        self.sort_order = Some((field, current.map_or(is_count, |(_, descending)| !descending)));
         self.select_first = self.list.cursor() == 0;
         self.needs_query = true;
     }
@@ -328,8 +328,8 @@ impl View for TableView {
             }
             return Response::Handled;
         }
-        let inside = self.list.select_line(line);
-        if inside && double { self.enter(ctx) } else { Response::Handled }
+        let inside = self.list.select_screen_line(line);
+        if inside && double { self.open_selected(ctx) } else { Response::Handled }
     }
 
     fn progress(&self) -> Option<usize> {
@@ -341,7 +341,7 @@ impl View for TableView {
     }
 
     fn begin_filter(&mut self) {
-        self.anchor = self.anchor.or_else(|| self.row(self.list.cursor()));
+        self.pre_filter_row = self.pre_filter_row.or_else(|| self.row(self.list.cursor()));
         self.is_typing = true;
     }
 
@@ -384,8 +384,8 @@ impl View for TableView {
     fn reload(&mut self, ctx: &Context) {
         // Handles of rows mean nothing in another state.
         self.saved_selection = self.save_selection(ctx);
-        (self.result, self.task, self.anchor) = (None, None, None);
-        self.lines.clear();
+        (self.result, self.task, self.pre_filter_row) = (None, None, None);
+        self.visible_rows.clear();
         self.needs_query = true;
     }
 
@@ -395,7 +395,7 @@ impl View for TableView {
         for condition in conditions.chain(self.filter_input.as_condition(self.kind)) {
             args.extend(["--where".to_owned(), condition]);
         }
-        if let Some((column, descending)) = self.sorted {
+        if let Some((column, descending)) = self.sort_order {
             args.extend(["--sort".to_owned(), format!("{}{}", if descending { "-" } else { "" }, column.name)]);
         }
         args

@@ -12,18 +12,18 @@ use std::sync::Arc;
 pub(super) struct QueryResult {
     pub(super) owned_table: Arc<OwnedTable>,
     /// The rows that were searched.
-    range: Range<RowIndex>,
+    searched_range: Range<RowIndex>,
     /// Those that passed, in their order. None means the entire range, which then takes no memory.
-    selected: Option<Vec<RowIndex>>,
+    matching_rows: Option<Vec<RowIndex>>,
     /// How many there would be without the typed filter.
-    pub(super) total: usize,
+    pub(super) unfiltered_count: usize,
 }
 
 impl QueryResult {
     fn index_of(&self, row: RowIndex) -> Option<usize> {
-        match &self.selected {
+        match &self.matching_rows {
             Some(rows) => rows.iter().position(|other| *other == row),
-            None => self.range.contains(&row).then(|| (row - self.range.start) as usize),
+            None => self.searched_range.contains(&row).then(|| (row - self.searched_range.start) as usize),
         }
     }
 
@@ -34,13 +34,15 @@ impl QueryResult {
 
 impl TableView {
     pub(super) fn len(&self) -> usize {
-        self.result.as_ref().map_or(0, |result| result.selected.as_ref().map_or(result.range.len(), Vec::len))
+        self.result
+            .as_ref()
+            .map_or(0, |result| result.matching_rows.as_ref().map_or(result.searched_range.len(), Vec::len))
     }
 
     /// The row on a line of the list.
     pub(super) fn row(&self, index: usize) -> Option<RowIndex> {
         let result = self.result.as_ref()?;
-        result.selected.as_ref().map_or(result.range.clone().nth(index), |rows| rows.get(index).copied())
+        result.matching_rows.as_ref().map_or(result.searched_range.clone().nth(index), |rows| rows.get(index).copied())
     }
 
     fn id(&self, index: usize) -> Option<Id> {
@@ -54,7 +56,7 @@ impl TableView {
 
     /// Recomputes the rows in the background, and cancels earlier work.
     pub(super) fn start_query(&mut self, ctx: &Context) {
-        let (kind, sorted, typed) = (self.kind, self.sorted, self.filter_input.filter(self.kind));
+        let (kind, sorted, typed) = (self.kind, self.sort_order, self.filter_input.filter(self.kind));
         let topic = self.scope.as_ref().and_then(|scope| scope.topic);
         let scope = self.scope.iter().filter(|_| topic.is_none());
         let mut filters: Vec<Filter> = scope.filter_map(|scope| Filter::parse(&scope.condition, kind).ok()).collect();
@@ -78,7 +80,12 @@ impl TableView {
                     progress.set_total(rows.len());
                     selected = Some(sort(table, rows, &[sorted], &advance)?);
                 }
-                Some(QueryResult { owned_table: owned_table.clone(), range, selected, total })
+                Some(QueryResult {
+                    owned_table: owned_table.clone(),
+                    searched_range: range,
+                    matching_rows: selected,
+                    unfiltered_count: total,
+                })
             })
         });
     }
@@ -86,7 +93,7 @@ impl TableView {
     /// Shows a result, and stays at the selected row if that is still there.
     pub(super) fn set_result(&mut self, result: QueryResult, ctx: &Context) {
         let select_first = std::mem::take(&mut self.select_first);
-        let before = self.anchor.or_else(|| self.row(self.list.cursor())).filter(|_| !select_first);
+        let before = self.pre_filter_row.or_else(|| self.row(self.list.cursor())).filter(|_| !select_first);
         let found = match &self.saved_selection {
             Some(saved) => ctx.tree().find(&saved.path).first().and_then(|node| result.find(node)),
             None => before.and_then(|row| result.index_of(row)),

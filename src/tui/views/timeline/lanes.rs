@@ -11,7 +11,7 @@
 //! ```
 
 use crate::base::ids::Timestamp;
-use crate::base::text::Clock;
+use crate::base::text::ShortUtc;
 use crate::history::{BrokerPhase, Interval, IntervalKind, LogPoint};
 use crate::tui::data::events::EventLog;
 use crate::tui::theme;
@@ -26,7 +26,7 @@ use std::ops::RangeInclusive;
 /// Columns for the names of the lanes.
 pub(super) const LABEL_WIDTH: usize = 15;
 /// The lines besides those of brokers: axis, leader, out of sync, offline, changes and cursor.
-pub(super) const FIXED_LINES: usize = 6;
+pub(super) const NON_BROKER_LINES: usize = 6;
 const DAY_MS: i64 = 86_400_000;
 
 /// The stretch of time on the screen, in milliseconds. Timestamps come from the log, so they may be anything.
@@ -64,7 +64,7 @@ impl Window {
     }
 
     /// The last millisecond of a column, which may be outside the window.
-    pub(super) fn time(self, column: isize) -> i64 {
+    pub(super) fn column_end_time(self, column: isize) -> i64 {
         let (next, columns) = (column as i128 + 1, self.columns as i128);
         let passed = (next * i128::from(self.length) + columns - 1).div_euclid(columns) - i128::from(next != columns);
         self.start.saturating_add(passed.clamp(i64::MIN.into(), i64::MAX.into()) as i64)
@@ -123,7 +123,7 @@ pub(super) fn draw(log: &EventLog, window: Window, cursor: Option<i64>, canvas: 
     visible
         .iter()
         .filter(|(interval, _)| interval.kind == IntervalKind::Unknown)
-        .for_each(|(_, columns)| fill(&mut unknown, columns, Cell::Unknown));
+        .for_each(|(_, columns)| raise_cells(&mut unknown, columns, Cell::Unknown));
     // Each with the height from which it is shown.
     let extra = usize::from(cursor.is_some());
     let upper = [(Lane::Axis, 1), (Lane::Leader, 5 + extra)];
@@ -149,28 +149,30 @@ pub(super) fn draw(log: &EventLog, window: Window, cursor: Option<i64>, canvas: 
                 let mut peaks = vec![0; window.columns];
                 for (interval, columns) in &visible {
                     if let IntervalKind::OutOfSync { peak } = interval.kind {
-                        fill(&mut peaks, columns, peak);
+                        raise_cells(&mut peaks, columns, peak);
                     }
                 }
                 draw_counts("out of sync", &peaks, theme::WARNING, &unknown, line, canvas);
             }
             Lane::Offline => {
                 let mut counts = vec![0; window.columns];
-                let ends = log.offline.iter().skip(1).map(|(point, _)| *point).chain(log.range.map(|(_, last)| last));
-                for ((start, count), end) in log.offline.iter().zip(ends) {
-                    window.columns(*start, end).inspect(|columns| fill(&mut counts, columns, *count));
+                let ends =
+                    log.offline_counts.iter().skip(1).map(|(point, _)| *point).chain(log.range.map(|(_, last)| last));
+                for ((start, count), end) in log.offline_counts.iter().zip(ends) {
+                    window.columns(*start, end).inspect(|columns| raise_cells(&mut counts, columns, *count));
                 }
                 draw_counts("offline", &counts, theme::ERROR, &unknown, line, canvas);
             }
             Lane::Changes => {
-                let until = |column: isize| log.times.partition_point(|time| *time <= window.time(column));
+                let until =
+                    |column: isize| log.event_times_ms.partition_point(|time| *time <= window.column_end_time(column));
                 let counts: Vec<u64> =
                     (0..window.columns as isize).map(|column| (until(column) - until(column - 1)) as u64).collect();
                 draw_counts("changes", &counts, theme::TEXT, &unknown, line, canvas);
             }
             Lane::Cursor => {
                 let time = cursor.unwrap_or_default();
-                let (column, clock) = (window.column(time), format!("{:#}", Clock(Timestamp(time))));
+                let (column, clock) = (window.column(time), format!("{:#}", ShortUtc(Timestamp(time))));
                 let mut pen = canvas.line(line);
                 let fits_right = column + clock.len() + 2 <= window.columns;
                 pen.skip((LABEL_WIDTH + column).saturating_sub(if fits_right { 0 } else { clock.len() + 1 }));
@@ -181,7 +183,7 @@ pub(super) fn draw(log: &EventLog, window: Window, cursor: Option<i64>, canvas: 
 }
 
 /// Raises some columns to at least `value`.
-fn fill<T: Copy + Ord>(cells: &mut [T], columns: &RangeInclusive<usize>, value: T) {
+fn raise_cells<T: Copy + Ord>(cells: &mut [T], columns: &RangeInclusive<usize>, value: T) {
     cells.get_mut(columns.clone()).into_iter().flatten().for_each(|cell| *cell = value.max(*cell));
 }
 
@@ -225,7 +227,7 @@ fn broker_lanes(
                 BrokerPhase::ShuttingDown | BrokerPhase::Stopped | BrokerPhase::Starting => Cell::Stopped,
                 BrokerPhase::Down => Cell::Down,
             };
-            fill(cells, columns, cell);
+            raise_cells(cells, columns, cell);
         }
     }
     lanes
@@ -249,11 +251,11 @@ fn draw_leaders(
     let mut cells = unknown.to_vec();
     for (interval, columns) in visible {
         match interval.kind {
-            IntervalKind::Leader { .. } => fill(&mut cells, columns, Cell::Up),
+            IntervalKind::Leader { .. } => raise_cells(&mut cells, columns, Cell::Up),
             IntervalKind::NoLeader
                 if !unknown.get(columns.clone()).is_some_and(|cells| cells.contains(&Cell::Unknown)) =>
             {
-                fill(&mut cells, columns, Cell::Down);
+                raise_cells(&mut cells, columns, Cell::Down);
             }
             _ => {}
         }
@@ -302,7 +304,7 @@ fn draw_axis(window: Window, line: usize, canvas: &mut Canvas<'_>) {
         .map(|seconds| seconds * 1000)
         .find(|step| *step >= min_step)
         .unwrap_or((min_step / DAY_MS).saturating_add(1).saturating_mul(DAY_MS));
-    let start = Clock(Timestamp(window.start)).to_string();
+    let start = ShortUtc(Timestamp(window.start)).to_string();
     canvas.line(line).write(&format!(" {}", start.get(..10).unwrap_or_default()), theme::DIM);
     let first = window.start.saturating_add((step - window.start.rem_euclid(step)) % step);
     let ticks = std::iter::successors(Some(first), |time| time.checked_add(step));
@@ -315,7 +317,7 @@ fn draw_axis(window: Window, line: usize, canvas: &mut Canvas<'_>) {
         } else {
             11..19
         };
-        let label = format!("╷{}", Clock(Timestamp(time)).to_string().get(part).unwrap_or_default());
+        let label = format!("╷{}", ShortUtc(Timestamp(time)).to_string().get(part).unwrap_or_default());
         let mut pen = canvas.line(line);
         pen.skip(LABEL_WIDTH + window.column(time));
         if label.chars().count() <= pen.remaining() {
@@ -335,7 +337,10 @@ mod tests {
         for (first, last) in [(0, 1000), (17, 1_000_003), (i64::MIN, i64::MAX), (0, i64::MAX)] {
             for zoom in [0, 3] {
                 let window = Window::new((point(first), point(last)), zoom, 500, 100);
-                assert!((0..84).all(|column| window.column(window.time(column)) == column as usize), "{window:?}");
+                assert!(
+                    (0..84).all(|column| window.column(window.column_end_time(column)) == column as usize),
+                    "{window:?}"
+                );
             }
         }
         let backwards = Window::new((point(9), point(3)), 0, 0, 0);

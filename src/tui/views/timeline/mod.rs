@@ -8,7 +8,7 @@ pub(super) use panels::{open_latest, open_strip};
 use super::records::{is_at_offset, record_at};
 use super::{CustomDetails, Response, Selection, Target, View, round_duration, split_args};
 use crate::base::ids::{Offset, Timestamp};
-use crate::base::text::{Clock, Thousands, counted, escape};
+use crate::base::text::{ShortUtc, Thousands, counted, escape};
 use crate::render::{Page, Row, Tone};
 use crate::tui::data::context::Context;
 use crate::tui::data::events::{EventLog, EventRow};
@@ -19,7 +19,7 @@ use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
 use crate::tui::widgets::grid::{Column, Grid, GridRow};
 use crate::tui::widgets::matcher::Matcher;
-use lanes::{FIXED_LINES, LABEL_WIDTH, Window};
+use lanes::{LABEL_WIDTH, NON_BROKER_LINES, Window};
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use std::collections::HashSet;
@@ -35,20 +35,20 @@ struct TimelineView {
     log: Option<Arc<EventLog>>,
     /// The indexes of the rows whose folding differs from the default: folded, or unfolded where a filter matches
     /// something inside.
-    toggled: HashSet<usize>,
+    fold_toggled: HashSet<usize>,
     matcher: Matcher,
     /// The visible rows by index, each with whether it is unfolded.
-    shown: Vec<(usize, bool)>,
+    listed_rows: Vec<(usize, bool)>,
     /// How many rows there are while nothing is unfolded or filtered.
-    event_count: usize,
+    top_level_count: usize,
     list: ListCursor,
     grid: Grid,
-    lines: Vec<GridRow>,
+    visible_rows: Vec<GridRow>,
     /// The cursor's time while it is moved along the lanes, and the line that this selected. Otherwise the cursor is
     /// at the selected event.
-    cursor: Option<(i64, usize)>,
+    lane_cursor: Option<(i64, usize)>,
     zoom: u32,
-    center: i64,
+    center_ms: i64,
     width: usize,
     height: usize,
     /// The lines of the lanes and the rule below them.
@@ -75,86 +75,86 @@ fn empty_message(ctx: &Context) -> &'static str {
 /// The time of day, with the date unless it is that of `today`.
 pub(crate) fn event_time(time: Timestamp, today: Option<Timestamp>) -> String {
     let day = |time: Timestamp| time.0.div_euclid(86_400_000);
-    if today.map(day) == Some(day(time)) { format!("{:#}", Clock(time)) } else { Clock(time).to_string() }
+    if today.map(day) == Some(day(time)) { format!("{:#}", ShortUtc(time)) } else { ShortUtc(time).to_string() }
 }
 
 impl TimelineView {
     fn row(&self, line: usize) -> Option<&EventRow> {
-        self.log.as_ref()?.rows.get(self.shown.get(line)?.0)
+        self.log.as_ref()?.rows.get(self.listed_rows.get(line)?.0)
     }
 
     fn cursor_time(&self) -> Option<i64> {
-        let moved = self.cursor.filter(|(_, line)| *line == self.list.cursor()).map(|(time, _)| time);
+        let moved = self.lane_cursor.filter(|(_, line)| *line == self.list.cursor()).map(|(time, _)| time);
         moved.or_else(|| Some(self.row(self.list.cursor())?.start.time.0))
     }
 
     fn window(&self) -> Option<Window> {
-        Some(Window::new(self.log.as_ref()?.range?, self.zoom, self.center, self.width))
+        Some(Window::new(self.log.as_ref()?.range?, self.zoom, self.center_ms, self.width))
     }
 
     /// Lists the rows that folding and the filter leave, and stays at the selected one or the last before it.
     fn list_rows(&mut self) {
         let Some(log) = &self.log else { return };
-        let selected = self.shown.get(self.list.cursor()).map_or(usize::MAX, |(index, _)| *index);
+        let selected = self.listed_rows.get(self.list.cursor()).map_or(usize::MAX, |(index, _)| *index);
         // How many rows before each index match, to tell at once whether a descendant does.
         let mut hits = vec![0];
         for row in log.rows.iter().filter(|_| !self.matcher.is_empty()) {
-            hits.push(hits.last().unwrap_or(&0) + usize::from(self.matcher.keeps([&row.summary])));
+            hits.push(hits.last().unwrap_or(&0) + usize::from(self.matcher.accepts_row([&row.folded_text])));
         }
         let has_hit = |from: usize, to: usize| self.matcher.is_empty() || hits.get(from) < hits.get(to);
-        self.shown.clear();
+        self.listed_rows.clear();
         // Everything inside a matching event is shown when that is unfolded.
         let (mut index, mut inside_match) = (0, 0);
         while let Some(row) = log.rows.get(index) {
             let matches = index < inside_match || has_hit(index, index + 1);
             let is_shown = matches || !self.matcher.negated && has_hit(index, row.subtree_end);
-            let is_unfolded = is_shown && row.subtree_end > index + 1 && matches == self.toggled.contains(&index);
-            self.shown.extend(is_shown.then_some((index, is_unfolded)));
+            let is_unfolded = is_shown && row.subtree_end > index + 1 && matches == self.fold_toggled.contains(&index);
+            self.listed_rows.extend(is_shown.then_some((index, is_unfolded)));
             inside_match = inside_match.max(if matches { row.subtree_end } else { 0 });
             index = if is_unfolded { index + 1 } else { row.subtree_end };
         }
-        self.list.fit(self.shown.len(), 0);
-        self.list.select(self.shown.partition_point(|(index, _)| *index <= selected).saturating_sub(1));
+        self.list.fit(self.listed_rows.len(), 0);
+        self.list.select(self.listed_rows.partition_point(|(index, _)| *index <= selected).saturating_sub(1));
     }
 
     /// Selects the last visible event that passes a test, or else the first.
     fn select_last(&mut self, predicate: impl Fn(&EventRow) -> bool) {
-        let is_match = |line: &usize| self.row(*line).is_some_and(|row| row.title.is_some() && predicate(row));
-        self.list.select((0..self.shown.len()).rfind(is_match).unwrap_or(0));
+        let is_match = |line: &usize| self.row(*line).is_some_and(|row| row.unfolded_text.is_some() && predicate(row));
+        self.list.select((0..self.listed_rows.len()).rfind(is_match).unwrap_or(0));
     }
 
     /// Moves the cursor to a column of the lanes, and selects the event that was then the latest.
-    fn move_to(&mut self, column: isize) -> Option<()> {
+    fn move_to_column(&mut self, column: isize) -> Option<()> {
         let (first, last) = self.log.as_ref()?.range?;
-        let time = self.window()?.time(column).min(last.time.0).max(first.time.0);
+        let time = self.window()?.column_end_time(column).min(last.time.0).max(first.time.0);
         self.select_last(|row| row.start.time.0 <= time);
-        self.cursor = Some((time, self.list.cursor()));
+        self.lane_cursor = Some((time, self.list.cursor()));
         Some(())
     }
 
-    fn toggle(&mut self) -> Option<()> {
+    fn toggle_fold(&mut self) -> Option<()> {
         let (log, cursor) = (self.log.as_ref()?, self.list.cursor());
         // On a row that has nothing inside, fold the event that it belongs to.
-        let index = self.shown.get(cursor)?.0;
-        let mut above = self.shown.get(..=cursor)?.iter().rev().map(|(index, _)| *index);
+        let index = self.listed_rows.get(cursor)?.0;
+        let mut above = self.listed_rows.get(..=cursor)?.iter().rev().map(|(index, _)| *index);
         let index =
             above.find(|above| log.rows.get(*above).is_some_and(|row| row.subtree_end > index.max(above + 1)))?;
-        if !self.toggled.remove(&index) {
-            self.toggled.insert(index);
+        if !self.fold_toggled.remove(&index) {
+            self.fold_toggled.insert(index);
         }
-        let before = self.shown.len();
+        let before = self.listed_rows.len();
         self.list_rows();
-        self.list.show_after(self.shown.len().saturating_sub(before), self.height);
+        self.list.show_after(self.listed_rows.len().saturating_sub(before), self.height);
         Some(())
     }
 
     fn cells(&self, line: usize, ctx: &Context) -> Option<GridRow> {
-        let (log, (index, is_unfolded), row) = (self.log.as_ref()?, *self.shown.get(line)?, self.row(line)?);
-        let time = row.title.as_ref().map(|_| event_time(row.start.time, log.range.map(|(_, last)| last.time)));
-        let (arrow, text) = match (&row.title, is_unfolded) {
+        let (log, (index, is_unfolded), row) = (self.log.as_ref()?, *self.listed_rows.get(line)?, self.row(line)?);
+        let time = row.unfolded_text.as_ref().map(|_| event_time(row.start.time, log.range.map(|(_, last)| last.time)));
+        let (arrow, text) = match (&row.unfolded_text, is_unfolded) {
             (Some(title), true) => ("▾ ", title),
-            _ if row.subtree_end > index + 1 => ("▸ ", &row.summary),
-            _ => ("  ", &row.summary),
+            _ if row.subtree_end > index + 1 => ("▸ ", &row.folded_text),
+            _ => ("  ", &row.folded_text),
         };
         let text = Line::from_iter([
             Span::styled("  ".repeat(row.depth) + arrow, theme::DIM),
@@ -172,7 +172,7 @@ impl TimelineView {
     fn describe(&self, index: usize, ctx: &Context) -> Option<CustomDetails> {
         let log = self.log.as_ref()?;
         // An effect is described by its event.
-        let index = log.rows.get(..=index)?.iter().rposition(|row| row.title.is_some())?;
+        let index = log.rows.get(..=index)?.iter().rposition(|row| row.unfolded_text.is_some())?;
         let event = log.rows.get(index)?;
         let (start, end) = (event.start, event.end);
         let tone = match event.status {
@@ -181,12 +181,12 @@ impl TimelineView {
             _ => Tone::Heading,
         };
         let mut page = Page::default();
-        page.line(event.title.as_ref()?, tone);
+        page.line(event.unfolded_text.as_ref()?, tone);
         let inside = log.rows.get(index + 1..event.subtree_end)?.iter().filter(|row| row.depth == event.depth + 1);
         let (timed, effects): (Vec<_>, Vec<_>) =
-            inside.take(MAX_STEPS).partition(|row| row.title.is_some() && end.millis_since(start) >= 1000);
-        effects.iter().for_each(|row| page.line(format!("• {}", row.summary), None));
-        let steps = timed.iter().map(|row| Row::new(event_time(row.start.time, Some(start.time)), &row.summary));
+            inside.take(MAX_STEPS).partition(|row| row.unfolded_text.is_some() && end.millis_since(start) >= 1000);
+        effects.iter().for_each(|row| page.line(format!("• {}", row.folded_text), None));
+        let steps = timed.iter().map(|row| Row::new(event_time(row.start.time, Some(start.time)), &row.folded_text));
         let until = if end.millis_since(start) < 1000 {
             String::new()
         } else {
@@ -198,7 +198,7 @@ impl TimelineView {
             format!("{} to {}", start.offset, end.offset)
         };
         let mut rows: Vec<Row> = steps.collect();
-        rows.push(Row::new("when", format!("{}{until} UTC", Clock(start.time))));
+        rows.push(Row::new("when", format!("{}{until} UTC", ShortUtc(start.time))));
         rows.push(Row::new("offsets", offsets).with_link(format!("@{}", start.offset)));
         rows.extend(event.object.as_ref().map(|object| Row::new("object", object).with_link(object)));
         page.rows(rows);
@@ -215,7 +215,7 @@ impl View for TimelineView {
     fn summary(&self, _: &Context) -> Option<String> {
         let (log, window) = (self.log.as_ref()?, self.window()?);
         let (first, last) = log.range?;
-        let events = counted(Thousands(log.times.len() as u64), "event", "events");
+        let events = counted(Thousands(log.event_times_ms.len() as u64), "event", "events");
         let zoom =
             if self.zoom > 0 { format!(", zoomed to {}", round_duration(window.length())) } else { String::new() };
         let filter =
@@ -232,7 +232,7 @@ impl View for TimelineView {
     }
 
     fn commands(&self) -> &'static [Command] {
-        &[Command::Unfold, Command::Diff, Command::Zoom(true), Command::Zoom(false)]
+        &[Command::ToggleFold, Command::Diff, Command::Zoom(true), Command::Zoom(false)]
     }
 
     fn open_label(&self) -> &'static str {
@@ -246,20 +246,20 @@ impl View for TimelineView {
     fn handle(&mut self, command: Command, ctx: &Context, height: usize) -> Response {
         let event = self.row(self.list.cursor()).map(|row| (row.start.offset, row.end.offset));
         match (command, self.window().zip(self.cursor_time()), event) {
-            (Command::Open, Some((_, time)), _) if self.cursor.is_some() => {
-                return Response::Go(Target::Time(Timestamp(time)));
+            (Command::Open, Some((_, time)), _) if self.lane_cursor.is_some() => {
+                return Response::Go(Target::OverviewAtTime(Timestamp(time)));
             }
-            (Command::Open, _, Some((_, last))) => return Response::Go(Target::Moment(last)),
+            (Command::Open, _, Some((_, last))) => return Response::Go(Target::OverviewAtOffset(last)),
             (Command::Diff, ..) if ctx.mark.is_some() => return Response::Go(Target::View(super::ViewId::Changes)),
             (Command::Diff, _, Some((first, last))) => return Response::Go(Target::Changes(first.plus(-1), last)),
-            (Command::Unfold, ..) => drop(self.toggle()),
-            (Command::Left, Some((window, time)), _) => drop(self.move_to(window.column(time) as isize - 1)),
-            (Command::Right, Some((window, time)), _) => drop(self.move_to(window.column(time) as isize + 1)),
+            (Command::ToggleFold, ..) => drop(self.toggle_fold()),
+            (Command::Left, Some((window, time)), _) => drop(self.move_to_column(window.column(time) as isize - 1)),
+            (Command::Right, Some((window, time)), _) => drop(self.move_to_column(window.column(time) as isize + 1)),
             (Command::Zoom(closer), Some((window, time)), _) => {
                 let deeper = self.zoom + u32::from(window.length() >= 2 * MIN_WINDOW_MS);
-                (self.zoom, self.center) = (if closer { deeper } else { self.zoom.saturating_sub(1) }, time);
+                (self.zoom, self.center_ms) = (if closer { deeper } else { self.zoom.saturating_sub(1) }, time);
             }
-            _ if self.list.handle(command, height) => self.cursor = None,
+            _ if self.list.handle(command, height) => self.lane_cursor = None,
             _ => {}
         }
         Response::Handled
@@ -267,9 +267,9 @@ impl View for TimelineView {
 
     fn click(&mut self, (column, line): (usize, usize), double: bool, ctx: &Context) -> Response {
         if line < self.lanes_height {
-            column.checked_sub(LABEL_WIDTH).and_then(|column| self.move_to(column as isize));
-        } else if self.list.select_line(line) {
-            self.cursor = None;
+            column.checked_sub(LABEL_WIDTH).and_then(|column| self.move_to_column(column as isize));
+        } else if self.list.select_screen_line(line) {
+            self.lane_cursor = None;
         }
         if double { self.handle(Command::Open, ctx, 1) } else { Response::Handled }
     }
@@ -277,32 +277,34 @@ impl View for TimelineView {
     fn update(&mut self, ctx: &Context, (width, height): (usize, usize)) {
         if self.log.as_ref().map(Arc::as_ptr) != ctx.events.as_ref().map(Arc::as_ptr) {
             // Indexes mean nothing in another history. The last event stays the last while the log is followed.
-            let selected = self.row(self.list.cursor()).filter(|_| self.list.cursor() + 1 < self.shown.len());
+            let selected = self.row(self.list.cursor()).filter(|_| self.list.cursor() + 1 < self.listed_rows.len());
             self.pending_offset =
                 self.pending_offset.or(selected.map(|row| row.start.offset)).or(Some(ctx.moment.offset));
-            (self.log, self.toggled, self.details, self.shown) = (ctx.events.clone(), HashSet::new(), None, Vec::new());
-            self.event_count = self.log.as_ref().map_or(0, |log| log.top_level().count());
+            (self.log, self.fold_toggled, self.details, self.listed_rows) =
+                (ctx.events.clone(), HashSet::new(), None, Vec::new());
+            self.top_level_count = self.log.as_ref().map_or(0, |log| log.top_level().count());
             self.list_rows();
         }
         if let Some(offset) = self.pending_offset.take_if(|_| self.log.is_some()) {
             self.select_last(|row| row.start.offset <= offset);
-            self.cursor = None;
+            self.lane_cursor = None;
         }
         (self.width, self.height) = (width, height);
-        self.cursor = self.cursor.filter(|(_, line)| *line == self.list.cursor());
+        self.lane_cursor = self.lane_cursor.filter(|(_, line)| *line == self.list.cursor());
         if let Some((_, time)) = self.window().zip(self.cursor_time()).filter(|(window, time)| !window.contains(*time))
         {
-            self.center = time;
+            self.center_ms = time;
         }
         let log = self.log.as_ref().filter(|log| log.range.is_some() && height >= 8);
         // The lanes also get the room that a short list of events leaves.
-        let room = (height * 11 / 20).max(height.saturating_sub(self.shown.len().max(self.event_count) + 1));
-        self.lanes_height = log.map_or(0, |log| room.min(FIXED_LINES + log.brokers.len() + 1));
+        let room = (height * 11 / 20).max(height.saturating_sub(self.listed_rows.len().max(self.top_level_count) + 1));
+        self.lanes_height = log.map_or(0, |log| room.min(NON_BROKER_LINES + log.brokers.len() + 1));
         self.list.set_header(self.lanes_height);
-        self.list.fit(self.shown.len(), height);
-        self.lines = (self.list.top()..).take(self.list.page(height)).map_while(|line| self.cells(line, ctx)).collect();
-        self.grid.measure(&self.lines);
-        let index = self.shown.get(self.list.cursor()).map(|(index, _)| *index);
+        self.list.fit(self.listed_rows.len(), height);
+        self.visible_rows =
+            (self.list.top()..).take(self.list.page_height(height)).map_while(|line| self.cells(line, ctx)).collect();
+        self.grid.widen_to_fit(&self.visible_rows);
+        let index = self.listed_rows.get(self.list.cursor()).map(|(index, _)| *index);
         if index != self.details.as_ref().map(|(index, _)| *index) {
             self.details = index.and_then(|index| Some((index, Arc::new(self.describe(index, ctx)?))));
         }
@@ -321,8 +323,8 @@ impl View for TimelineView {
         }
         let area = Rect { y: area.y + upper, height: area.height - upper, ..area };
         let mut lower = Canvas { buffer: canvas.buffer, area, focus };
-        match (self.lines.is_empty(), self.matcher.is_empty()) {
-            (false, _) => self.grid.draw(&self.lines, &self.list, &mut lower),
+        match (self.visible_rows.is_empty(), self.matcher.is_empty()) {
+            (false, _) => self.grid.draw(&self.visible_rows, &self.list, &mut lower),
             (true, true) => Grid::draw_empty(empty_message(ctx), &mut lower),
             (true, false) => Grid::draw_empty("no match", &mut lower),
         }
@@ -346,12 +348,12 @@ impl View for TimelineView {
 
     fn set_filter(&mut self, text: &str) {
         self.matcher = Matcher::new(text);
-        self.toggled.clear();
+        self.fold_toggled.clear();
         self.list_rows();
     }
 
     fn reveal(&mut self, target: &Target, _: &Context) {
-        if let Target::Event(offset) = target {
+        if let Target::TimelineEvent(offset) = target {
             self.set_filter("");
             self.pending_offset = Some(*offset);
         }

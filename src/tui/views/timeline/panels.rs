@@ -1,6 +1,6 @@
 //! The latest events and the lanes as small panels, for the overview and for spare room. Both lead to the timeline.
 
-use super::lanes::{self, FIXED_LINES, LABEL_WIDTH, Window};
+use super::lanes::{self, LABEL_WIDTH, NON_BROKER_LINES, Window};
 use super::{empty_message, event_time};
 use crate::model::Kind;
 use crate::tui::data::context::Context;
@@ -22,8 +22,8 @@ pub(crate) fn open_latest(kinds: &'static [Kind]) -> Box<dyn View> {
         let events = ctx.events.iter().flat_map(|log| log.top_level().rev());
         let events = events.filter(|event| kinds.is_empty() || event.kind.is_some_and(|kind| kinds.contains(&kind)));
         let rows = events.filter(|event| event.start.offset <= ctx.moment.offset).take(MAX_EVENTS).map(|event| {
-            let row = ListRow::new(event.status, [&event_time(event.start.time, ctx.moment.time), &event.summary]);
-            row.styled(0, theme::DIM).with_target(Target::Event(event.start.offset))
+            let row = ListRow::new(event.status, [&event_time(event.start.time, ctx.moment.time), &event.folded_text]);
+            row.styled(0, theme::DIM).with_target(Target::TimelineEvent(event.start.offset))
         });
         // Without rows or a message the panel is hidden.
         let empty = if kinds.is_empty() && ctx.has_timeline() { empty_message(ctx) } else { "" };
@@ -61,15 +61,20 @@ impl View for TimelineStrip {
     }
 
     fn handle(&mut self, command: Command, ctx: &Context, _: usize) -> Response {
-        if command == Command::Open { Response::Go(Target::Event(ctx.moment.offset)) } else { Response::Handled }
+        if command == Command::Open {
+            Response::Go(Target::TimelineEvent(ctx.moment.offset))
+        } else {
+            Response::Handled
+        }
     }
 
     fn click(&mut self, (column, _): (usize, usize), _: bool, ctx: &Context) -> Response {
         let event = ctx.events.as_ref().and_then(|log| {
-            let time = Window::new(log.range?, 0, 0, self.width).time(column.checked_sub(LABEL_WIDTH)? as isize);
+            let time =
+                Window::new(log.range?, 0, 0, self.width).column_end_time(column.checked_sub(LABEL_WIDTH)? as isize);
             log.top_level().rfind(|event| event.start.time.0 <= time)
         });
-        event.map_or(Response::Handled, |event| Response::Go(Target::Event(event.start.offset)))
+        event.map_or(Response::Handled, |event| Response::Go(Target::TimelineEvent(event.start.offset)))
     }
 
     fn update(&mut self, ctx: &Context, (width, _): (usize, usize)) {
@@ -79,8 +84,9 @@ impl View for TimelineStrip {
             Some(log) => log.range.map(|_| log.brokers.len()),
             None => Some(ctx.state.image().cluster().brokers().len()),
         };
-        self.height = brokers
-            .map_or(0, |brokers| FIXED_LINES - usize::from(ctx.moment.is_end) + brokers.clamp(1, MAX_BROKER_LANES));
+        self.height = brokers.map_or(0, |brokers| {
+            NON_BROKER_LINES - usize::from(ctx.moment.is_end) + brokers.clamp(1, MAX_BROKER_LANES)
+        });
     }
 
     fn draw(&self, ctx: &Context, canvas: &mut Canvas<'_>) {

@@ -30,7 +30,7 @@ struct TreeView {
     listed: TreeRows,
     list: ListCursor,
     /// The node to select once the rows are listed again. None while they are up to date.
-    pending: Option<Node>,
+    pending_selection: Option<Node>,
     task: Option<Task<TreeRows>>,
     /// Whether the selection then moves on to the next match.
     seeks_match: bool,
@@ -39,30 +39,30 @@ struct TreeView {
     /// Whether the rows are those of another state.
     is_stale: bool,
     /// The selection when the filter prompt was opened.
-    anchor: Option<Node>,
+    pre_filter_node: Option<Node>,
 }
 
 pub(super) fn open() -> Box<dyn View> {
-    let query = TreeQuery { open: [Node::Root, Node::Image].into(), ..TreeQuery::default() };
-    Box::new(TreeView { query, pending: Some(Node::Root), ..TreeView::default() })
+    let query = TreeQuery { open_dirs: [Node::Root, Node::Image].into(), ..TreeQuery::default() };
+    Box::new(TreeView { query, pending_selection: Some(Node::Root), ..TreeView::default() })
 }
 
 impl TreeView {
     fn selected_node(&self) -> Node {
         let listed = self.listed.rows.get(self.list.cursor()).map(|row| &row.node);
-        self.pending.as_ref().or(listed).cloned().unwrap_or(Node::Root)
+        self.pending_selection.as_ref().or(listed).cloned().unwrap_or(Node::Root)
     }
 
     /// Has the rows listed again, and a node selected.
     fn refresh(&mut self, node: Node) {
-        (self.pending, self.task, self.seeks_match) = (Some(node), None, false);
+        (self.pending_selection, self.task, self.seeks_match) = (Some(node), None, false);
     }
 
     /// Opens the selected directory. Returns whether that shows more.
     fn expand(&mut self) -> bool {
         let (node, query) = (self.selected_node(), &mut self.query);
-        let was_filtered = !query.filter.is_empty() && query.unfiltered.insert(node.clone());
-        let shows_more = node.is_directory() && query.open.insert(node.clone()) || was_filtered;
+        let was_filtered = !query.filter.is_empty() && query.unfiltered_dirs.insert(node.clone());
+        let shows_more = node.is_directory() && query.open_dirs.insert(node.clone()) || was_filtered;
         if shows_more {
             self.refresh(node);
         }
@@ -72,7 +72,7 @@ impl TreeView {
     /// Closes the selected directory, unless it is the root. Returns whether it was open.
     fn collapse(&mut self) -> bool {
         let node = self.selected_node();
-        let was_open = node != Node::Root && self.query.open.remove(&node);
+        let was_open = node != Node::Root && self.query.open_dirs.remove(&node);
         if was_open {
             self.refresh(node);
         }
@@ -80,7 +80,7 @@ impl TreeView {
     }
 
     fn draw_row(&self, row: &TreeRow, ctx: &Context, mut pen: LineWriter<'_>) {
-        let style = if ctx.changed.contains(&row.node) { theme::CHANGED } else { theme::TEXT };
+        let style = if ctx.changed_nodes.contains(&row.node) { theme::CHANGED } else { theme::TEXT };
         pen.skip(arrow_column(row));
         let arrow = match row.depth {
             0 => "",
@@ -126,11 +126,11 @@ impl View for TreeView {
     }
 
     fn height(&self) -> usize {
-        self.listed.total
+        self.listed.unfiltered_count
     }
 
     fn placement(&self) -> Placement {
-        Placement::Beside { from: 80, percent: 45 }
+        Placement::Beside { min_width: 80, width_percent: 45 }
     }
 
     fn selected(&self, _: &Context) -> Option<Selection> {
@@ -149,12 +149,12 @@ impl View for TreeView {
                 Some(next) if next.depth > depth => self.list.step(1),
                 _ => return Response::Message("nothing in it".to_owned()),
             },
-            Command::Left | Command::Unfold if self.collapse() => {}
+            Command::Left | Command::ToggleFold if self.collapse() => {}
             Command::Left => {
                 self.list.select(self.listed.rows[..cursor].iter().rposition(|row| row.depth < depth).unwrap_or(0));
             }
-            Command::Unfold => drop(self.expand()),
-            Command::Expand => {
+            Command::ToggleFold => drop(self.expand()),
+            Command::ExpandDirectory => {
                 self.expand();
                 self.scrolls_to_top = true;
             }
@@ -172,16 +172,16 @@ impl View for TreeView {
     }
 
     fn click(&mut self, (column, line): (usize, usize), double: bool, ctx: &Context) -> Response {
-        if !self.has_rows() || !self.list.select_line(line) {
+        if !self.has_rows() || !self.list.select_screen_line(line) {
             return Response::Handled;
         }
         // On the arrow, the first of two clicks has done it already.
         let toggles = (column == arrow_column(&self.listed.rows[self.list.cursor()])) != double;
-        if toggles { self.handle(Command::Unfold, ctx, 1) } else { Response::Handled }
+        if toggles { self.handle(Command::ToggleFold, ctx, 1) } else { Response::Handled }
     }
 
     fn update(&mut self, ctx: &Context, (_, height): (usize, usize)) {
-        if let (Some(node), None) = (self.pending.clone(), &self.task) {
+        if let (Some(node), None) = (self.pending_selection.clone(), &self.task) {
             let (query, seeks_match) = (self.query.clone(), self.seeks_match);
             self.task = ctx.spawn(move |ctx, progress| query.run(&ctx.tree(), &node, seeks_match, progress));
         }
@@ -189,9 +189,9 @@ impl View for TreeView {
             self.list.fit(listed.rows.len(), 0);
             self.list.select(listed.cursor);
             if std::mem::take(&mut self.scrolls_to_top) {
-                self.list.begin_at(listed.cursor);
+                self.list.select_at_top(listed.cursor);
             }
-            (self.listed, self.pending, self.is_stale) = (listed, None, false);
+            (self.listed, self.pending_selection, self.is_stale) = (listed, None, false);
         }
         self.list.fit(self.listed.rows.len(), height);
     }
@@ -200,7 +200,7 @@ impl View for TreeView {
         for (line, row) in self.listed.rows[self.list.top()..].iter().take(canvas.height()).enumerate() {
             self.draw_row(row, ctx, canvas.line(line));
         }
-        canvas.select(self.list.cursor().saturating_sub(self.list.top()));
+        canvas.highlight_line(self.list.cursor().saturating_sub(self.list.top()));
     }
 
     fn list(&self) -> &ListCursor {
@@ -212,7 +212,7 @@ impl View for TreeView {
     }
 
     fn has_rows(&self) -> bool {
-        self.pending.is_none()
+        self.pending_selection.is_none()
     }
 
     fn progress(&self) -> Option<usize> {
@@ -224,15 +224,15 @@ impl View for TreeView {
     }
 
     fn begin_filter(&mut self) {
-        self.anchor = Some(self.selected_node());
+        self.pre_filter_node = Some(self.selected_node());
     }
 
     fn set_filter(&mut self, text: &str) {
         if text != self.query.filter.text() {
             self.query.filter = Matcher::new(text);
-            self.query.unfiltered.clear();
+            self.query.unfiltered_dirs.clear();
             // From where the prompt was opened, so that an erased letter undoes what it did.
-            self.refresh(self.anchor.clone().unwrap_or(Node::Root));
+            self.refresh(self.pre_filter_node.clone().unwrap_or(Node::Root));
             self.seeks_match = true;
         }
     }
@@ -257,7 +257,7 @@ impl View for TreeView {
     fn reveal(&mut self, target: &Target, ctx: &Context) {
         if let Target::Node(node) = target {
             self.set_filter("");
-            self.query.open.extend(ancestors(&ctx.tree(), node).skip(1));
+            self.query.open_dirs.extend(ancestors(&ctx.tree(), node).skip(1));
             self.refresh(node.clone());
             if std::mem::take(&mut self.is_stale) {
                 (self.listed, self.list) = Default::default();

@@ -24,16 +24,16 @@ pub(super) struct TreeRows {
     pub(super) cursor: usize,
     pub(super) match_count: usize,
     /// The number of rows without the filter.
-    pub(super) total: usize,
+    pub(super) unfiltered_count: usize,
 }
 
 /// Which rows are wanted.
 #[derive(Clone, Default)]
 pub(super) struct TreeQuery {
-    pub(super) open: HashSet<Node>,
+    pub(super) open_dirs: HashSet<Node>,
     pub(super) filter: Matcher,
     /// Directories that were opened under the filter, and so show all their entries.
-    pub(super) unfiltered: HashSet<Node>,
+    pub(super) unfiltered_dirs: HashSet<Node>,
 }
 
 /// A node and the directories above it.
@@ -52,13 +52,18 @@ impl TreeQuery {
     ) -> Option<TreeRows> {
         let mut rows = Vec::new();
         self.add(tree, ("/".to_owned(), Node::Root), 0, self.filter.is_empty(), &mut rows);
-        progress.check()?;
+        progress.check_canceled()?;
         let total = rows.len();
         let index = ancestors(tree, node).find_map(|node| rows.iter().position(|row| row.node == node)).unwrap_or(0);
         let index = (index..total).chain(0..index).find(|index| seek_match && rows[*index].is_match).unwrap_or(index);
         let cursor = rows[..index].iter().filter(|row| row.is_shown).count();
         rows.retain(|row| row.is_shown);
-        Some(TreeRows { match_count: rows.iter().filter(|row| row.is_match).count(), rows, cursor, total })
+        Some(TreeRows {
+            match_count: rows.iter().filter(|row| row.is_match).count(),
+            rows,
+            cursor,
+            unfiltered_count: total,
+        })
     }
 
     /// Adds a node and what is open below it. Returns whether it is shown.
@@ -70,10 +75,10 @@ impl TreeQuery {
         show_all: bool,
         rows: &mut Vec<TreeRow>,
     ) -> bool {
-        let (index, is_open) = (rows.len(), self.open.contains(&node));
-        let is_match = !self.filter.is_empty() && self.filter.keeps([&name]);
+        let (index, is_open) = (rows.len(), self.open_dirs.contains(&node));
+        let is_match = !self.filter.is_empty() && self.filter.accepts_row([&name]);
         let children = if is_open { tree.children(&node) } else { Vec::new() };
-        let show_children = show_all || self.unfiltered.contains(&node);
+        let show_children = show_all || self.unfiltered_dirs.contains(&node);
         rows.push(TreeRow { depth, name, node, is_open, is_match, is_shown: show_all || is_match || depth == 0 });
         for child in children {
             let is_shown = self.add(tree, (child.name, child.node), depth + 1, show_children, rows);

@@ -242,10 +242,10 @@ fn lost_directory_causes_offline_partition() {
         (find_problem("offline-partition").unwrap(), find_problem("lost-directory"))
     };
     let (offline, lost) = on(Uuid::LOST);
-    assert!(offline.because.is_some(), "{offline:?}");
+    assert!(offline.caused_by.is_some(), "{offline:?}");
     let consequences: Vec<_> =
-        lost.unwrap().consequences.iter().map(|all| (all.kind.label(), all.partitions)).collect();
+        lost.unwrap().consequences.iter().map(|all| (all.kind.label(), all.partition_count)).collect();
     assert_eq!(consequences, [("offline", 1)]);
     let (offline, lost) = on(D1);
-    assert_eq!((offline.defect.because, lost), (None, None));
+    assert_eq!((offline.defect.caused_by, lost), (None, None));
 }

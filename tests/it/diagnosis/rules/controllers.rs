@@ -93,9 +93,9 @@ pub(super) fn examples() -> Vec<Example> {
         },
         Example {
             rule: "unknown-controller-tag",
-            violating: vec![controller(3000, 3, false).tag(0, [1, 2])],
+            violating: vec![controller(3000, 3, false).raw_tag(0, [1, 2])],
             expected: &["controller 3000: 0 2"],
-            near_miss: vec![controller(3000, 3, false).tag(0, [1, 2]), controller(3000, 3, false)],
+            near_miss: vec![controller(3000, 3, false).raw_tag(0, [1, 2]), controller(3000, 3, false)],
         },
         Example {
             rule: "repeated-feature",
@@ -113,7 +113,7 @@ pub(super) fn examples() -> Vec<Example> {
 #[test]
 fn static_voters_are_compared_with_log() {
     let parameters = |ids: &[i32]| AuditOptions {
-        overrides: Overrides { voters: Some((ids.to_vec(), VoterSource::Named)), ..Overrides::default() },
+        overrides: Overrides { voters: Some((ids.to_vec(), VoterSource::CommandLine)), ..Overrides::default() },
         ..AuditOptions::default()
     };
     let kraft = |level: i16| record("KRaftVersionRecord", 0).set("KRaftVersion", level);

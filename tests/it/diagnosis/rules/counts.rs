@@ -30,7 +30,7 @@ fn assert_matches_counts(audit: &Audit, path: &Path) {
     let causes = audit.rule_problems.iter().flat_map(|problem| &problem.consequences);
     let caused: u64 = causes
         .filter(|consequence| consequence.kind.label() == "offline")
-        .map(|consequence| consequence.partitions)
+        .map(|consequence| consequence.partition_count)
         .sum();
     let own = found("offline-partition");
     assert!((own..=own + caused).contains(&counts.offline), "{}: {own} + {caused}, {counts:?}", path.display());

@@ -75,7 +75,7 @@ fn crash_of_all_brokers_is_outage_immediately() {
         let audit = audit_at("brokers/crashed-or-shut-down/all-crashed", offset);
         assert_eq!((stop(&audit), alarms(&audit)), (None, vec![(Error, "broker-down")]), "{offset}");
         let down = problem(&audit, "broker-down");
-        assert_eq!((down.affected.as_ref().unwrap().count, down.consequences[0].partitions), (3, 3));
+        assert_eq!((down.affected.as_ref().unwrap().count, down.consequences[0].partition_count), (3, 3));
     }
     assert_eq!(stop(&audit_case("brokers/crashed-or-shut-down/shut-down")), Some(StopKind::Clean));
 }
@@ -196,7 +196,7 @@ fn controllers_must_be_super_users() {
         let properties = Some(ServerProperties::read(file.path()).unwrap());
         audit(
             &open(&case("elections/authorizer-refuses-votes/node-0")),
-            &AuditOptions { properties, ..AuditOptions::default() },
+            &AuditOptions { server_properties: properties, ..AuditOptions::default() },
         )
     };
     let refused = with("elections/authorizer-refuses-votes/admin-only.properties", ("", ""));

@@ -49,13 +49,13 @@ fn symptoms_of_skipped_batch_point_to_it() {
     let report = dir.report();
     assert_codes(&report, &[(ERROR, Code::CrcMismatch), (WARNING, Code::UnknownTopic)]);
     let follow = find_problem(&report, Code::UnknownTopic);
-    let (location, why) = follow.because.as_ref().unwrap();
+    let (location, why) = follow.caused_by.as_ref().unwrap();
     assert_eq!(location.position.map(|p| p.0), Some(bad as u64));
     assert_eq!(location.offset, Some(Offset(2)));
     assert!(why.contains("TopicRecord"), "{why}");
     // A start cuts the log at the bad batch, so a controller does not come to the partition.
-    assert_eq!(follow.rest_loads, None);
-    let message = follow.kafka.as_deref().unwrap();
+    assert_eq!(follow.loads_without_record, None);
+    let message = follow.kafka_behavior.as_deref().unwrap();
     assert!(message.contains("never reaches"), "{message}");
     let effects = report.effects();
     assert_eq!(effects, [StartupEffect::Truncates]);
@@ -72,7 +72,7 @@ fn symptoms_of_gap_or_unknown_record_point_to_it() {
     dir.data(1, &[partition(7)]);
     let report = dir.report();
     assert_codes(&report, &[(ERROR, Code::OffsetGap), (WARNING, Code::UnknownTopic)]);
-    let (_, why) = find_problem(&report, Code::UnknownTopic).because.as_ref().unwrap();
+    let (_, why) = find_problem(&report, Code::UnknownTopic).caused_by.as_ref().unwrap();
     assert!(why.contains("of offset 2"), "{why}");
 
     // The topic is there in a version that nobody knows.
@@ -82,7 +82,7 @@ fn symptoms_of_gap_or_unknown_record_point_to_it() {
     dir.data(1, &[level(), later, partition(7)]);
     let report = dir.report();
     assert_codes(&report, &[(WARNING, Code::UnknownRecordVersion), (WARNING, Code::UnknownTopic)]);
-    let (location, _) = find_problem(&report, Code::UnknownTopic).because.as_ref().unwrap();
+    let (location, _) = find_problem(&report, Code::UnknownTopic).caused_by.as_ref().unwrap();
     assert_eq!(location.offset, Some(Offset(2)));
 
     // Another type that is not known explains nothing.
@@ -91,7 +91,7 @@ fn symptoms_of_gap_or_unknown_record_point_to_it() {
     dir.data(1, &[level(), broker, partition(7)]);
     let report = dir.report();
     assert_codes(&report, &[(WARNING, Code::UnknownRecordVersion), (ERROR, Code::UnknownTopic)]);
-    assert_eq!(find_problem(&report, Code::UnknownTopic).because, None);
+    assert_eq!(find_problem(&report, Code::UnknownTopic).caused_by, None);
 
     // Damage behind a record does not explain it.
     let mut dir = MetadataDir::new();
@@ -101,7 +101,7 @@ fn symptoms_of_gap_or_unknown_record_point_to_it() {
     dir.segment[end] ^= 1;
     let report = dir.report();
     assert_codes(&report, &[(ERROR, Code::CrcMismatch), (ERROR, Code::UnknownTopic)]);
-    assert_eq!(find_problem(&report, Code::UnknownTopic).because, None);
+    assert_eq!(find_problem(&report, Code::UnknownTopic).caused_by, None);
 }
 
 /// By the inputs of the cases: without each record, does all after it load?
@@ -123,7 +123,7 @@ fn each_bad_record_reports_whether_rest_loads() {
         let path = project().join("tests/cases").join(case).join("__cluster_metadata-0");
         let report = report(&path);
         let all = report.problems.stored().iter();
-        let found: Vec<_> = all.filter_map(|f| Some((f.location.offset?.0, f.rest_loads?))).collect();
+        let found: Vec<_> = all.filter_map(|f| Some((f.location.offset?.0, f.loads_without_record?))).collect();
         assert_eq!(found, expected, "{case}:\n{}", describe(&report));
         let step = report
             .at_start
@@ -267,7 +267,7 @@ fn recreated_topic_loses_its_partitions() {
         let report = dir.report();
         assert_codes(&report, &[(ERROR, Code::DuplicateTopicId)]);
         let problem = find_problem(&report, Code::DuplicateTopicId);
-        assert_eq!(problem.rest_loads, rest_loads, "{name}");
+        assert_eq!(problem.loads_without_record, rest_loads, "{name}");
         let named =
             problem.summary.split(|c: char| !c.is_alphabetic()).filter(|word| ["orders", "audit"].contains(word));
         assert_eq!(named.collect::<Vec<_>>(), topics, "{}", problem.summary);

@@ -54,7 +54,7 @@ fn segment_with_short_name_is_not_loaded() {
     let found = report.problems.stored().iter().find(|f| f.code == Code::MisnamedFile);
     let found = found.unwrap_or_else(|| panic!("{}", describe(&report)));
     assert_eq!(found.severity, Severity::Warning);
-    assert!(found.rename.as_ref().unwrap().1.ends_with("00000000000000000002.log"));
+    assert!(found.suggested_rename.as_ref().unwrap().1.ends_with("00000000000000000002.log"));
     assert!(!is_refused(&report));
 }
 

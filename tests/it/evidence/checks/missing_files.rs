@@ -7,7 +7,7 @@ use crate::support::{has_facts, project, samples};
 use kraftlens::internal::base::ids::Offset;
 use kraftlens::internal::base::problem::{Code, Defect, Severity, StartupEffect};
 use kraftlens::internal::image::State;
-use kraftlens::internal::log::{Log, LogOptions, Trust};
+use kraftlens::internal::log::{Log, LogOptions, TrustMode};
 use kraftlens::internal::query::tree::{Secrets, Tree};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -58,14 +58,14 @@ impl NodeCopy {
         report(&self.path(""))
     }
 
-    fn log(&self, trust: Trust) -> Arc<Log> {
+    fn log(&self, trust: TrustMode) -> Arc<Log> {
         let options = LogOptions { trust, ..LogOptions::default() };
         Arc::new(Log::open(&self.path(""), &options).unwrap())
     }
 
     /// Kafka's text of the tree.
     fn tree(&self) -> Vec<String> {
-        let state = State::read(self.log(Trust::Checked));
+        let state = State::read(self.log(TrustMode::VerifiedOnly));
         let tree = Tree::new(&state, Secrets::Revealed);
         let mut nodes = vec![kraftlens::internal::query::tree::Node::Image];
         let mut lines = Vec::new();
@@ -148,7 +148,7 @@ fn damaged_snapshot_is_skipped_for_older_one() {
         (NodeCopy::node().flipped(NEWEST, 300).flipped(OLDER, 300), None),
         (NodeCopy::node().flipped(NEWEST, 300).without(&[OLDER]), None),
     ] {
-        let log = copy.log(Trust::Checked);
+        let log = copy.log(TrustMode::VerifiedOnly);
         let base = log.snapshot().map(|file| Arc::clone(file.path()));
         assert_eq!(base.is_some(), from.is_some());
         assert!(from.is_none_or(|from| base.unwrap().ends_with(from)));
@@ -173,12 +173,12 @@ fn damaged_snapshot_is_used_without_alternative() {
     let log = fs::read(cut.path(LOG)).unwrap();
     fs::write(cut.path(LOG), &log[..6000]).unwrap();
     for copy in [NodeCopy::node().flipped(NEWEST, 300).without(&[LOG]), cut] {
-        let log = copy.log(Trust::Checked);
+        let log = copy.log(TrustMode::VerifiedOnly);
         assert!(log.snapshot().unwrap().path().ends_with(NEWEST));
         let message = log.trust_note().unwrap();
         assert!(message.contains("--untrusted"), "{message}");
     }
     // Whoever asks for what cannot be trusted gets it.
-    let untrusted = NodeCopy::node().flipped(NEWEST, 300).log(Trust::Untrusted);
+    let untrusted = NodeCopy::node().flipped(NEWEST, 300).log(TrustMode::AllReadable);
     assert!(untrusted.snapshot().unwrap().path().ends_with(NEWEST));
 }

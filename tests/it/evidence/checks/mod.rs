@@ -33,7 +33,7 @@ impl Report {
     }
 
     fn is_damaged(&self) -> bool {
-        self.problems.is_damaged()
+        self.problems.has_damage_errors()
     }
 
     fn effects(&self) -> Vec<StartupEffect> {

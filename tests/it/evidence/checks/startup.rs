@@ -6,7 +6,7 @@ use super::{Report, describe, report};
 use kraftlens::internal::base::ids::{Epoch, Offset};
 use kraftlens::internal::base::problem::{Code, StartupEffect};
 use kraftlens::internal::log::writer::{BatchWriter, SnapshotWriter, control_key, segment_name};
-use kraftlens::internal::log::{Log, LogOptions, Trust};
+use kraftlens::internal::log::{Log, LogOptions, TrustMode};
 use std::fs;
 use std::path::PathBuf;
 
@@ -73,7 +73,7 @@ impl Node {
 
     /// The offset at which the log goes on after a start.
     fn log_end(&self) -> i64 {
-        let options = LogOptions { trust: Trust::AsKafka, ..LogOptions::default() };
+        let options = LogOptions { trust: TrustMode::AsKafka, ..LogOptions::default() };
         let log = Log::open(&self.path(""), &options).unwrap();
         log.end().unwrap().0
     }

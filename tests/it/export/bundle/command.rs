@@ -186,7 +186,7 @@ fn bundle_of_many_partitions_fits_the_memory_budget() {
     }
     let evidence = crate::assessed::evidence(&[pack(&data, &temp.path().join("b.tar.gz"), false)], &[]);
     let node = &evidence.clusters[0].nodes[0];
-    assert_eq!((node.log_dirs[0].partitions.len(), node.defects().is_damaged()), (14_000, false));
+    assert_eq!((node.log_dirs[0].partitions.len(), node.defects().has_damage_errors()), (14_000, false));
 }
 
 /// The bytes that this thread reads, as the kernel counts them, do not grow with a partition's log.

@@ -29,7 +29,7 @@ fn write_hiding_places(node: &Path) -> Vec<String> {
     let password = |text: &str| config(4, "1", "ssl.key.password", Some(text)).to_bytes().unwrap();
     let valid = [
         new().record(None, Some(&config(4, "1", "my.plugin.setting", Some(&plant("unknown-key"))).to_bytes().unwrap())),
-        new().record(None, Some(&topic("t", Uuid([9; 16])).tag(77, plant("tag").into_bytes()).to_bytes().unwrap())),
+        new().record(None, Some(&topic("t", Uuid([9; 16])).raw_tag(77, plant("tag").into_bytes()).to_bytes().unwrap())),
         new().record(None, Some(&[&[1, 99, 0], plant("unknown-type").as_bytes()].concat())),
         new().record(None, Some(&[&[1, 2, 9], plant("unknown-version").as_bytes()].concat())),
         new().record(Some(plant("record-key").as_bytes()), Some(plant("no-frame").as_bytes())),

@@ -61,7 +61,7 @@ fn masked_copy_agrees_with_an_original_of_another_node() {
     let (mixed, expected) = (assess_paths(&[masked, second.clone()]), assess_paths(&[first, second]));
     assert_eq!(mixed.cluster.nodes.iter().filter(|node| node.log.is_masked()).count(), 1);
     assert_eq!(codes(&mixed), codes(&expected));
-    assert_eq!(mixed.diagnosis.not_seen.len(), expected.diagnosis.not_seen.len() + 1);
+    assert_eq!(mixed.diagnosis.evidence_gaps.len(), expected.diagnosis.evidence_gaps.len() + 1);
 }
 
 #[test]

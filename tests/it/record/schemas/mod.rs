@@ -58,11 +58,11 @@ fn field_json(field: &Field) -> String {
         type_name(&field.kind),
         field.versions
     );
-    if !field.nullable.is_empty() {
-        write!(out, ", \"nullableVersions\": \"{}\"", field.nullable).unwrap();
+    if !field.nullable_versions.is_empty() {
+        write!(out, ", \"nullableVersions\": \"{}\"", field.nullable_versions).unwrap();
     }
     if let Some(tag) = field.tag {
-        let versions = field.tagged;
+        let versions = field.tagged_versions;
         write!(out, ", \"taggedVersions\": \"{versions}\", \"tag\": {tag}").unwrap();
     }
     match (&field.default, &field.kind) {
@@ -284,7 +284,7 @@ fn fork_record_is_decoded_counted_and_found_by_name() {
     let state = fixture.state(true, false);
     assert_eq!(codes(&state), []);
     // Nobody here knows what it does to the state.
-    assert_eq!(state.unapplied().records, 1);
+    assert_eq!(state.unapplied().count, 1);
 
     let text = fixture.with_schemas(&["records", "--type", "VAULT_RECORD"]).out;
     let line = text.lines().last().unwrap();
@@ -419,7 +419,7 @@ fn supplied_version_of_known_record_is_applied_by_name() {
         assert!(state.image().topics().by_name("orders").is_none());
         assert_eq!(codes(&state), [Code::UnknownRecordVersion, Code::UnknownTopic]);
         let follows = &state.defects().stored()[1];
-        let (cause, _) = follows.because.as_ref().unwrap();
+        let (cause, _) = follows.caused_by.as_ref().unwrap();
         assert_eq!(cause.offset.map(|o| o.0), Some(1));
     }
 }
