@@ -17,7 +17,7 @@
 //!
 //! let log = Log::open("sample-snapshots/demo/controller-3001".as_ref(), &LogOptions::default())?;
 //! let state = State::read(log.into());
-//! assert!(!state.defects().is_damaged());
+//! assert!(!state.defects().has_damage_errors());
 //!
 //! let audit = state.image().topics().by_name("audit").expect("the demo has this topic");
 //! assert_eq!(audit.partitions()[0].leader().0, -1, "its only broker is down");

@@ -125,6 +125,7 @@ fn guide_pictures_are_current() {
         assert!(written == picture, "{file} is stale: KRAFTLENS_REWRITE=1 cargo test --lib the_guide writes it");
         assert!(guide.contains(&format!("(pictures/{name}.svg)")), "{name}");
     }
-    let files = std::fs::read_dir("docs/pictures").unwrap().count();
+    let files = std::fs::read_dir("docs/pictures").unwrap().map(|file| file.unwrap().path());
+    let files = files.filter(|file| file.extension().is_some_and(|extension| extension == "svg")).count();
     assert_eq!(files, PICTURES.len(), "no picture is left over");
 }

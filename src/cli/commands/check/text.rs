@@ -73,7 +73,8 @@ fn add_info_page(report: &Report<'_>, common: &GlobalArgs, page: &mut Page) {
         page.blank_line();
         let (audit, browse) =
             (command_for_paths(report, &["audit"], &[], common), command_for_paths(report, &[], &[], common));
-        if report.clusters.iter().any(Assessment::needs_recovery) && common.at.is_none() {
+        // `recover` takes the nodes of one cluster.
+        if matches!(report.clusters.as_slice(), [only] if only.needs_recovery()) && common.at.is_none() {
             page.line(
                 format!(
                     "More: -v, `{audit}`, or plan a repair with `{}`",
