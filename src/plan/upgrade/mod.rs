@@ -118,7 +118,7 @@ pub(crate) fn preflight(
     let image = state.image();
     let endpoints = &admin_endpoints(image);
     let mut cluster = FeatureState::from_image(image, overrides);
-    let request = request.clone().as_sent_by_cli(cluster.active_controller.release);
+    let request = request.clone().adjust_for_cli(cluster.active_controller.release);
     let retirements: Vec<_> =
         request.retirements.iter().map(|&(kind, id)| Retirement::decide(kind, id, &mut cluster)).collect();
     let adviser = Adviser { image, cluster: &cluster, request: &request, endpoints };

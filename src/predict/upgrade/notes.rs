@@ -172,7 +172,7 @@ fn describe_candidate_levels(cluster: &FeatureState, request: &Request, variants
         .filter_map(|&n| levels::level(n))
         .filter(|level| level.level != requested.level);
     let others = others.map(|level| {
-        let changes = Request::for_release(level, kind).as_sent_by_cli(cluster.active_controller.release).changes;
+        let changes = Request::for_release(level, kind).adjust_for_cli(cluster.active_controller.release).changes;
         let accepts = |variant| decide(cluster, &changes, variant).iter().all(FeatureVerdict::is_accepted);
         let refusing: Vec<_> = variants.iter().filter(|variant| !accepts(**variant)).map(|v| v.name()).collect();
         let level = LevelText(level.level);

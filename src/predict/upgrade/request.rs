@@ -100,7 +100,7 @@ impl Request {
     }
 
     /// The request as `kafka-features.sh` would send it to an active controller of this release.
-    pub(crate) fn as_sent_by_cli(mut self, running: Option<Release>) -> Self {
+    pub(crate) fn adjust_for_cli(mut self, running: Option<Release>) -> Self {
         if self.uses_pre_4_0_cli(running) {
             self.changes.retain(|change| change.feature == METADATA_VERSION);
         }
