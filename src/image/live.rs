@@ -15,7 +15,7 @@ use std::time::Duration;
 /// [`poll_and_apply`](Self::poll_and_apply) polls once for new records and applies them; it never waits. To show a live state, call
 /// it every `POLL_INTERVAL`.
 ///
-/// Each returned [`State`] is independent and immutable, like one from [`State::apply_new_records`], and shares unchanged data with
+/// Each returned [`State`] is independent and immutable, like one from [`State::read`], and shares unchanged data with
 /// the previous one. To observe each change, call [`poll`](Self::poll) and then [`apply_new_records`](Self::apply_new_records) with an
 /// [`Observer`] instead of `advance`.
 #[derive(Debug)]
