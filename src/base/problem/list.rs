@@ -44,8 +44,8 @@ impl Defects {
 impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
     /// How many problems of one code and severity are stored, so that hostile input cannot fill the memory.
     pub(crate) const MAX_STORED: u64 = 1000;
-    /// The memory budget for stored problems: 4 MiB.
-    const MAX_STORED_BYTES: usize = 4 << 20;
+    /// The memory budget for stored problems: 2 MiB. A diagnosis and its table hold several copies of each.
+    const MAX_STORED_BYTES: usize = 2 << 20;
     /// This many problems per code and severity are stored even over budget, so that no code is crowded out.
     const MIN_STORED: u64 = 10;
     /// The maximum size in bytes of a problem stored over budget.
@@ -204,7 +204,7 @@ mod tests {
             all.push(problem(Code::BadRecord, 30_000));
         }
         let large = all.stored().len();
-        assert!((100..200).contains(&large), "{large} of 30 kB");
+        assert!((50..100).contains(&large), "{large} of 30 kB");
         for _ in 0..50 {
             all.push(problem(Code::BadUtf8, 300));
         }
