@@ -290,9 +290,8 @@ fn resolve_names<'a>(
     all.into_iter().for_each(|own| by_name.entry(own.topic.name.clone()).or_default().push(own));
     let mut kept = Vec::new();
     for (name, mut rivals) in by_name {
-        let claim = |own: &Wanted<'_>| match options.keep.contains(&own.topic.id) {
-            true => 2,
-            false => u8::from(own.replicas().any(Replica::has_messages)),
+        let claim = |own: &Wanted<'_>| {
+            if options.keep.contains(&own.topic.id) { 2 } else { u8::from(own.replicas().any(Replica::has_messages)) }
         };
         rivals.sort_by_cached_key(|own| (claim(own), own.origin == TopicOrigin::Source));
         if let [.., second, first] = rivals.as_slice()
