@@ -142,6 +142,9 @@ mod cli;
 #[cfg(feature = "tui")]
 mod tui;
 
+#[cfg(not(unix))]
+compile_error!("kraftlens needs Linux, macOS or another Unix. On Windows, build it in WSL.");
+
 pub use base::error::{Error, ErrorKind, Location, Result};
 pub use base::ids::{Epoch, NodeId, Offset, Position, Timestamp, Uuid};
 pub use base::problem::{

@@ -60,14 +60,6 @@ jobs:
             target/artifacts/*.tar.gz*
             target/artifacts/*.deb*
 
-  # Not packaged, and no reason to hold a release back.
-  windows:
-    runs-on: windows-2025
-    continue-on-error: true
-    steps:
-      - uses: actions/checkout@v4
-      - run: cargo build --locked
-
   publish:
     if: github.ref_type == 'tag'
     needs: [ci, build]

@@ -137,7 +137,7 @@ pub fn recover(data: &[u8]) {
     });
 }
 
-#[cfg(all(unix, feature = "tui"))]
+#[cfg(feature = "tui")]
 fn apply(plan: &RecoveryPlan, root: &Path) -> bool {
     for node in NODES {
         let dirs = [root.join(format!("{node}/data"))];
@@ -148,7 +148,7 @@ fn apply(plan: &RecoveryPlan, root: &Path) -> bool {
     true
 }
 
-#[cfg(not(all(unix, feature = "tui")))]
+#[cfg(not(feature = "tui"))]
 fn apply(_: &RecoveryPlan, _: &Path) -> bool {
     false
 }

@@ -55,7 +55,6 @@ impl FollowSession {
 
 /// Sleeps until the timeout or a signal. Returns false if stdout was closed, as by `| head`: the next write, which
 /// would reveal that, may be hours away.
-#[cfg(unix)]
 fn wait_unless_stdout_closed(pause: Duration) -> bool {
     use rustix::event::{PollFd, PollFlags, Timespec, poll};
     let stdout = std::io::stdout();
@@ -63,10 +62,4 @@ fn wait_unless_stdout_closed(pause: Duration) -> bool {
     let mut watched = [PollFd::new(&stdout, PollFlags::empty())];
     let pause = Timespec::try_from(pause).unwrap_or_default();
     matches!(poll(&mut watched, Some(&pause)), Ok(0) | Err(rustix::io::Errno::INTR))
-}
-
-#[cfg(not(unix))]
-fn wait_unless_stdout_closed(pause: Duration) -> bool {
-    std::thread::sleep(pause);
-    true
 }

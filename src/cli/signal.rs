@@ -10,15 +10,13 @@ pub(super) fn set_on_interrupt(signal: i32, flag: &Arc<AtomicBool>) -> std::io::
     signal_hook::flag::register(signal, Arc::clone(flag)).map(drop)
 }
 
-#[cfg(unix)]
 const TRUNCATED_MESSAGE: &[u8] =
     b"kraftlens: a file was truncated while it was being read\nhint: try again with --no-mmap, or on a copy\n";
 
-#[cfg(all(unix, feature = "tui"))]
+#[cfg(feature = "tui")]
 const ABORTED_MESSAGE: &[u8] = b"kraftlens: killed, probably because memory ran out\n";
 
 /// Installs both handlers. SIGBUS exits with status 2.
-#[cfg(unix)]
 #[expect(unsafe_code, reason = "a signal handler cannot be installed otherwise")]
 pub(super) fn install_crash_handlers() {
     use signal_hook::consts::SIGBUS;
@@ -38,7 +36,6 @@ pub(super) fn install_crash_handlers() {
     }
 }
 
-#[cfg(unix)]
 fn report_truncated_input() {
     static IS_EXITING: AtomicBool = AtomicBool::new(false);
     if IS_EXITING.swap(true, std::sync::atomic::Ordering::SeqCst) {
@@ -59,7 +56,7 @@ fn report_truncated_input() {
 
 /// Parks other threads that hit the same fault. Rust's own handler has restored the default action, so a second fault
 /// would kill the process halfway through.
-#[cfg(all(unix, feature = "tui"))]
+#[cfg(feature = "tui")]
 #[expect(unsafe_code, reason = "signal-hook has no way to take its place again")]
 fn park_other_threads() {
     extern "C" fn wait(_: libc::c_int) {
@@ -76,7 +73,7 @@ fn park_other_threads() {
 }
 
 /// Anything printed before the abort vanishes with the alternate screen.
-#[cfg(all(unix, feature = "tui"))]
+#[cfg(feature = "tui")]
 fn restore_terminal_on_abort() {
     if crate::tui::restore_terminal() {
         write_stderr(ABORTED_MESSAGE);
@@ -84,7 +81,6 @@ fn restore_terminal_on_abort() {
     let _ = signal_hook::low_level::emulate_default_handler(signal_hook::consts::SIGABRT);
 }
 
-#[cfg(unix)]
 #[expect(unsafe_code, reason = "stderr without its lock is a bare descriptor")]
 fn write_stderr(message: &[u8]) {
     use std::io::Write as _;
@@ -94,6 +90,3 @@ fn write_stderr(message: &[u8]) {
     let mut stderr = ManuallyDrop::new(unsafe { std::fs::File::from_raw_fd(2) });
     let _ = stderr.write_all(message);
 }
-
-#[cfg(not(unix))]
-pub(super) fn install_crash_handlers() {}

@@ -32,7 +32,6 @@ impl OutputFile {
             return Err(already_exists(path));
         }
         let mut builder = tempfile::Builder::new();
-        #[cfg(unix)]
         if !options.has_secrets {
             builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o666));
         }

@@ -4,7 +4,7 @@
 //! [`recover`] only reads. Whatever it cannot keep or has to guess becomes a [`Note`], and whatever it cannot do safely
 //! a [`Refusal`].
 
-#[cfg(all(unix, feature = "cli"))]
+#[cfg(feature = "cli")]
 pub mod apply;
 mod copies;
 mod disk;

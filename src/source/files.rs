@@ -193,7 +193,6 @@ impl Files {
     /// The owner and mode of a file or directory, on Unix or in a tar archive.
     pub(crate) fn permissions(&self, path: &Path) -> Option<FilePermissions> {
         match self.resolve(path) {
-            #[cfg(unix)]
             ResolvedPath::Disk(path) => {
                 use std::os::unix::fs::MetadataExt as _;
                 path.metadata().ok().map(|m| FilePermissions { uid: m.uid(), gid: m.gid(), mode: m.mode() & 0o7777 })

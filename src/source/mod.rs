@@ -173,10 +173,7 @@ const PIPE_OPEN_TIMEOUT: Duration = Duration::from_secs(2);
 /// Opens a file, with a timeout for named pipes, which block until there is a writer.
 fn open(path: &Path) -> io::Result<File> {
     if path == Path::new(STDIN) {
-        #[cfg(unix)]
         let stdin = std::os::fd::AsFd::as_fd(&io::stdin()).try_clone_to_owned();
-        #[cfg(windows)]
-        let stdin = std::os::windows::io::AsHandle::as_handle(&io::stdin()).try_clone_to_owned();
         return stdin.map(File::from);
     }
     let metadata = path.metadata()?;
@@ -193,16 +190,10 @@ fn open(path: &Path) -> io::Result<File> {
     })
 }
 
-#[cfg(unix)]
 fn is_device(metadata: &std::fs::Metadata) -> bool {
     use std::os::unix::fs::FileTypeExt as _;
     let kind = metadata.file_type();
     kind.is_char_device() || kind.is_block_device()
-}
-
-#[cfg(not(unix))]
-fn is_device(_: &std::fs::Metadata) -> bool {
-    false
 }
 
 #[expect(unsafe_code, reason = "mapping is the one way to show a file as a slice")]
@@ -228,7 +219,6 @@ mod tests {
         assert_eq!(RecordRef::new(BufferId(1 << 24), Position(0)), None);
     }
 
-    #[cfg(unix)]
     #[test]
     fn device_is_rejected() {
         let error = read_or_map(Path::new("/dev/zero"), true).unwrap_err();

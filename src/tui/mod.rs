@@ -22,7 +22,6 @@ mod tests;
 
 pub(crate) use data::inputs::ReadOptions;
 pub use headless::{HeadlessApp, ScriptRunner};
-#[cfg(unix)]
 pub(crate) use terminal::{restore_terminal, stop_drawing};
 pub(crate) use theme::Theme;
 
@@ -83,10 +82,8 @@ pub(crate) enum Event {
     /// Text that came at once, not key by key.
     Paste(String),
     /// The process was asked to stop for a while.
-    #[cfg(unix)]
     Suspend,
     /// The process was resumed.
-    #[cfg(unix)]
     Resume,
     /// The process was asked to end by a signal, or else the terminal is gone.
     Terminate(Option<i32>),
@@ -109,7 +106,6 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<Exit, BrowseE
     let (sender, events) = channel();
     let progress = TaskProgress::default();
     spawn_load(paths.clone(), None, options.read_options.clone(), progress.clone(), sender.clone());
-    #[cfg(unix)]
     terminal::signals::spawn_listener(sender.clone())?;
     let mut next = match events.recv_timeout(FIRST_FRAME_DELAY) {
         // Report an unreadable path before taking over the screen.
@@ -141,9 +137,7 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<Exit, BrowseE
                 }
                 Event::TaskDone => model.update(Action::TaskDone),
                 Event::Panicked => return Err(BrowseError::Panicked(terminal::background_panics())),
-                #[cfg(unix)]
                 Event::Suspend => Some(Effect::Suspend),
-                #[cfg(unix)]
                 Event::Resume => model.update(screen.resume()?),
                 Event::Terminate(signal) => break 'browse signal,
             };

@@ -24,12 +24,12 @@ mod predict;
 mod project;
 mod query;
 mod record;
-#[cfg(all(unix, feature = "cli"))]
+#[cfg(feature = "cli")]
 mod recover;
 mod render;
 #[path = "../support/mod.rs"]
 mod support;
-#[cfg(all(unix, feature = "tui"))]
+#[cfg(feature = "tui")]
 mod tui;
 #[path = "../../fuzz/src/zip.rs"]
 mod zip;

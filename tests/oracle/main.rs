@@ -10,7 +10,6 @@ mod support;
 mod counts;
 mod demo_day;
 mod diffs;
-#[cfg(unix)]
 mod drills;
 mod goldens;
 mod harness;

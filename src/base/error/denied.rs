@@ -69,7 +69,6 @@ impl fmt::Display for PermissionDenied {
     }
 }
 
-#[cfg(unix)]
 fn owner(metadata: &std::fs::Metadata) -> Option<(Owner, u32)> {
     use std::os::unix::fs::MetadataExt as _;
     let uid = metadata.uid();
@@ -78,13 +77,7 @@ fn owner(metadata: &std::fs::Metadata) -> Option<(Owner, u32)> {
     Some((Owner { uid, name }, metadata.mode() & 0o7777))
 }
 
-#[cfg(not(unix))]
-fn owner(_: &std::fs::Metadata) -> Option<(Owner, u32)> {
-    None
-}
-
 /// Looks up a user name in the contents of `/etc/passwd`.
-#[cfg(unix)]
 fn user_name(uid: u32, users: &str) -> Option<String> {
     users.lines().find_map(|line| {
         let mut fields = line.split(':');
@@ -93,7 +86,7 @@ fn user_name(uid: u32, users: &str) -> Option<String> {
     })
 }
 
-#[cfg(all(test, unix))]
+#[cfg(test)]
 mod tests {
     use super::*;
 

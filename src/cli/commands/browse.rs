@@ -51,7 +51,6 @@ pub(crate) fn run(args: BrowseArgs, common: &GlobalArgs, console: &mut Console<'
                 return Ok(Outcome::default());
             };
             console.out.flush()?;
-            #[cfg(unix)]
             signal_hook::low_level::emulate_default_handler(signal)?;
             Ok(Outcome::failed())
         }

@@ -53,7 +53,6 @@ fn spawn() -> Option<Child> {
     }
     let child = command.args(args).stdin(Stdio::piped()).spawn().ok()?;
     // Leave Ctrl-C to the pager; if we exited, it would be orphaned on the terminal.
-    #[cfg(unix)]
     drop(signal_hook::flag::register(signal_hook::consts::SIGINT, std::sync::Arc::default()));
     Some(child)
 }

@@ -232,7 +232,6 @@ fn bad_side_file_is_error() {
     assert!(log.side_files().quorum_state.is_none());
 }
 
-#[cfg(unix)]
 #[test]
 fn dangling_links_and_pipes_are_skipped() {
     let dir = TestDir::new().segment(0, segment(0, 1)).segment(6, segment(6, 1));

@@ -114,7 +114,6 @@ pub(crate) fn recovery_page(
 }
 
 /// What `apply` is about to do.
-#[cfg(unix)]
 pub(crate) fn apply_page(
     plan: &RecoveryPlan,
     node: i32,

@@ -2,7 +2,6 @@
 //! happens, and turns terminal input into events.
 
 pub(crate) mod clipboard;
-#[cfg(unix)]
 pub(crate) mod signals;
 
 use super::Event;
@@ -70,7 +69,6 @@ impl Screen {
     /// Gives the shell its own screen until the process is continued, where the system has job control.
     pub(super) fn suspend(&mut self) -> io::Result<Action> {
         flush_and_restore();
-        #[cfg(unix)]
         signals::suspend_process();
         self.resume()
     }
@@ -128,7 +126,6 @@ static IS_DRAWING_STOPPED: AtomicBool = AtomicBool::new(false);
 
 /// Stops drawing, and waits briefly for a frame in flight so that it cannot garble the next message. Safe in a signal
 /// handler, even on the drawing thread.
-#[cfg(unix)]
 pub(crate) fn stop_drawing() {
     IS_DRAWING_STOPPED.store(true, Ordering::SeqCst);
     for _ in 0..30 {
@@ -165,7 +162,6 @@ fn flush_and_restore() {
 
 /// Restores the terminal if needed, and returns whether it was. Safe in a signal handler: only `tcsetattr` takes a
 /// lock, which is otherwise held just while the mode changes.
-#[cfg(unix)]
 pub(crate) fn restore_terminal() -> bool {
     use std::os::fd::AsFd as _;
     /// The end of a sequence that was cut, pasting, mouse, styles, the shell's own screen, the cursor.
@@ -180,23 +176,6 @@ pub(crate) fn restore_terminal() -> bool {
     }
     let _ = terminal::disable_raw_mode();
     true
-}
-
-/// Restores the terminal if needed, and returns whether it was.
-#[cfg(not(unix))]
-pub(crate) fn give_back() -> bool {
-    let taken = IS_SCREEN_TAKEN.swap(false, Ordering::SeqCst);
-    if taken {
-        let _ = execute!(
-            io::stdout(),
-            event::DisableBracketedPaste,
-            event::DisableMouseCapture,
-            terminal::LeaveAlternateScreen,
-            cursor::Show
-        );
-        let _ = terminal::disable_raw_mode();
-    }
-    taken
 }
 
 /// Sends terminal input, until nobody listens or the terminal is gone.

@@ -351,7 +351,6 @@ fn server_properties_needs_kafka_configs() {
 }
 
 /// Nobody writes to it, so that a reader would wait for ever.
-#[cfg(unix)]
 #[test]
 fn named_pipe_is_refused() {
     let temp = tempfile::tempdir().unwrap();

@@ -123,7 +123,6 @@ fn no_op() -> RecordBuilder {
     record("NoOpRecord", 0)
 }
 
-#[cfg(unix)]
 #[test]
 fn appended_records_are_printed() {
     let mut node = Writer::new(&[topic("orders", 1)]);
@@ -153,7 +152,6 @@ fn appended_records_are_printed() {
     assert!(rest.starts_with("NoOp x 1, offset 6"), "{rest}");
 }
 
-#[cfg(unix)]
 #[test]
 fn follow_ends_at_to_offset() {
     let mut node = Writer::new(&[topic("orders", 1), no_op()]);
@@ -172,7 +170,6 @@ fn follow_ends_at_to_offset() {
     assert_eq!(offsets, [Some(2), Some(3)], "{lines:#?}");
 }
 
-#[cfg(unix)]
 #[test]
 fn history_follows_and_reports_truncation() {
     let mut node = Writer::new(&[topic("orders", 1), config("orders", "1")]);
@@ -196,7 +193,6 @@ fn history_follows_and_reports_truncation() {
 }
 
 /// As after `| head -1`, while nothing is written for hours.
-#[cfg(unix)]
 #[test]
 fn follow_ends_when_stdout_closes() {
     let node = Writer::new(&[topic("orders", 1)]);

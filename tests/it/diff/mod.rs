@@ -3,7 +3,6 @@
 
 pub(crate) mod command;
 mod properties;
-#[cfg(unix)]
 pub(crate) mod recipes;
 mod risk;
 

@@ -341,7 +341,6 @@ fn unreadable_topic_ids_are_reported() {
     let code = ["error bad-side-file"];
     assert_eq!(disks.outcome("t-0"), expected_outcome(&code, "bad-topic-id fails-directory", true));
     assert_eq!(disks.outcome("t-1"), expected_outcome(&code, "expected fails-directory", true));
-    #[cfg(unix)]
     {
         disks.partition("elsewhere/t-0", U);
         fs::remove_dir_all(disks.path("d1/t-0")).unwrap();

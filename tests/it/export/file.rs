@@ -36,7 +36,6 @@ fn existing_file_is_replaced_only_on_request() {
     assert_eq!(fs::read(&path).unwrap(), b"");
 }
 
-#[cfg(unix)]
 #[test]
 fn file_with_secrets_is_private() {
     use std::os::unix::fs::PermissionsExt as _;

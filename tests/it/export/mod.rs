@@ -112,7 +112,6 @@ fn write_hostile_cluster() -> TempDir {
 }
 
 /// Runs a command that cannot write more than a few KiB to a file. It is killed at that point, or its write fails.
-#[cfg(unix)]
 fn run_with_size_limit(args: &[&str], is_killed: bool) {
     let script = format!("{} ulimit -c 0; ulimit -f 16; exec \"$@\"", if is_killed { "" } else { "trap '' XFSZ;" });
     let mut shell = std::process::Command::new("sh");

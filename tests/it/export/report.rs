@@ -164,7 +164,6 @@ fn file_is_complete_or_absent_and_replaces_nothing() {
     let (out, node) = (dir.path().join("report.html"), dir.path().join("node"));
     copy_dir(&samples().join("demo/controller-3001"), &node);
     let args = ["report", arg(&node), "--out", arg(&out)];
-    #[cfg(unix)]
     for is_killed in [false, true] {
         super::run_with_size_limit(&args, is_killed);
         assert!(!out.exists());

@@ -317,7 +317,6 @@ fn nothing_is_written_into_a_log_directory() {
     assert_eq!(run(&node, &dir.path().join("node/../fleet"), &[]).status, 0);
 }
 
-#[cfg(unix)]
 #[test]
 fn full_disk_or_kill_leaves_no_table() {
     for (format, is_killed) in ["parquet", "csv"].into_iter().cartesian_product([false, true]) {
@@ -346,7 +345,6 @@ fn no_table_has_secrets_without_reveal() {
         let revealed = all_text(&["-o", format, "--reveal"]);
         assert!(revealed.contains("canary-bare-04") && revealed.contains("canary-file"), "{format}");
     }
-    #[cfg(unix)]
     for path in walk(export(dir.path(), &["--reveal"]).path()) {
         assert_eq!(std::os::unix::fs::MetadataExt::mode(&path.metadata().unwrap()) & 0o777, 0o600);
     }

@@ -2,7 +2,6 @@
 
 mod cases;
 mod fault_pairs;
-#[cfg(unix)]
 pub(crate) mod restore;
 #[cfg(feature = "cli")]
 mod same_answer;

@@ -160,7 +160,6 @@ fn several_nodes_open_as_one_cluster() {
     assert_eq!(session.wait_for_exit(), Ok(0));
 }
 
-#[cfg(unix)]
 #[test]
 fn archive_on_stdin_takes_keys_from_terminal() {
     let mut session = Session::start("sh", |command| {

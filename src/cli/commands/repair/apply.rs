@@ -1,9 +1,15 @@
 //! `apply`: carries out one node's part of a recovery plan, or takes it back.
 
+use super::refuse;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::outcome::{CommandResult, usage};
+use crate::cli::outcome::{CommandResult, Outcome, usage};
 use crate::cli::output::console::Console;
+use crate::cli::output::progress::spinner;
+use crate::recover::RecoveryPlan;
+use crate::recover::apply::NodeRepair;
+use crate::render::pages::recovery::{apply_page, apply_result_page};
 use clap::Args;
+use std::io::IsTerminal as _;
 use std::path::PathBuf;
 
 /// Carry out a recovery plan on one stopped node
@@ -38,21 +44,7 @@ pub(crate) struct ApplyArgs {
     yes: bool,
 }
 
-#[cfg(not(unix))]
-pub(crate) fn run(_: &ApplyArgs, _: &GlobalArgs, _: &mut Console<'_>) -> CommandResult {
-    Err(usage("apply needs Linux or another Unix, where it can take Kafka's lock"))
-}
-
-#[cfg(unix)]
 pub(crate) fn run(args: &ApplyArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    use super::refuse;
-    use crate::cli::outcome::Outcome;
-    use crate::cli::output::progress::spinner;
-    use crate::recover::RecoveryPlan;
-    use crate::recover::apply::NodeRepair;
-    use crate::render::pages::recovery::{apply_page, apply_result_page};
-    use std::io::IsTerminal as _;
-
     let bytes = crate::source::Files::Disk.head(&args.plan, u64::MAX);
     let plan = match RecoveryPlan::parse(&bytes.map_err(|error| crate::Error::io(error, &args.plan))?.0) {
         Ok(plan) => plan,

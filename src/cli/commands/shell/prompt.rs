@@ -111,7 +111,6 @@ fn history_file() -> Option<PathBuf> {
 /// Returns whether the directory exists now.
 fn create_private_dir(dir: &Path) -> bool {
     let mut builder = std::fs::DirBuilder::new();
-    #[cfg(unix)]
     std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
     builder.recursive(true).create(dir).is_ok()
 }

@@ -99,7 +99,6 @@ fn last_of_many_copies_is_checked() {
     assert_eq!(items(&answer["clusters"]).iter().map(|cluster| items(&cluster["nodes"]).len()).sum::<usize>(), 21);
 }
 
-#[cfg(unix)]
 #[test]
 fn same_dir_under_two_names_counts_once() {
     use std::os::unix::fs::symlink;

@@ -2,7 +2,6 @@
 
 pub(crate) mod archives;
 pub(crate) mod copies;
-#[cfg(unix)]
 pub(crate) mod permissions;
 pub(crate) mod stdin;
 pub(crate) mod truncated_while_mapped;

@@ -90,7 +90,6 @@ fn lost_log_differs_from_unwritten_log() {
     }
 }
 
-#[cfg(unix)]
 #[test]
 fn nodes_without_log_are_listed() {
     let dir = tempfile::tempdir().unwrap();

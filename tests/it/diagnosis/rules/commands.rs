@@ -43,7 +43,6 @@ fn topic_name_is_not_mistaken_for_placeholder() {
     assert_advises(&[config(2, "News", "retention.ms", Some("1"))], "--entity-name News --delete-config");
 }
 
-#[cfg(unix)]
 #[test]
 fn quoted_names_round_trip_through_bash() {
     use kraftlens::internal::render::{Page, Row};

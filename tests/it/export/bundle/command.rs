@@ -27,7 +27,6 @@ fn exact_bundle_has_the_metadata_and_no_message() {
     let temp = tempfile::tempdir().unwrap();
     let (data, out) = (node(temp.path()), temp.path().join("n.tar.gz"));
     assert_eq!(kraftlens(["bundle", arg(&data), "--reveal", "--out", arg(&out)]).status, 0);
-    #[cfg(unix)]
     assert_eq!(std::os::unix::fs::MetadataExt::mode(&out.metadata().unwrap()) & 0o777, 0o600);
     assert!(memchr::memmem::find(&decompress(&out), b"customer").is_none());
     unpack(&out, temp.path());
@@ -105,7 +104,6 @@ fn failed_stream_has_no_gzip_trailer() {
     assert!(std::io::copy(&mut flate2::read::GzDecoder::new(&out[..]), &mut std::io::sink()).is_err());
 }
 
-#[cfg(unix)]
 #[test]
 fn hostile_names_stay_inside_the_bundle() {
     use std::os::unix::ffi::OsStrExt as _;
@@ -128,7 +126,6 @@ fn hostile_names_stay_inside_the_bundle() {
 }
 
 /// Kafka's user can make links, and the bundle may be made by root.
-#[cfg(unix)]
 #[test]
 fn link_is_copied_only_if_it_leads_to_metadata() {
     let temp = tempfile::tempdir().unwrap();
