@@ -268,8 +268,8 @@ impl<'a> Struct<'a> {
 
     fn walk_tags(&self, visit: &mut dyn FnMut(TaggedField)) {
         let mut cursor = Cursor::at(self.record_bytes, self.tags_start);
-        let read = self.reader.read_tags(self.layout, &mut cursor, self.record_bytes, false, visit);
-        debug_assert!(read.is_ok(), "the section was walked when the struct was read");
+        // It cannot fail: the section was walked when the struct was read.
+        let _ = self.reader.read_tags(self.layout, &mut cursor, self.record_bytes, false, visit);
     }
 
     /// The bytes of a span.

@@ -10,6 +10,8 @@ use std::process::{Command, Stdio};
 use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
+/// The exhaustive tests are built with `--release`.
+const IS_OPTIMIZED: bool = cfg!(feature = "exhaustive");
 /// Names that a terminal would act on, or a reader could not tell apart.
 const NAMES: &[&str] = &[
     "\u{1b}[2J\u{1b}]0;title\u{7}",
@@ -71,7 +73,7 @@ fn memory_kib(id: u32) -> Option<u64> {
         return None;
     }
     let status = std::fs::read_to_string(format!("/proc/{id}/status")).ok()?;
-    let name = if cfg!(debug_assertions) { "RssAnon:" } else { "VmHWM:" };
+    let name = if IS_OPTIMIZED { "VmHWM:" } else { "RssAnon:" };
     let line = status.lines().find_map(|line| line.strip_prefix(name))?;
     line.trim().strip_suffix(" kB")?.parse().ok()
 }
@@ -141,7 +143,7 @@ fn read(hostile: &files::HostileFile, dir: &Path, commands: &[&[&str]]) -> (Vec<
     let bytes = hostile.bytes();
     std::fs::write(&path, &bytes).unwrap();
     // The file is mapped, and a part of the other count already.
-    let mapped = if cfg!(debug_assertions) { bytes.len() as u64 >> 10 } else { 0 };
+    let mapped = if IS_OPTIMIZED { 0 } else { bytes.len() as u64 >> 10 };
     let mut failures = Vec::new();
     let (mut max_memory, mut longest) = (0, (Duration::ZERO, String::new()));
     for args in commands {
@@ -160,7 +162,7 @@ fn read(hostile: &files::HostileFile, dir: &Path, commands: &[&[&str]]) -> (Vec<
             failures.push(format!("{what} took {} MiB", peak >> 10));
         }
         let time = result.time.unwrap_or_default();
-        if time > MAX_CPU_TIME && !cfg!(debug_assertions) {
+        if time > MAX_CPU_TIME && IS_OPTIMIZED {
             failures.push(format!("{what} took {time:.1?}"));
         }
         max_memory = max_memory.max(peak);
