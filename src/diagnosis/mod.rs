@@ -38,7 +38,7 @@ use std::cmp::Reverse;
 /// What a diagnosis takes besides the evidence.
 #[derive(Clone, Debug, Default)]
 pub struct DiagnoseOptions {
-    /// For the rules about the state. Each node's own `server.properties` takes the place of `properties`.
+    /// For the rules about the state. Each node's own `server.properties` takes the place of the given ones.
     pub rules: AuditOptions,
     /// Whether to decode the records and snapshots that Kafka never loads, however large they are. This cannot change
     /// the plan.
@@ -79,7 +79,7 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
     let best = cluster.best_node();
     let (mut audit, replayed) = audit_state(best, &audit_options_for(best, options), progress)?;
     let election = Election::new(cluster);
-    let (mut causes, mut disks) = (Vec::new(), Vec::new());
+    let (mut causes, mut disk_reports) = (Vec::new(), Vec::new());
     for (index, (report, mut dir_problems)) in log_dirs::check_log_dirs(cluster).into_iter().enumerate() {
         let node = &cluster.nodes[index];
         let own = (index != cluster.best_node_ref).then(|| files::open_earliest(&node.log).map(State::read));
@@ -92,7 +92,7 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
                 .extend(audit::check_config(node.state(), &audit_options_for(node, options)).into_iter().collect());
         }
         causes.extend(node_causes(&election, index, &file_problems, &dir_problems));
-        disks.push(report);
+        disk_reports.push(report);
     }
     let situation = Situation::from_audit(&audit);
     causes.extend(audit.rule_problems.iter().cloned().map(|problem| {
@@ -106,35 +106,35 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
     causes.iter_mut().for_each(|cause| adjust_severity(cause, cluster, &situation));
     let mut causes = links::link_causes(causes);
     causes.sort_by_key(|cause| (Reverse(urgency(cause)), rank(cause)));
-    let mut not_seen = not_seen(cluster, &audit, &causes);
+    let mut evidence_gaps = find_evidence_gaps(cluster, &audit, &causes);
     if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
-        not_seen.push("the records that Kafka does not load, which `verify` reads".to_owned());
+        evidence_gaps.push("the records that Kafka does not load, which `verify` reads".to_owned());
     }
-    let (audited_state, accepted) = (audit.effective_state().clone(), audit.baselined_count);
+    let (audited_state, baselined_count) = (audit.effective_state().clone(), audit.baselined_count);
     Some(Diagnosis {
         situation,
         causes,
-        evidence_gaps: not_seen,
+        evidence_gaps,
         startups: election.startups,
-        disk_reports: disks,
+        disk_reports,
         audited_state,
-        baselined_count: accepted,
+        baselined_count,
     })
 }
 
 fn audit_options_for(node: &Node, options: &DiagnoseOptions) -> AuditOptions {
-    let mut parameters = options.rules.clone();
-    parameters.overrides.is_past_state |= node.log.until().is_some();
-    parameters.set_server_properties(node.config.clone());
-    parameters
+    let mut audit_options = options.rules.clone();
+    audit_options.overrides.is_past_state |= node.log.until().is_some();
+    audit_options.set_server_properties(node.config.clone());
+    audit_options
 }
 
 /// Runs the rules on a node's state. They see as much of its history as is there, unless the newest snapshot contradicts
 /// it. Also returns the state from that longer replay, if there was one.
-fn audit_state(node: &Node, parameters: &AuditOptions, progress: &dyn Progress) -> Option<(Audit, Option<State>)> {
+fn audit_state(node: &Node, audit_options: &AuditOptions, progress: &dyn Progress) -> Option<(Audit, Option<State>)> {
     let mut replayed = None;
     if let Some(earliest) = files::open_earliest(&node.log) {
-        let audit = audit::audit_with_progress(&earliest, parameters, progress)?;
+        let audit = audit::audit_with_progress(&earliest, audit_options, progress)?;
         let state = replayed.insert(audit.state.clone());
         let has_same_end = state.image().provenance().offset == node.state().image().provenance().offset;
         let agrees = || check_snapshot(state, node.state()).max_severity() <= Some(Severity::Info);
@@ -142,7 +142,7 @@ fn audit_state(node: &Node, parameters: &AuditOptions, progress: &dyn Progress) 
             return Some((audit, replayed));
         }
     }
-    let audit = audit::audit_with_progress(&node.log, parameters, progress)?;
+    let audit = audit::audit_with_progress(&node.log, audit_options, progress)?;
     node.cache_state(&audit.state);
     Some((audit, replayed))
 }
@@ -208,7 +208,7 @@ fn rank(cause: &Cause) -> u8 {
     }
 }
 
-fn not_seen(cluster: &Cluster, audit: &Audit, causes: &[Cause]) -> Vec<String> {
+fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cause]) -> Vec<String> {
     let image = audit.effective_state().image();
     let mut phrases = Vec::new();
     if cluster.nodes.iter().any(|node| node.log.is_masked()) {

@@ -36,7 +36,7 @@ pub(super) fn check_quorum(election: &Election<'_>) -> Vec<Cause> {
     if election.cluster.nodes.len() == 1 {
         return Vec::new();
     }
-    CHECKS.iter().flat_map(|check_quorum| check_quorum(election)).collect()
+    CHECKS.iter().flat_map(|check| check(election)).collect()
 }
 
 /// A problem between nodes, located at the first of them.

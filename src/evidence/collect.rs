@@ -124,23 +124,17 @@ impl Collector<'_> {
     }
 
     fn load_nodes(&mut self) -> Vec<Node> {
-        let DiscoveredDirs {
-            metadata_dirs,
-            empty_metadata_dirs: emptied_dirs,
-            standalone_snapshots: files,
-            mut log_dirs,
-            configs,
-            unreadable_dirs: denied,
-            ..
-        } = std::mem::take(&mut self.discovery);
-        let denied = denied.iter().map(|dir| Error::io(io::ErrorKind::PermissionDenied.into(), dir));
+        let found = std::mem::take(&mut self.discovery);
+        let denied = found.unreadable_dirs.iter().map(|dir| Error::io(io::ErrorKind::PermissionDenied.into(), dir));
         self.evidence.unreadable.extend(denied);
-        let mut logs = self.deduplicate([metadata_dirs, emptied_dirs, files].concat());
+        let mut logs =
+            self.deduplicate([found.metadata_dirs, found.empty_metadata_dirs, found.standalone_snapshots].concat());
         if let Some(first) = logs.get(MAX_NODES) {
             let message = format!("more than {MAX_NODES} copies of the metadata; give a subdirectory to see the rest");
             self.evidence.unreadable.push(Error::io(io::Error::other(message), first));
             logs.truncate(MAX_NODES);
         }
+        let mut log_dirs = found.log_dirs;
         log_dirs.extend(logs.iter().filter_map(|path| self.parent_log_dir(path)));
         let mut dirs: Vec<LogDir> = Vec::new();
         for path in self.deduplicate(log_dirs) {
@@ -175,7 +169,7 @@ impl Collector<'_> {
         for node in &mut nodes {
             node.config = self.find_config(node);
         }
-        for path in configs {
+        for path in found.configs {
             self.add_unformatted_node(&path, &mut nodes);
         }
         nodes

@@ -57,24 +57,13 @@ pub(super) fn group_by_cluster(mut nodes: NodeGroup) -> Vec<NodeGroup> {
     nodes.sort_by_key(|node| (cluster_id(node).is_none(), !node.has_records()));
     let mut groups: Vec<NodeGroup> = Vec::new();
     for node in nodes {
-        let named = groups
-            .iter()
-            .filter(|group_by_cluster| group_by_cluster.iter().any(|other| cluster_id(other).is_some()))
-            .count();
-        let verdicts = groups
-            .iter()
-            .map(|group_by_cluster| group_by_cluster.iter().find_map(|other| shares_records(&node, other)));
+        let named = groups.iter().filter(|group| group.iter().any(|other| cluster_id(other).is_some())).count();
+        let verdicts = groups.iter().map(|group| group.iter().find_map(|other| shares_records(&node, other)));
         let verdicts: Vec<Option<bool>> = verdicts.collect();
         let by_id = || {
-            let shares_id = |group_by_cluster: &NodeGroup| {
-                group_by_cluster.iter().any(|other| cluster_id(other) == cluster_id(&node))
-            };
-            let matches =
-                |group_by_cluster: &NodeGroup| shares_id(group_by_cluster) || cluster_id(&node).is_none() && named <= 1;
-            groups
-                .iter()
-                .zip(&verdicts)
-                .position(|(group_by_cluster, verdict)| verdict.is_none() && matches(group_by_cluster))
+            let shares_id = |group: &NodeGroup| group.iter().any(|other| cluster_id(other) == cluster_id(&node));
+            let matches = |group: &NodeGroup| shares_id(group) || cluster_id(&node).is_none() && named <= 1;
+            groups.iter().zip(&verdicts).position(|(group, verdict)| verdict.is_none() && matches(group))
         };
         match verdicts.iter().position(|verdict| *verdict == Some(true)).or_else(by_id) {
             Some(index) => groups[index].push(node),
@@ -89,12 +78,12 @@ pub(super) fn group_by_cluster(mut nodes: NodeGroup) -> Vec<NodeGroup> {
             None => groups.insert(index, nodes),
         }
     }
-    for group_by_cluster in &mut groups {
-        group_by_cluster.sort_by(|a, b| (a.id(), a.path()).cmp(&(b.id(), b.path())));
+    for group in &mut groups {
+        group.sort_by(|a, b| (a.id(), a.path()).cmp(&(b.id(), b.path())));
     }
-    groups.sort_by_cached_key(|group_by_cluster| {
-        let id = group_by_cluster.iter().find_map(|node| cluster_id(node)).map(str::to_owned);
-        (id.is_none(), id, group_by_cluster[0].path().to_owned())
+    groups.sort_by_cached_key(|group| {
+        let id = group.iter().find_map(|node| cluster_id(node)).map(str::to_owned);
+        (id.is_none(), id, group[0].path().to_owned())
     });
     groups
 }

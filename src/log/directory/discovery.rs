@@ -74,17 +74,16 @@ pub(crate) struct DiscoveredDirs {
 
 impl DiscoveredDirs {
     fn lists(&mut self) -> [&mut Vec<PathBuf>; 8] {
-        let Self {
-            metadata_dirs,
-            empty_metadata_dirs: emptied_dirs,
-            log_dirs,
-            standalone_snapshots: files,
-            archives,
-            configs,
-            manifests,
-            unreadable_dirs,
-        } = self;
-        [metadata_dirs, emptied_dirs, log_dirs, files, archives, configs, manifests, unreadable_dirs]
+        [
+            &mut self.metadata_dirs,
+            &mut self.empty_metadata_dirs,
+            &mut self.log_dirs,
+            &mut self.standalone_snapshots,
+            &mut self.archives,
+            &mut self.configs,
+            &mut self.manifests,
+            &mut self.unreadable_dirs,
+        ]
     }
 
     pub(crate) fn append(&mut self, mut other: Self) {

@@ -29,7 +29,7 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 use tar::{CountingReader, TarReader};
 
-/// The archive bytes covered by [`ArchiveOptions::budget`]: 1 MiB.
+/// The archive bytes covered by [`ArchiveOptions::decompression_budget`]: 1 MiB.
 const BYTES_IN_INITIAL_BUDGET: u64 = 1 << 20;
 /// Budget added per further archive byte. Metadata compresses about tenfold.
 const BUDGET_PER_BYTE: u64 = 128;
