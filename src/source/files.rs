@@ -7,7 +7,8 @@ use crate::base::problem::{Code, Defect, Defects};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::io::{self, Read as _, Seek as _, SeekFrom};
+use std::io;
+use std::os::unix::fs::{FileExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::SystemTime;
@@ -109,27 +110,21 @@ impl Files {
 
     /// Returns at most `limit` bytes from the start of a regular file, and its total size.
     pub(crate) fn head(&self, path: &Path, limit: u64) -> io::Result<(Vec<u8>, u64)> {
-        let prefix = |bytes: &[u8]| bytes[..limit.min(bytes.len() as u64) as usize].to_vec();
-        match self.resolve(path) {
-            ResolvedPath::Disk(path) => read_range(&path, |_| 0, limit),
-            ResolvedPath::Member(archive, path) => {
-                Ok((prefix(&archive.bytes(&path, Some(limit))?.0), archive.size(&path).unwrap_or(0)))
-            }
-            ResolvedPath::Memory(content) => Ok((prefix(content), content.len() as u64)),
-            ResolvedPath::Missing => Err(io::ErrorKind::NotFound.into()),
+        if let ResolvedPath::Member(archive, path) = self.resolve(path) {
+            let start = FileReader::Memory(archive.bytes(&path, Some(limit))?.0);
+            return Ok((start.read_at(0, limit)?, archive.size(&path).unwrap_or(0)));
         }
+        let file = self.reader(path)?;
+        Ok((file.read_at(0, limit)?, file.size()))
     }
 
     /// Returns at most `limit` bytes from the end of a regular file.
     pub(crate) fn tail(&self, path: &Path, limit: usize) -> io::Result<Vec<u8>> {
-        match self.resolve(path) {
-            ResolvedPath::Disk(path) => {
-                Ok(read_range(&path, |size| size.saturating_sub(limit as u64), limit as u64)?.0)
-            }
-            ResolvedPath::Member(archive, path) => archive.tail(&path, limit),
-            ResolvedPath::Memory(content) => Ok(content[content.len().saturating_sub(limit)..].to_vec()),
-            ResolvedPath::Missing => Err(io::ErrorKind::NotFound.into()),
+        if let ResolvedPath::Member(archive, path) = self.resolve(path) {
+            return archive.tail(&path, limit);
         }
+        let file = self.reader(path)?;
+        file.read_at(file.size().saturating_sub(limit as u64), limit as u64)
     }
 
     /// Opens a regular file for reads at any position, without loading or mapping it.
@@ -194,7 +189,6 @@ impl Files {
     pub(crate) fn permissions(&self, path: &Path) -> Option<FilePermissions> {
         match self.resolve(path) {
             ResolvedPath::Disk(path) => {
-                use std::os::unix::fs::MetadataExt as _;
                 path.metadata().ok().map(|m| FilePermissions { uid: m.uid(), gid: m.gid(), mode: m.mode() & 0o7777 })
             }
             ResolvedPath::Member(archive, path) => archive.permissions(&path),
@@ -279,12 +273,6 @@ fn is_pipe(metadata: &std::fs::Metadata) -> bool {
     !metadata.is_file() && !metadata.is_dir() && !is_device(metadata)
 }
 
-/// Reads at most `limit` bytes, from the position that `start` computes from the size. Also returns the size.
-fn read_range(path: &Path, start: impl FnOnce(u64) -> u64, limit: u64) -> io::Result<(Vec<u8>, u64)> {
-    let file = FileReader::open(path)?;
-    Ok((file.read_at(start(file.size()), limit)?, file.size()))
-}
-
 /// An open file. It stays readable if it is renamed or deleted.
 pub(crate) enum FileReader {
     /// With its size when it was opened.
@@ -312,18 +300,23 @@ impl FileReader {
 
     /// Reads `limit` bytes from `position`, or fewer at the end of the file.
     pub(crate) fn read_at(&self, position: u64, limit: u64) -> io::Result<Vec<u8>> {
-        let mut bytes = Vec::with_capacity(limit.min(self.size().saturating_sub(position)) as usize);
+        let length = limit.min(self.size().saturating_sub(position)) as usize;
         match self {
+            Self::Memory(all) => Ok(all.get(position as usize..).unwrap_or_default()[..length].to_vec()),
             Self::Disk(file, _) => {
-                let mut file: &File = file;
-                file.seek(SeekFrom::Start(position))?;
-                file.take(limit).read_to_end(&mut bytes)?
+                let (mut bytes, mut filled) = (vec![0; length], 0);
+                while filled < length {
+                    match file.read_at(&mut bytes[filled..], position + filled as u64) {
+                        Ok(0) => break,
+                        Ok(read) => filled += read,
+                        Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+                        Err(error) => return Err(error),
+                    }
+                }
+                bytes.truncate(filled);
+                Ok(bytes)
             }
-            Self::Memory(all) => {
-                all.get(position as usize..).unwrap_or_default().take(limit).read_to_end(&mut bytes)?
-            }
-        };
-        Ok(bytes)
+        }
     }
 }
 
