@@ -8,6 +8,7 @@ use crate::base::problem::{Code, Defect};
 use crate::evidence::log_dirs::{LogDir, registered_dirs};
 use crate::log::{BUNDLE_MANIFEST, DiscoveredDirs, Log, LogOptions, SUPPLIED_CONFIG_FILE, ServerProperties, discover};
 use crate::source::Files;
+use rayon::prelude::*;
 use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -45,6 +46,7 @@ impl Evidence {
 /// files that were given; they take the place of those that are found. Nothing is replayed for a single node.
 pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOptions) -> Evidence {
     let mut collector = Collector { options, discovery: DiscoveredDirs::default(), evidence: Evidence::default() };
+    collector.preload_archives(paths);
     for path in paths {
         collector.search(path);
     }
@@ -85,6 +87,13 @@ impl Collector<'_> {
         Err(Error::new(ErrorKind::Io(io::Error::other(message)), damage.location))
     }
 
+    /// Decompresses the bundles of a cluster in parallel. Errors come back when each is opened.
+    fn preload_archives(&self, paths: &[PathBuf]) {
+        if paths.len() > 1 {
+            paths.par_iter().filter(|path| Files::Disk.is_file(path)).for_each(|path| drop(self.options.storage(path)));
+        }
+    }
+
     fn search(&mut self, path: &Path) {
         let files = match self.open(path) {
             Ok(files) => files,
@@ -101,6 +110,7 @@ impl Collector<'_> {
             Some(Err(error)) => return self.evidence.unreadable.push(error),
             None => DiscoveredDirs::default(),
         };
+        self.preload_archives(&found.archives);
         for archive in std::mem::take(&mut found.archives) {
             // Most archives near a Kafka installation are something else.
             match self.open(&archive).and_then(|files| discover(&files, &archive)) {

@@ -393,13 +393,15 @@ impl ArchiveCache {
         }
         let metadata = path.metadata()?;
         let version = (metadata.len(), metadata.modified().ok(), options.mmap, options.decompression_budget);
-        let mut cached = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let cache = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some((_, archive)) = cache().get(path).filter(|(cached, _)| *cached == version) {
+            return Ok(Arc::clone(archive));
+        }
         // A stale version is dropped before the new one is read.
-        let archive = match cached.remove(path).filter(|(cached, _)| *cached == version) {
-            Some((_, archive)) => archive,
-            None => Arc::new(Archive::load(path, options)?),
-        };
-        cached.insert(path.into(), (version, Arc::clone(&archive)));
+        cache().remove(path);
+        // The lock is not held meanwhile, so that several archives can be read at once.
+        let archive = Arc::new(Archive::load(path, options)?);
+        cache().insert(path.into(), (version, Arc::clone(&archive)));
         Ok(archive)
     }
 }
