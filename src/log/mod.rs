@@ -29,7 +29,9 @@ pub(crate) use batch::records::{Record, RecordError, RecordErrorKind, Records};
 pub(crate) use batch::scan::{ScannedFile, Tail, control_type};
 pub(crate) use batch::table::{Batch, BatchEntry, Origin};
 pub(crate) use directory::content::{FileContent, may_be_log_file};
-pub(crate) use directory::discovery::{BUNDLE_MANIFEST, DiscoveredDirs, LOG_DIR_FILES, discover};
+pub(crate) use directory::discovery::{
+    BUNDLE_MANIFEST, BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, DiscoveredDirs, LOG_DIR_FILES, discover,
+};
 pub use directory::listing::IgnoredFile;
 pub(crate) use directory::server_properties::{STATIC_VOTERS_KEY, SUPPLIED_CONFIG_FILE};
 pub use directory::server_properties::{ServerProperties, parse_voter_ids};

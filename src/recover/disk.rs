@@ -3,7 +3,9 @@
 use super::notes::{NoteCode, Notes, Reason, Refusal};
 use crate::base::bytes::{crc32c, crc32c_append};
 use crate::base::ids::{Epoch, Offset, Uuid};
-use crate::evidence::log_dirs::{IdentityError, LogDir, PartitionDir, PartitionSummary, TopicIdFile};
+use crate::evidence::log_dirs::{
+    IdentityError, LogDir, PartitionDir, PartitionSummary, TopicIdFile, UNFINISHED_REPAIR_FILE,
+};
 use crate::evidence::{Evidence, Node};
 use crate::log::{BACKUP_DIR_PREFIX, LogOptions, METADATA_DIR};
 use rayon::prelude::*;
@@ -110,19 +112,20 @@ fn has_unfinished_repair(dir: &Path, options: &LogOptions) -> bool {
     let is_backup =
         |path: &&PathBuf| path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(BACKUP_DIR_PREFIX));
     let entries = files.list(dir).unwrap_or_default();
-    entries.iter().filter(is_backup).any(|backup| files.is_file(&backup.join("new").join(META_PROPERTIES)))
+    entries.iter().filter(is_backup).any(|backup| files.is_file(&backup.join(UNFINISHED_REPAIR_FILE)))
 }
 
 pub(super) fn summarize(dir: &LogDir, options: &LogOptions) -> Result<Vec<PartitionSummary>, Refusal> {
     if let Err(IdentityError::Unreadable(reason)) = &dir.identity {
         return Err(unreadable(&dir.path.join(META_PROPERTIES), reason));
     }
+    let files = options.storage(&dir.path).map_err(|error| unreadable(&dir.path, error.kind()))?;
     let read = |partition: &PartitionDir| {
-        let path = dir.path.join(&*partition.name);
-        match &partition.topic_id {
-            TopicIdFile::Unreadable(reason) => Err(unreadable(&path, reason)),
-            _ => PartitionSummary::read(&path, options).map_err(|reason| unreadable(&path, reason)),
-        }
+        let summary = match &partition.topic_id {
+            TopicIdFile::Unreadable(reason) => Err(reason.to_string()),
+            _ => partition.summarize(&files, &dir.path),
+        };
+        summary.map_err(|reason| unreadable(&dir.path.join(&*partition.name), reason))
     };
     dir.partitions.par_iter().map(read).collect()
 }
@@ -144,7 +147,7 @@ pub(super) fn index_partitions<'a>(disks: &'a [Disk<'a>], notes: &mut Notes) -> 
                 }
             }
         }
-        for old in disk.dir.repairs.iter().map(|(_, backup)| backup.join("old")) {
+        for old in disk.dir.recovery_backups.iter().map(|(_, backup)| backup.join("old")) {
             let Ok(dir) = LogDir::read(&old, disk.node.log.options()) else { continue };
             for partition in dir.partitions.iter().filter(|partition| partition.has_messages()) {
                 notes.add(NoteCode::SetAsideEarlier, old.join(&*partition.name).display(), "");

@@ -185,7 +185,7 @@ impl<'a> Nodes<'a> {
             |disk: &&Disk<'_>| self.brokers.contains(&id) && (disks.len() == 1 || !disk.dir.has_only_metadata());
         let mut obstacles = disks.iter().filter(is_data_disk).flat_map(|disk| {
             let dirs = disk.dir.unexpected_dirs.iter().map(|name| disk.dir.path.join(&**name));
-            dirs.chain(disk.dir.partitions.iter().filter_map(|dir| dir.misnamed_file.clone()))
+            dirs.chain(disk.dir.misnamed_files())
         });
         if let Some(path) = obstacles.next() {
             let message = format!("broker {id} would stop at the name of {}", path.display());

@@ -86,7 +86,7 @@ fn check_node(cluster: &Cluster, node: &Node, metadata: Option<&ReferenceState>,
 fn check_dir_entries(node: &Node, dir: &LogDir, image: Option<&Image>, problems: &mut Problems) {
     let refuses =
         |problem: Problem| problem.startup_effect(StartupEffect::Refuses, "refuses to start while it is there");
-    for path in dir.partitions.iter().filter_map(|partition| partition.misnamed_file.as_deref()) {
+    for path in dir.misnamed_files() {
         let name = path.file_name().unwrap_or_default().display();
         let summary = format!("{name} is not named after its offset, as Kafka requires");
         problems.push(refuses(Problem::new(Code::MisnamedFile, Location::file(path), summary)));

@@ -1,18 +1,24 @@
 //! Reads a log directory's identity and partition directories from disk, without consulting the metadata.
 
 use super::dir_name::{DirName, DirSuffix};
-use super::summary::BundledPartition;
+use super::summary::PartitionSummary;
 use crate::base::error::{Error, Result};
 use crate::base::ids::{Epoch, Offset, Uuid};
-use crate::log::{LeaderEpochs, LogOptions, MetaProperties, PartitionMetadata, SideFileError, parse_log_file_offset};
+use crate::log::{
+    BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, LeaderEpochs, LogOptions, MetaProperties, PartitionMetadata,
+    SideFileError, parse_log_file_offset,
+};
 use crate::source::{DirEntry, EntryKind, Files};
 use rayon::prelude::*;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// The topic id from a directory's `partition.metadata`.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub enum TopicIdFile {
     /// The file has this id.
     Valid(Uuid),
@@ -33,26 +39,33 @@ pub enum IdentityError {
     Malformed(String),
 }
 
-/// A partition directory on disk.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// A partition directory. A bundle has it as a line of JSON.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub struct PartitionDir {
     /// Its file name, such as `orders-0`.
     pub name: Box<str>,
+    #[serde(skip)]
     topic_len: usize,
     /// Parsed from the name.
+    #[serde(skip)]
     pub partition: i32,
     /// Parsed from the name.
+    #[serde(skip)]
     pub suffix: Option<DirSuffix>,
     /// What its `partition.metadata` says.
     pub topic_id: TopicIdFile,
     /// The last leader epoch in its `leader-epoch-checkpoint`.
     pub leader_epoch: Option<Epoch>,
-    /// A file whose name lacks the offset that Kafka expects.
-    pub misnamed_file: Option<PathBuf>,
+    /// The name of a file in it that lacks the offset that Kafka expects.
+    pub misnamed_file: Option<Box<str>>,
     /// The base offset of its newest segment or index, and whether that segment has any bytes.
     pub(super) newest_segment: Option<(Offset, bool)>,
     /// Whether its log ends before an offset that the broker has checkpointed: segments were emptied or deleted.
+    #[serde(skip)]
     pub has_lost_messages: bool,
+    /// In a bundle, what was read from its segments, or why that failed.
+    pub bundled_log: Option<Box<std::result::Result<PartitionSummary, String>>>,
 }
 
 impl PartitionDir {
@@ -70,6 +83,36 @@ impl PartitionDir {
         self.newest_segment.is_some_and(|(base, has_bytes)| has_bytes || base > Offset(0))
     }
 
+    /// Where its log begins and ends, or why that cannot be read.
+    pub(crate) fn summarize(&self, files: &Files, log_dir: &Path) -> std::result::Result<PartitionSummary, String> {
+        self.bundled_log
+            .as_deref()
+            .cloned()
+            .unwrap_or_else(|| PartitionSummary::load(files, &log_dir.join(&*self.name)))
+    }
+
+    /// Reads the partitions of a bundled log directory from `dir`.
+    fn read_bundled(storage: &Files, dir: &Path) -> Result<Vec<Self>> {
+        /// Over a million partitions.
+        const MAX_BYTES: u64 = 512 << 20;
+        let path = dir.join(BUNDLED_PARTITIONS_FILE);
+        let (bytes, _) = storage.head(&path, MAX_BYTES).map_err(|error| Error::io(error, &path))?;
+        let complete = |line: serde_json::Result<Self>| {
+            let dir = line?;
+            let is_plain = |name: &str| !name.contains('/');
+            match DirName::parse(&dir.name) {
+                DirName::Partition { topic, partition, suffix }
+                    if is_plain(&dir.name) && dir.misnamed_file.as_deref().is_none_or(is_plain) =>
+                {
+                    Ok(Self { topic_len: topic.len(), partition, suffix, ..dir })
+                }
+                _ => Err(io::Error::other(format!("{} is not the name of a partition directory", dir.name))),
+            }
+        };
+        let lines = serde_json::Deserializer::from_slice(&bytes).into_iter();
+        lines.map(complete).collect::<io::Result<_>>().map_err(|error| Error::io(error, &path))
+    }
+
     /// `None` if it is something else, or is gone since the listing: a running node renames and deletes directories.
     fn read(storage: &Files, entry: &DirEntry) -> Option<Self> {
         let name = entry.path.file_name()?.to_string_lossy();
@@ -84,27 +127,20 @@ impl PartitionDir {
             misnamed_file: None,
             newest_segment: None,
             has_lost_messages: false,
+            bundled_log: None,
         };
         if entry.kind == EntryKind::Link {
             return Some(dir);
         }
         dir.topic_id = read_topic_id(storage, &entry.path)?;
-        let files = storage.entries(&entry.path).unwrap_or_default();
-        if let Some(bundled) = BundledPartition::load(storage, files.iter().map(|file| &*file.path)) {
-            match bundled {
-                Ok(bundled) => bundled.apply_to(&mut dir, &entry.path),
-                Err(error) => dir.topic_id = TopicIdFile::Unreadable(error.to_string().into()),
-            }
-            return Some(dir);
-        }
         let epochs = LeaderEpochs::load(storage, &entry.path).ok().flatten();
         dir.leader_epoch = epochs.and_then(|file| Some(file.entries.last()?.0));
         let mut newest = None;
-        for file in files {
+        for file in storage.entries(&entry.path).unwrap_or_default() {
             let name = file.path.file_name().unwrap_or_default().to_string_lossy();
             match parse_log_file_offset(&name) {
                 // Kafka: LogLoader and ProducerStateManager throw NumberFormatException, which terminates the broker.
-                Some(Err(())) if file.kind == EntryKind::File => dir.misnamed_file = Some(file.path),
+                Some(Err(())) if file.kind == EntryKind::File => dir.misnamed_file = Some(name.into()),
                 Some(Ok(base)) if name.ends_with(".log") || name.ends_with(".index") => {
                     newest = newest.max(Some((base, file.path)));
                 }
@@ -129,7 +165,7 @@ pub struct LogDir {
     /// Directories that Kafka would not create here.
     pub unexpected_dirs: Vec<Box<str>>,
     /// The directories in which `apply` keeps old files, each with the id of its recovery plan.
-    pub repairs: Vec<(String, PathBuf)>,
+    pub recovery_backups: Vec<(String, PathBuf)>,
     /// The metadata log, when it is here.
     pub metadata_dir: Option<PathBuf>,
     /// The broker epoch from `.kafka_cleanshutdown`, if the last shutdown was clean and the release records the epoch.
@@ -146,18 +182,24 @@ impl LogDir {
     /// Reads a log directory. Symlinks in it are reported, not followed.
     ///
     /// # Errors
-    /// If it cannot be listed.
+    /// If it cannot be listed, or the partitions of a bundle cannot be parsed.
     pub(crate) fn read(path: &Path, options: &LogOptions) -> Result<Self> {
         let storage = options.storage(path)?;
         let mut entries = storage.entries(path).map_err(|error| Error::io(error, path))?;
         entries.retain(|entry| matches!(entry.kind, EntryKind::Dir | EntryKind::Link));
         let partitions = entries.par_iter().with_min_len(500).filter_map(|entry| PartitionDir::read(&storage, entry));
+        let mut partitions: Vec<PartitionDir> = partitions.collect();
+        // Beside real partitions, those of a bundle are a foreign directory like any other.
+        let is_bundled = |entry: &DirEntry| partitions.is_empty() && entry.path.ends_with(BUNDLED_PARTITIONS_DIR);
+        if let Some(index) = entries.iter().position(is_bundled) {
+            partitions = PartitionDir::read_bundled(&storage, &entries.swap_remove(index).path)?;
+        }
         let mut dir = Self {
             path: path.into(),
             identity: read_identity(&storage, &path.join("meta.properties")),
-            partitions: partitions.collect(),
+            partitions,
             unexpected_dirs: Vec::new(),
-            repairs: Vec::new(),
+            recovery_backups: Vec::new(),
             metadata_dir: None,
             clean_shutdown_epoch: read_clean_shutdown(&storage, path),
             checkpointed_offsets: BTreeMap::new(),
@@ -169,7 +211,7 @@ impl LogDir {
             if let Some((plan, _)) =
                 name.strip_prefix(crate::log::BACKUP_DIR_PREFIX).and_then(|rest| rest.split_once('-'))
             {
-                dir.repairs.push((plan.to_owned(), entry.path.clone()));
+                dir.recovery_backups.push((plan.to_owned(), entry.path.clone()));
             }
             match DirName::parse(&name) {
                 DirName::Metadata => dir.metadata_dir = Some(entry.path.clone()),
@@ -182,7 +224,7 @@ impl LogDir {
             (a.topic(), a.partition, a.suffix, &a.name).cmp(&(b.topic(), b.partition, b.suffix, &b.name))
         });
         dir.unexpected_dirs.sort();
-        dir.repairs.sort();
+        dir.recovery_backups.sort();
         dir.read_offset_checkpoints(&storage);
         dir.find_lost_messages();
         Ok(dir)
@@ -217,6 +259,11 @@ impl LogDir {
                 (dir.has_lost_messages, self.is_copy_without_segments) = (has_segments, !has_segments);
             }
         }
+    }
+
+    /// The files in partition directories whose names stop a broker.
+    pub(crate) fn misnamed_files(&self) -> impl Iterator<Item = PathBuf> {
+        self.partitions.iter().filter_map(|dir| Some(self.path.join(&*dir.name).join(dir.misnamed_file.as_deref()?)))
     }
 
     /// Whether it has neither partitions nor a metadata log.

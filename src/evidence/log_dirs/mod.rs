@@ -11,10 +11,12 @@ pub(crate) use dir_name::{DirName, DirSuffix, METADATA_TOPIC};
 pub(crate) use log_dir::{IdentityError, LogDir, PartitionDir, TopicIdFile, parse_offset_checkpoint};
 pub(crate) use reference_state::ReferenceState;
 pub use summary::PartitionSummary;
-pub(crate) use summary::{BundledPartition, SUMMARY_FILE};
 
 use crate::base::ids::{NodeId, Uuid};
 use crate::image::Image;
+
+/// The file in a backup directory of `apply` that leaves it with the last step.
+pub(crate) const UNFINISHED_REPAIR_FILE: &str = "new/meta.properties";
 
 /// The directories that a broker registered.
 pub(crate) fn registered_dirs(image: &Image, node: i32) -> Vec<Uuid> {

@@ -1,18 +1,13 @@
 //! Where the log of a partition begins and ends. The cost does not grow with the number of messages: the offset index
 //! leads to the last few batches.
 
-use super::{PartitionDir, TopicIdFile};
 use crate::base::bytes::{Cursor, crc32c};
 use crate::base::ids::{Epoch, Offset};
-use crate::log::{BatchHeader, HEADER_SIZE, LeaderEpochs, LogOptions, SideFileError, file_name, parse_log_file_offset};
+use crate::log::{BatchHeader, HEADER_SIZE, LeaderEpochs, LogOptions, SideFileError, parse_log_file_offset};
 use crate::source::{FileReader, Files};
 use serde::{Deserialize, Serialize};
 use std::io;
 use std::path::{Path, PathBuf};
-
-/// What a bundle has in place of a partition's log. Kafka expects an offset in the name of every `.snapshot`, so it
-/// refuses to start on such a directory, instead of serving it as an empty replica.
-pub(crate) const SUMMARY_FILE: &str = "kraftlens-summary.snapshot";
 
 /// How many bytes of a segment have their CRC checked. Any other batch counts if it is complete and in sequence.
 const MAX_CRC_CHECKED_BYTES: u64 = 24 << 10;
@@ -38,7 +33,7 @@ pub struct PartitionSummary {
 }
 
 impl PartitionSummary {
-    /// Reads a partition directory.
+    /// Reads a partition directory that has its segments.
     ///
     /// # Errors
     /// The reason why a part of it cannot be read.
@@ -46,7 +41,7 @@ impl PartitionSummary {
         Self::load(&options.storage(dir).map_err(|error| error.kind().to_string())?, dir)
     }
 
-    pub(crate) fn load(files: &Files, dir: &Path) -> Result<Self, String> {
+    pub(super) fn load(files: &Files, dir: &Path) -> Result<Self, String> {
         let mut result = Self::scan(files, dir);
         // A running broker deletes segments at any time.
         for _ in 0..3 {
@@ -59,9 +54,6 @@ impl PartitionSummary {
 
     fn scan(files: &Files, dir: &Path) -> io::Result<Self> {
         let paths = files.list(dir)?;
-        if let Some(bundled) = BundledPartition::load(files, paths.iter().map(|path| &**path)) {
-            return bundled?.log.map_err(io::Error::other);
-        }
         let segments = newest_first(&paths, "log");
         let mut summary =
             Self { start_offset: segments.last().map_or(Offset(0), |(base, _)| *base), ..Self::default() };
@@ -134,49 +126,6 @@ impl PartitionSummary {
             self.max_producer_id = self.max_producer_id.max(Some(header.producer_id).filter(|id| *id >= 0));
         }
         Ok(())
-    }
-}
-
-/// The content of a [`SUMMARY_FILE`]: all that was read from the files that a bundle leaves out.
-#[derive(Debug, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub(crate) struct BundledPartition {
-    log: Result<PartitionSummary, String>,
-    /// Why the topic id was not read.
-    unread: Option<Box<str>>,
-    leader_epoch: Option<Epoch>,
-    misnamed_file: Option<String>,
-    newest_segment: Option<(Offset, bool)>,
-}
-
-impl BundledPartition {
-    pub(crate) fn new(dir: &PartitionDir, log: Result<PartitionSummary, String>) -> Self {
-        Self {
-            log,
-            unread: if let TopicIdFile::Unreadable(reason) = &dir.topic_id { Some(reason.clone()) } else { None },
-            leader_epoch: dir.leader_epoch,
-            misnamed_file: dir.misnamed_file.as_deref().map(|path| file_name(path).into()),
-            newest_segment: dir.newest_segment,
-        }
-    }
-
-    /// Reads the summary among the files of a directory. It does not count beside a segment.
-    pub(super) fn load<'a>(
-        files: &Files,
-        mut paths: impl Iterator<Item = &'a Path> + Clone,
-    ) -> Option<io::Result<Self>> {
-        const MAX_BYTES: u64 = 16 << 20;
-        let path = paths.clone().find(|path| path.ends_with(SUMMARY_FILE))?;
-        let read = || Ok(serde_json::from_slice(&files.head(path, MAX_BYTES)?.0)?);
-        paths.all(|path| path.extension().is_none_or(|extension| extension != "log")).then(read)
-    }
-
-    pub(super) fn apply_to(self, dir: &mut PartitionDir, path: &Path) {
-        (dir.leader_epoch, dir.newest_segment) = (self.leader_epoch, self.newest_segment);
-        dir.misnamed_file = self.misnamed_file.map(|name| path.join(file_name(Path::new(&name)).as_ref()));
-        if let Some(reason) = self.unread {
-            dir.topic_id = TopicIdFile::Unreadable(reason);
-        }
     }
 }
 

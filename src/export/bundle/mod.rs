@@ -1,7 +1,7 @@
 //! Packs the evidence of some nodes into a tar.gz that every command reads like their directories.
 //!
-//! A bundle has the directories as they are, except that a partition directory has a summary in place of its log. It
-//! is masked unless secrets are to be revealed. `docs/copying.md` describes the layout.
+//! A bundle has the directories as they are, except that one file of summaries takes the place of a log directory's
+//! partitions. It is masked unless secrets are to be revealed. `docs/copying.md` describes the layout.
 
 mod archive;
 mod contents;
@@ -13,12 +13,13 @@ pub use contents::Contents;
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Timestamp;
 use crate::base::problem::{Code, Defects};
-use crate::evidence::log_dirs::{BundledPartition, LogDir, PartitionSummary, SUMMARY_FILE, TopicIdFile};
+use crate::evidence::log_dirs::{LogDir, TopicIdFile, UNFINISHED_REPAIR_FILE};
 use crate::image::Progress;
 use crate::kafka::secrets::MASK_BYTE;
 use crate::log::{
-    BatchEntry, FileContent, FileKind, LOG_DIR_FILES, LogOptions, MASKED_MARKER_FILE, SUPPLIED_CONFIG_FILE,
-    ScannedFile, ServerProperties, file_name, may_be_log_file, parse_log_file_offset, scan_file,
+    BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, BatchEntry, FileContent, FileKind, LOG_DIR_FILES, LogOptions,
+    MASKED_MARKER_FILE, SUPPLIED_CONFIG_FILE, ScannedFile, ServerProperties, file_name, may_be_log_file,
+    parse_log_file_offset, scan_file,
 };
 use crate::record::schema::Schemas;
 use crate::source::{Files, Source};
@@ -270,31 +271,53 @@ impl Packer<'_> {
         for other in dir.unexpected_dirs.iter().map(|other| Path::new(&**other)) {
             self.archive.add_dir(&name.join(other), self.files.permissions(&path.join(other)))?;
         }
+        self.pack_partitions(&dir, name)?;
+        // Of what `apply` left, a diagnosis needs to know whether it finished, and what it set aside.
+        for (_, backup) in &dir.recovery_backups {
+            let name = name.join(backup.file_name().unwrap_or_default());
+            self.archive.add_dir(&name, self.files.permissions(backup))?;
+            if self.files.is_file(&backup.join(UNFINISHED_REPAIR_FILE)) {
+                self.archive.add_file(&name.join(UNFINISHED_REPAIR_FILE), None, &[])?;
+            }
+            if let Ok(old) = LogDir::read(&backup.join("old"), &self.options.log) {
+                self.pack_partitions(&old, &name.join("old"))?;
+            }
+        }
+        Ok(())
+    }
+
+    fn pack_partitions(&mut self, dir: &LogDir, name: &Path) -> PackResult {
         self.progress.set_total(dir.partitions.len() * PARTITION_COST);
+        let mut lines = Vec::new();
         for chunk in dir.partitions.chunks(256) {
             let files = &self.files;
-            let logs: Vec<_> =
-                chunk.par_iter().map(|dir| PartitionSummary::load(files, &path.join(&*dir.name))).collect();
+            let logs: Vec<_> = chunk.par_iter().map(|partition| partition.summarize(files, &dir.path)).collect();
             for (partition, log) in chunk.iter().zip(logs) {
-                let (path, name) = (path.join(&*partition.name), name.join(&*partition.name));
-                let topic_id = path.join("partition.metadata");
-                let is_read = matches!(partition.topic_id, TopicIdFile::Valid(_) | TopicIdFile::Malformed(_));
-                let loaded = is_read.then(|| self.load(&topic_id));
-                // A running broker has renamed or deleted it.
-                if self.files.is_deleted(&path) && !partition.name.contains(char::REPLACEMENT_CHARACTER) {
-                    continue;
-                }
                 if let Err(reason) = &log {
+                    let path = dir.path.join(&*partition.name);
+                    let is_on_disk = partition.bundled_log.is_none();
+                    // A running broker has renamed or deleted it.
+                    if is_on_disk && files.is_deleted(&path) && !partition.name.contains(char::REPLACEMENT_CHARACTER) {
+                        continue;
+                    }
                     self.packed.warnings.push(Error::io(io::Error::other(reason.clone()), &path));
                 }
-                if let Some(loaded) = loaded {
-                    self.pack_file(&topic_id, &name.join("partition.metadata"), loaded)?;
+                let mut partition = partition.clone();
+                partition.bundled_log = Some(Box::new(log));
+                // The reason may quote the file.
+                if let TopicIdFile::Malformed(reason) = &mut partition.topic_id
+                    && !self.options.reveal
+                {
+                    *reason = String::from_utf8_lossy(PLACEHOLDER).into();
                 }
-                let summary = serde_json::to_vec(&BundledPartition::new(partition, log)).map_err(io::Error::from)?;
-                self.archive.add_file(&name.join(SUMMARY_FILE), self.files.permissions(&topic_id), &summary)?;
+                serde_json::to_writer(&mut lines, &partition).map_err(io::Error::from)?;
+                lines.push(b'\n');
                 self.packed.partitions += 1;
             }
             self.advance(chunk.len() * PARTITION_COST)?;
+        }
+        if !lines.is_empty() {
+            self.archive.add_file(&name.join(BUNDLED_PARTITIONS_DIR).join(BUNDLED_PARTITIONS_FILE), None, &lines)?;
         }
         Ok(())
     }

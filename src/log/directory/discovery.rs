@@ -25,6 +25,11 @@ pub(crate) const LOG_DIR_FILES: [&str; 7] = [
 /// The file in the top directory of a bundle that lists all others.
 pub(crate) const BUNDLE_MANIFEST: &str = "kraftlens-manifest.json";
 
+/// What a bundle has in a log directory in place of its partitions: a directory, and the file in it. Kafka cannot parse
+/// that name as a partition, so a broker refuses to start on an unpacked bundle, instead of serving it as an empty disk.
+pub(crate) const BUNDLED_PARTITIONS_DIR: &str = "kraftlens-partitions";
+pub(crate) const BUNDLED_PARTITIONS_FILE: &str = "summaries.jsonl";
+
 const ARCHIVE_SUFFIXES: [&str; 5] = [".tar", ".tgz", ".tar.gz", ".tar.zst", ".zip"];
 
 /// Support bundles are deep, but a search that was started at `/` has to end.
@@ -133,7 +138,7 @@ impl DiscoveredDirs {
                     is_data_partition(storage, &entry.path)
                 }
             };
-            !is_partition
+            !is_partition && !entry.path.ends_with(BUNDLED_PARTITIONS_DIR)
         });
         let is_log_dir = has_own_files || is_new_disk || dirs.len() < count;
         self.log_dirs.extend(is_log_dir.then(|| dir.to_owned()));

@@ -58,9 +58,10 @@ fn stream_has_only_the_archive_and_keeps_a_given_config() {
 #[test]
 fn altered_bundle_fails_and_names_the_file() {
     type Change = fn(&Path);
-    let changes: [(&str, Change); 4] = [
+    let changes: [(&str, Change); 5] = [
         ("data/meta.properties", |path| fs::write(path, [fs::read(path).unwrap(), b"\n".into()].concat()).unwrap()),
-        ("data/orders-0/kraftlens-summary.snapshot", |path| fs::remove_file(path).unwrap()),
+        ("data/kraftlens-partitions/summaries.jsonl", |path| fs::write(path, "").unwrap()),
+        ("data/__cluster_metadata-0/masked-do-not-restore.snapshot", |path| fs::remove_file(path).unwrap()),
         ("data/notes", |path| fs::write(path, "").unwrap()),
         ("kraftlens-manifest.json", |path| fs::write(path, "{").unwrap()),
     ];
@@ -78,6 +79,20 @@ fn altered_bundle_fails_and_names_the_file() {
             assert_eq!(crate::cli::codes(&only_cluster(&["verify", arg(path)])).first(), Some(&"bad-archive"));
             assert!(output.err.contains(if name.ends_with(".json") { "manifest" } else { name }), "{}", output.err);
         }
+    }
+}
+
+#[test]
+fn summary_cannot_name_a_path_outside_its_log_directory() {
+    let temp = tempfile::tempdir().unwrap();
+    unpack(&pack(&node(temp.path()), &temp.path().join("b.tar.gz"), true), temp.path());
+    fs::remove_file(temp.path().join("b/kraftlens-manifest.json")).unwrap();
+    let (dir, file) = (temp.path().join("b"), temp.path().join("b/data/kraftlens-partitions/summaries.jsonl"));
+    let lines = fs::read_to_string(&file).unwrap();
+    for (name, is_accepted) in [("..orders-0", true), ("../orders-0", false), ("orders", false)] {
+        fs::write(&file, lines.replace("orders-0", name)).unwrap();
+        let evidence = kraftlens::collect(std::slice::from_ref(&dir), &[], &LogOptions::default());
+        assert_eq!(evidence.unreadable.is_empty(), is_accepted, "{name}");
     }
 }
 
@@ -171,7 +186,7 @@ fn files_may_vanish_while_a_node_is_packed() {
     });
 }
 
-/// Thousands of tiny members are what a decompression bomb looks like too.
+/// Thousands of equal lines are what a decompression bomb looks like too.
 #[test]
 fn bundle_of_many_partitions_fits_the_memory_budget() {
     let temp = tempfile::tempdir().unwrap();

@@ -24,8 +24,10 @@ fn facts(answers: &[Assessment]) -> Vec<String> {
         }
         let options = LogOptions::default();
         for dir in cluster.nodes.iter().flat_map(|node| &node.log_dirs) {
-            let summary = |name: &str| PartitionSummary::read(&dir.path.join(name), &options);
-            facts.extend(dir.partitions.iter().map(|own| format!("{} {:?}", own.name, summary(&own.name))));
+            let read = |name: &str| Box::new(PartitionSummary::read(&dir.path.join(name), &options));
+            for own in &dir.partitions {
+                facts.push(format!("{} {:?}", own.name, own.bundled_log.clone().unwrap_or_else(|| read(&own.name))));
+            }
         }
     }
     facts
@@ -85,13 +87,14 @@ fn no_plan_copies_masked_metadata() {
 }
 
 #[test]
-fn summary_beside_real_segments_does_not_count() {
+fn summaries_beside_real_partitions_do_not_count() {
     let temp = tempfile::tempdir().unwrap();
     unpack(&pack(&case("disks/partition-without-topic-id/data"), &temp.path().join("b.tar.gz"), true), temp.path());
     let data = temp.path().join("b/data");
     std::fs::remove_file(temp.path().join("b/kraftlens-manifest.json")).unwrap();
     assert_eq!(codes(&assess_path(&data)), ["no-topic-id"]);
-    std::fs::write(data.join("orders-0/00000000000000000077.log"), "").unwrap();
-    assert!(codes(&assess_path(&data)).contains(&"misnamed-file"));
-    assert_eq!(PartitionSummary::read(&data.join("orders-0"), &LogOptions::default()).unwrap().end_offset.0, 77);
+    std::fs::create_dir(data.join("orders-0")).unwrap();
+    let answer = assess_path(&data);
+    let dir = &answer.cluster.nodes[0].log_dirs[0];
+    assert_eq!((dir.partitions.len(), &dir.unexpected_dirs[..]), (1, &["kraftlens-partitions".into()][..]));
 }
