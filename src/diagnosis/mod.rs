@@ -197,8 +197,8 @@ fn urgency(cause: &Cause) -> Severity {
 /// The order among problems of one urgency.
 fn rank(cause: &Cause) -> u8 {
     match cause.scope {
-        // A bad copy may cause any other problem.
-        _ if cause.problem.code == Code::BadArchive => 0,
+        // These may cause any other problem.
+        _ if matches!(cause.problem.code, Code::BadArchive | Code::PartlyAppliedPlan) => 0,
         _ if cause.loses_records() => 2,
         Scope::Quorum => 1,
         Scope::Files | Scope::Node if cause.problem.effect.is_some() => 3,

@@ -16,6 +16,7 @@ type Check = fn(&Election<'_>) -> Vec<Cause>;
 
 /// In the order in which their problems are reported.
 const CHECKS: &[Check] = &[
+    partly_applied_plan,
     damaged_headers,
     forks,
     standalone_voters,
@@ -58,6 +59,14 @@ fn singular_or_plural<'a>(nodes: &[NodeRef], one: &'a str, many: &'a str) -> &'a
 /// `voter 3`, or `voters 4 and 5`.
 pub(crate) fn format_voters(ids: &[NodeId]) -> String {
     format!("{} {}", if ids.len() == 1 { "voter" } else { "voters" }, join_and(ids))
+}
+
+fn partly_applied_plan(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
+    let report = |(plan, nodes): (&str, Vec<NodeRef>)| {
+        let summary = format!("recovery plan {plan} is not applied on {}", cluster.node_names(&nodes));
+        cause(cluster, Code::PartlyAppliedPlan, &nodes, summary)
+    };
+    cluster.partly_applied_plan().map(report).into_iter().collect()
 }
 
 fn damaged_headers(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {

@@ -174,9 +174,8 @@ impl Loss {
 impl Plan {
     /// What matters most, in a sentence. `None` if the steps speak for themselves.
     pub(crate) fn summary(&self, cluster: &Cluster) -> Option<String> {
-        if let Some((plan, nodes)) = cluster.partly_applied_plan() {
-            let nodes = format_all_node_ids(cluster, &nodes);
-            return Some(format!("Do not start any node: recovery plan {plan} is not applied on {nodes} yet."));
+        if cluster.partly_applied_plan().is_some() {
+            return Some("Do not start any node until the recovery plan is applied on all, or undone.".to_owned());
         }
         let stopped = self.steps.iter().find_map(|step| match &step.action {
             Action::Stop { nodes } if nodes.len() > 1 && nodes.len() == cluster.startable_nodes().len() => {

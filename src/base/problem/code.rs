@@ -320,6 +320,8 @@ codes! {
     ];
 
     // quorum: the nodes of a cluster against each other
+    /// A recovery plan that is applied on some nodes, and not on others.
+    PartlyAppliedPlan = "partly-applied-plan", Error;
     /// Two groups of nodes that each continued with their own log.
     SplitBrain = "split-brain", Error, ["Found duplicate TopicRecord*with a different ID"];
     /// Voters that were formatted again and began a new log, while other nodes have the old one.

@@ -436,6 +436,11 @@ impl Code {
                 "Kafka refuses to start unless it can read every file in the metadata directory.",
                 "Give the log directory and all in it back to Kafka's user with chown -R. Delete nothing.",
             ),
+            Self::PartlyAppliedPlan => help(
+                "`kraftlens apply` has not been run on every node, or it was undone on some.",
+                "A node without the plan starts on its old metadata, and can stray or truncate its partitions.",
+                "Start no node. Apply the plan on the others, or undo it everywhere.",
+            ),
             Self::SplitBrain => help(
                 "Two groups of nodes each had a leader, usually after controller.quorum.voters was changed on some of them.",
                 "The side that loses the next election loses its topics: brokers rename their partitions to -stray.",

@@ -15,6 +15,13 @@ fn take_steps(plan: &RecoveryPlan, (id, dirs): &(i32, Vec<PathBuf>), undo: bool,
     steps.len()
 }
 
+/// An exact bundle of all nodes.
+fn bundle(drill: &Drill, dir: &Path) -> PathBuf {
+    let out = dir.join("all.tar.gz");
+    assert_eq!(kraftlens(["bundle", arg(drill.root()), "--reveal", "--force", "--out", arg(&out)]).status, 0);
+    out
+}
+
 fn saved_plan(drill: &Drill, options: &RecoverOptions) -> PathBuf {
     fs::write(drill.path("plan"), drill.recover(options).plan.to_bytes()).unwrap();
     drill.path("plan")
@@ -60,6 +67,9 @@ fn half_repaired_node_can_neither_start_nor_be_planned_again() {
         assert!(!node.1[0].join("meta.properties").exists());
     }
     assert_eq!(drill.refusal(&none()), Reason::Inconsistent);
+    let temp = tempfile::tempdir().unwrap();
+    let bundled = crate::assessed::evidence(&[bundle(&drill, temp.path())], &[]);
+    assert_eq!(recover(&bundled, &Evidence::default(), &none()).unwrap_err().reason, Reason::Inconsistent);
     take_steps(&plan, node, false, usize::MAX);
     drill.recover(&none());
 }
@@ -191,10 +201,16 @@ fn plan_file_is_private_and_checked() {
 fn audit_advises_no_start_until_every_node_has_the_plan() {
     let drill = Drill::new("old-backup");
     let plan = drill.recover(&none()).plan;
-    let safety = || crate::cli::only_cluster(&["audit", arg(drill.root())])["plan"]["safety"].clone();
+    let temp = tempfile::tempdir().unwrap();
+    let verdicts = || {
+        [drill.root(), &bundle(&drill, temp.path())].map(|path| {
+            let cluster = crate::cli::only_cluster(&["audit", arg(path)]);
+            (cluster["plan"]["safety"].clone(), crate::cli::codes(&cluster).first() == Some(&"partly-applied-plan"))
+        })
+    };
     take_steps(&plan, &drill.nodes()[3], false, usize::MAX);
-    assert_eq!(safety(), "do-not-start");
+    assert_eq!(verdicts(), [("do-not-start".into(), true), ("do-not-start".into(), true)]);
     assert!(kraftlens(["audit", arg(drill.root())]).out.contains(&plan.id()));
     drill.apply(&plan);
-    assert_eq!(safety(), "safe");
+    assert_eq!(verdicts(), [("safe".into(), false), ("safe".into(), false)]);
 }

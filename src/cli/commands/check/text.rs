@@ -160,10 +160,7 @@ fn add_check_page(report: &Report<'_>, assessment: &Assessment, common: &GlobalA
             page.cause(assessment, index, list_hint(report, assessment, cause, common))
         }
     }
-    let is_wanted = assessment.cluster.partly_applied_plan().is_some()
-        || !problems.is_empty()
-        || !hidden.is_empty()
-        || command == CheckCommand::Compare;
+    let is_wanted = !problems.is_empty() || !hidden.is_empty() || command == CheckCommand::Compare;
     let steps = (is_wanted && !assessment.plan.has_only_fixes())
         .then(|| render::step_rows(assessment, &|index| shown.iter().any(|(own, _)| *own == index)));
     let plan = [render::loss_rows(assessment), steps.unwrap_or_default()].concat();
