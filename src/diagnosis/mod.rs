@@ -208,11 +208,15 @@ fn rank(cause: &Cause) -> u8 {
     }
 }
 
+/// The codes of the checks that compare or classify values which a bundle masks.
+const CHECKS_OF_SECRET_VALUES: [&str; 4] =
+    ["reported-secret", "shadowed-static-config", "static-config-drift", "snapshots-disagree"];
+
 fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cause]) -> Vec<String> {
     let image = audit.effective_state().image();
     let mut phrases = Vec::new();
     if cluster.nodes.iter().any(|node| node.log.is_masked()) {
-        phrases.push("the masked secrets, so whatever depends on their values was not checked".to_owned());
+        phrases.push(format!("the masked values, for which {} were not checked", join_and(&CHECKS_OF_SECRET_VALUES)));
     }
     if cluster.best_node().log.until().is_some() {
         phrases.push("the other nodes and the partition directories at that time".to_owned());

@@ -64,6 +64,10 @@ fn masked_copy_agrees_with_an_original_of_another_node() {
     assert_eq!(mixed.cluster.nodes.iter().filter(|node| node.log.is_masked()).count(), 1);
     assert_eq!(codes(&mixed), codes(&expected));
     assert_eq!(mixed.diagnosis.evidence_gaps.len(), expected.diagnosis.evidence_gaps.len() + 1);
+    let unchecked: Vec<&str> =
+        mixed.diagnosis.evidence_gaps[0].split([' ', ',']).filter(|word| word.contains('-')).collect();
+    assert!(unchecked.contains(&"static-config-drift"));
+    assert!(unchecked.iter().all(|code| crate::cli::kraftlens(["explain", code]).status == 0), "{unchecked:?}");
 }
 
 #[test]
