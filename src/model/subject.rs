@@ -33,6 +33,14 @@ pub struct AclPattern<'l> {
     pub(super) name: Text<'l>,
 }
 
+/// `TOPIC:orders`, with `*` after a prefix.
+impl std::fmt::Display for AclPattern<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let wildcard = if self.pattern_type == AclPatternType::PREFIXED { "*" } else { "" };
+        write!(f, "{}:{}{wildcard}", self.resource_type.readable(), self.name.to_str())
+    }
+}
+
 /// How every JSON and CSV row names an object. The keys that its kind does not have are left out.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]

@@ -159,7 +159,10 @@ fn split_rows(area: Rect, mut heights: Vec<u16>, wanted: &[u16]) -> Vec<Rect> {
 fn stack(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
     let titles = u16::from(usize::from(area.height) >= wanted.len() + usize::from(MIN_PANEL_HEIGHT) - 1);
     let order = std::iter::once(active).chain(0..wanted.len());
-    split_rows(area, distribute(wanted, titles, order.collect(), area.height * 2 / 3, area.height), wanted)
+    let others = wanted.iter().enumerate().filter(|(index, _)| *index != active);
+    let left_by_others = area.height.saturating_sub(others.map(|(_, lines)| *lines.min(&MIN_PANEL_HEIGHT)).sum());
+    let first = left_by_others.max(area.height / 3).max(MIN_PANEL_HEIGHT + 2).min(area.height * 2 / 3);
+    split_rows(area, distribute(wanted, titles, order.collect(), first, area.height), wanted)
 }
 
 /// The overview, whose panels are brokers, controllers, problems, cluster facts, events, topics and the strip of time.

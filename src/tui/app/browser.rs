@@ -48,7 +48,7 @@ impl ScreenStack {
     fn open(id: ViewId, ctx: &Context) -> Self {
         let active = if id == ViewId::Overview { overview::INITIAL_FOCUS_PANEL } else { 0 };
         let screen = Screen { panels: (id.entry().open)(ctx), active_panel: active, max_detail_lines: 0 };
-        Self { id, screens: vec![screen], fillers: id.open_filler_panels() }
+        Self { id, screens: vec![screen], fillers: id.open_filler_panels(ctx) }
     }
 }
 
@@ -424,6 +424,12 @@ impl Browser {
                 }
                 None => return Some("select a broker or a topic first".to_owned()),
             },
+            // A row without details of its own leads to where they are.
+            Command::Details if self.detail.is_none() && self.active_view().list().len() > 0 => {
+                let (view, ctx) = self.active_view_mut();
+                let response = view.handle(Command::Open, ctx, 1);
+                return self.perform(response);
+            }
             _ if self.detail.is_none() => return Some("nothing is selected".to_owned()),
             Command::GoToRecord => {
                 let detail = self.detail.as_ref()?;
@@ -467,7 +473,7 @@ impl Browser {
         commands.extend((!self.time_travel.moment.is_end).then_some(Command::EndOfLog));
         if self.shows_main_screen(ViewId::Overview) {
             commands.extend((self.ctx.input.copies.len() > 1).then_some(Command::NextNodeCopy));
-            commands.push(Command::LastHealthy);
+            commands.extend(self.ctx.has_timeline().then_some(Command::LastHealthy));
         }
         if self.time_travel.shows_time_bar {
             commands.extend([false, true].map(|forward| Command::StepInTime(Stride::Batch, forward)));

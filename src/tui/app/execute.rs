@@ -54,6 +54,7 @@ impl Browser {
                 Some(kind) => return self.open_view(TableView::open(kind)),
                 None => return Outcome::Failed("list needs a kind and no options; / filters the table".to_owned()),
             },
+            _ if tree_paths::has_pattern(line) => return self.navigate("ls", line),
             _ => match (ViewId::from_name(line), Kind::from_name(line), tree_paths::find(&tree, &base, line)) {
                 (Some(id), ..) => self.go(Target::View(id)),
                 (_, Some(kind), _) => return self.open_view(TableView::open(kind)),
@@ -91,8 +92,8 @@ impl Browser {
             _ => path,
         };
         let base = self.working_directory();
-        // A pattern can match many nodes, which the tree cannot show at once.
-        if command == "find" || command != "cd" && tree_paths::has_pattern(path) {
+        // A pattern can match millions of nodes, which takes long, and which the tree cannot show at once.
+        if command == "find" || tree_paths::has_pattern(path) {
             let (title, path) = (format!("{command} {path}"), path.to_owned());
             let hint = |reason| reason + "; to search by name, type only the name after `:`";
             let find = move |tree: &Tree<'_>| tree_paths::find(tree, &base, &path).map_err(hint);

@@ -148,9 +148,11 @@ impl Context {
         self.health.as_ref().is_some_and(|health| health.is_cluster_stopped)
     }
 
-    /// False once the history has shown that there is only a snapshot.
+    /// False if there is only a snapshot.
     pub(crate) fn has_timeline(&self) -> bool {
-        self.events.as_ref().is_none_or(|events| events.range.is_some())
+        let log = self.state.image().log();
+        let may_have_events = || !log.segments().is_empty() || log.has_older_history();
+        self.events.as_ref().map_or_else(may_have_events, |events| events.range.is_some())
     }
 
     /// The state of a node, given its annotation.

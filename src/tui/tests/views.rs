@@ -97,6 +97,9 @@ fn row_subject_is_never_truncated() {
     let mut model = open_tree(DYNAMIC, (80, 24));
     keys(&mut model, ":list configs<Enter>/keystore<Enter>");
     line_with(&model, &["BROKER", "listener.name.plaintext.ssl.keystore.password"]);
+    let mut model = open_overview(DEMO, (80, 24));
+    keys(&mut model, "8/access control<Enter>");
+    line_with(&model, &["access control entry", "TOPIC:invoices.v2"]);
 }
 
 #[test]
@@ -106,6 +109,9 @@ fn lone_snapshot_has_no_timeline() {
     assert_eq!(super::text(&model).matches("no timeline").count(), 1);
     keys(&mut model, "2+lD<Enter>");
     line_with(&model, &["has no timeline"]);
+    assert!(!super::text(&model).contains("unfold"));
+    keys(&mut model, "1");
+    assert!(!super::text(&model).contains("last healthy"));
 }
 
 #[test]

@@ -110,6 +110,7 @@ pub(super) struct ListView {
     /// The path of the row to select once the rows are there.
     pending_selection: Option<String>,
     grid: Grid,
+    width: usize,
     list: ListCursor,
 }
 
@@ -135,6 +136,7 @@ impl ListView {
             pending_selection: None,
             list: ListCursor::with_header(grid.header_height()),
             grid,
+            width: usize::MAX,
         })
     }
 
@@ -179,7 +181,7 @@ impl View for ListView {
 
     fn height(&self) -> usize {
         match self.listing.rows.len() {
-            0 => usize::from(!self.listing.empty_message.is_empty()),
+            0 => Grid::wrap_empty_message(&self.listing.empty_message, self.width).len(),
             rows => rows + self.grid.header_height(),
         }
     }
@@ -210,7 +212,9 @@ impl View for ListView {
         Response::Handled
     }
 
-    fn update(&mut self, ctx: &Context, (_, height): (usize, usize)) {
+    fn update(&mut self, ctx: &Context, (width, height): (usize, usize)) {
+        // A hidden panel has no width.
+        self.width = if width > 0 { width } else { self.width };
         if self.revision.replace(ctx.revision) != Some(ctx.revision) {
             // A filter also searches the rows that are usually hidden.
             let (load, all) = (self.load.clone(), self.show_all || !self.matcher.is_empty());

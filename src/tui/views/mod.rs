@@ -112,8 +112,9 @@ impl ViewId {
         (self as usize) < TAB_COUNT
     }
 
-    /// The panels that fill the room that a screen leaves: the related events, and the lanes.
-    pub(super) fn open_filler_panels(self) -> Vec<Box<dyn View>> {
+    /// The panels that fill the room that a screen leaves: the related events and the lanes. A lone snapshot has
+    /// neither, and shows more of its state.
+    pub(super) fn open_filler_panels(self, ctx: &Context) -> Vec<Box<dyn View>> {
         let kinds: &[Kind] = match self {
             Self::Overview | Self::Timeline | Self::Records => return Vec::new(),
             Self::Topics | Self::Partitions => &[Kind::Topic],
@@ -123,7 +124,12 @@ impl ViewId {
             Self::Features => &[Kind::Feature, Kind::Controller],
             Self::Tree | Self::Problems | Self::Files | Self::Changes => &[],
         };
-        vec![timeline::open_latest(kinds), timeline::open_strip()]
+        match self {
+            _ if ctx.has_timeline() => vec![timeline::open_latest_events(kinds), timeline::open_strip(usize::MAX)],
+            Self::Nodes | Self::Controllers | Self::Copies => vec![features::open()],
+            Self::Topics | Self::Partitions => vec![problems::open(false), overview::open_brokers()],
+            _ => vec![overview::open_brokers(), overview::open_topics()],
+        }
     }
 
     /// The screen that shows the contents of a directory of the tree, where one does.

@@ -21,23 +21,35 @@ use std::collections::BTreeMap;
 pub(crate) const INITIAL_FOCUS_PANEL: usize = 2;
 /// With more brokers than this, those that are up are grouped by rack.
 const MAX_UNGROUPED_BROKERS: usize = 12;
+const MAX_BROKER_LANES: usize = 6;
 const MAX_TOPICS: usize = 100;
 const BAR_WIDTH: usize = 10;
 
 /// The panels, in the order that `layout::dashboard` knows.
 pub(super) fn open() -> Vec<Box<dyn View>> {
-    let mut broker_columns = vec![Column::full_text("id"), Column::full_text("state"), Column::number("leaders")];
-    broker_columns.extend([Column::bar(), Column::text("rack")]);
-    let untitled = || vec![Column::full_text(""), Column::text("")];
     vec![
-        ListView::open("Brokers", broker_columns, &[], list_brokers),
+        open_brokers(),
         controllers::open(true),
         problems::open(false),
-        ListView::open("Cluster", untitled(), &[], describe_cluster),
-        timeline::open_latest(&[]),
-        ListView::open("Topics", untitled(), &[], list_topics),
-        timeline::open_strip(),
+        ListView::open("Cluster", untitled_columns(), &[], describe_cluster),
+        timeline::open_latest_events(&[]),
+        open_topics(),
+        timeline::open_strip(MAX_BROKER_LANES),
     ]
+}
+
+pub(super) fn open_brokers() -> Box<dyn View> {
+    let mut columns = vec![Column::full_text("id"), Column::full_text("state"), Column::number("leaders")];
+    columns.extend([Column::bar(), Column::text("rack")]);
+    ListView::open("Brokers", columns, &[], list_brokers)
+}
+
+pub(super) fn open_topics() -> Box<dyn View> {
+    ListView::open("Topics", untitled_columns(), &[], list_topics)
+}
+
+fn untitled_columns() -> Vec<Column> {
+    vec![Column::full_text(""), Column::text("")]
 }
 
 /// The text above the panels of a screen: the verdict, or why everything looks offline.
@@ -190,7 +202,7 @@ fn describe_cluster(ctx: &Context, _: bool, _: &TaskProgress) -> Option<Listing>
     let facts = [
         ("id", log.side_files().cluster_id().unwrap_or("unknown").to_owned(), ViewId::Files),
         ("version", format!("metadata.version {level}"), ViewId::Features),
-        ("files", format!("{bytes:#}, up to offset {}", ctx.moment.offset), ViewId::Files),
+        ("files", format!("to offset {}, {bytes:#}", ctx.moment.offset), ViewId::Files),
         ("copies", copies, ViewId::Copies),
     ];
     let row = |(label, text, view): (&str, String, _)| {

@@ -6,9 +6,11 @@ use crate::base::problem::Severity;
 use crate::base::text::counted;
 use crate::tui::data::context::Context;
 use crate::tui::keys::Command;
-
 use crate::tui::theme;
 use crate::tui::widgets::grid::Column;
+
+/// A list of this length has room for the notes.
+const MAX_ROWS_WITH_NOTES: usize = 10;
 
 /// The full list also has the codes, and the notes on request.
 pub(super) fn open(shows_notes: bool) -> Box<dyn View> {
@@ -25,8 +27,7 @@ fn load(ctx: &Context, shows_notes: bool, expands_notes: bool) -> Listing {
     };
     let (notes, serious) =
         (health.count(Severity::Info), health.count(Severity::Error) + health.count(Severity::Warning));
-    // With nothing worse to show, the tab has room for the notes.
-    let expands_notes = expands_notes || shows_notes && serious == 0;
+    let expands_notes = expands_notes || shows_notes && (serious == 0 || serious + notes <= MAX_ROWS_WITH_NOTES);
     let shown = health.problems.iter().filter(|problem| expands_notes || problem.severity > Severity::Info);
     let rows = shown.map(|problem| {
         let row = ListRow::new(problem.severity.into(), [&problem.message, problem.code]).styled(1, theme::DIM);

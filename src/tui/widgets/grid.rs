@@ -15,6 +15,7 @@ use ratatui::layout::{Alignment, Constraint};
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Row, StatefulWidget as _, Table, TableState};
+use std::borrow::Cow;
 
 /// Spaces between columns.
 const GAP: usize = 2;
@@ -208,11 +209,17 @@ impl Grid {
         }
     }
 
+    pub(crate) fn wrap_empty_message(message: &str, width: usize) -> Vec<Cow<'_, str>> {
+        let options = textwrap::Options::new(width.saturating_sub(SYMBOL_WIDTH));
+        // An option such as --server-properties stays in one piece.
+        let mut lines = textwrap::wrap(message, options.word_splitter(textwrap::WordSplitter::NoHyphenation));
+        lines.retain(|line| !line.is_empty());
+        lines
+    }
+
     /// Says that there are no rows.
     pub(crate) fn draw_empty(message: &str, canvas: &mut Canvas<'_>) {
-        for (line, text) in
-            textwrap::wrap(message, usize::from(canvas.area.width).saturating_sub(SYMBOL_WIDTH)).iter().enumerate()
-        {
+        for (line, text) in Self::wrap_empty_message(message, canvas.area.width.into()).iter().enumerate() {
             canvas.line(line).write(&format!("   {text}"), theme::DIM);
         }
     }

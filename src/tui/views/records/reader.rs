@@ -214,11 +214,12 @@ pub(super) fn cells(record: &RecordContext<'_, '_>, secrets: Secrets) -> [String
         _ => "-".to_owned(),
     };
     let type_name = record_type_label(record);
-    let about = match record.subject().kind {
+    let subject = record.subject();
+    let about = match subject.kind {
         None => "-".to_owned(),
         // `partition change` says what it is.
-        Some(kind) if type_name.contains(kind.name()) => escape(&record.subject().name()).into_owned(),
-        Some(_) => escape(&record.subject().describe()).into_owned(),
+        Some(kind) if type_name.contains(kind.name()) => escape(&subject.name()).into_owned(),
+        Some(_) => escape(&subject.describe()).into_owned(),
     };
     let line = RecordLine {
         context: record,
@@ -228,7 +229,13 @@ pub(super) fn cells(record: &RecordContext<'_, '_>, secrets: Secrets) -> [String
     };
     let epoch = record.batch.header().epoch.to_string();
     let value = line.to_string().trim_start().to_owned();
-    [offset, time, type_name, about, value, epoch]
+    match subject.acl_pattern {
+        // The id of an ACL says nothing, but a filter needs it to find the removal.
+        Some(pattern) => {
+            [offset, time, type_name, escape(&pattern.to_string()).into_owned(), format!("{value}  {about}"), epoch]
+        }
+        None => [offset, time, type_name, about, value, epoch],
+    }
 }
 
 /// The status and texts of a row.

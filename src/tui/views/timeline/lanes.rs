@@ -205,8 +205,9 @@ fn broker_lanes(
     let alone = if failed.len() < room { failed.len() } else { room / 2 };
     let failed: Vec<i32> = failed.into_iter().take(alone).collect();
     let others: Vec<i32> = log.brokers.iter().copied().filter(|id| !failed.contains(id)).collect();
-    let groups: Vec<&[i32]> =
-        failed.chunks(1).chain(others.chunks(others.len().div_ceil(room - failed.len()).max(1))).collect();
+    let shared_lanes = others.len().min(room - failed.len());
+    let share = |lane: usize| &others[others.len() * lane / shared_lanes..others.len() * (lane + 1) / shared_lanes];
+    let groups: Vec<&[i32]> = failed.chunks(1).chain((0..shared_lanes).map(share)).collect();
     let lane_of: HashMap<i32, usize> =
         groups.iter().enumerate().flat_map(|(lane, ids)| ids.iter().map(move |id| (*id, lane))).collect();
     let name = |ids: &[i32]| match ids {

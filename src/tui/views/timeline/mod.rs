@@ -3,7 +3,7 @@
 mod lanes;
 mod panels;
 
-pub(super) use panels::{open_latest, open_strip};
+pub(super) use panels::{open_latest_events, open_strip};
 
 use super::records::{is_at_offset, record_at};
 use super::{CustomDetails, Response, Selection, Target, View, round_duration, split_args};
@@ -67,15 +67,21 @@ pub(super) fn open() -> Box<dyn View> {
 fn empty_message(ctx: &Context) -> &'static str {
     match &ctx.events {
         None => "reading the log …",
-        Some(log) if log.range.is_none() => "A snapshot without a log has no timeline.",
+        Some(log) if log.range.is_none() => {
+            "A snapshot without a log has no timeline. Open its directory, or :diff OLDER_SNAPSHOT."
+        }
         Some(_) => "No event in this log.",
     }
 }
 
-/// The time of day, with the date unless it is that of `today`.
+/// The time of day, with as much of the date as differs from `today`.
 pub(crate) fn event_time(time: Timestamp, today: Option<Timestamp>) -> String {
-    let day = |time: Timestamp| time.0.div_euclid(86_400_000);
-    if today.map(day) == Some(day(time)) { format!("{:#}", ShortUtc(time)) } else { ShortUtc(time).to_string() }
+    let (text, today) =
+        (ShortUtc(time).to_string(), today.map(|today| ShortUtc(today).to_string()).unwrap_or_default());
+    let shared = ["2026-03-02 ".len(), "2026-".len()]
+        .into_iter()
+        .find(|&end| today.get(..end).is_some_and(|date| text.starts_with(date)));
+    text[shared.unwrap_or(0)..].to_owned()
 }
 
 impl TimelineView {
@@ -232,7 +238,8 @@ impl View for TimelineView {
     }
 
     fn commands(&self) -> &'static [Command] {
-        &[Command::ToggleFold, Command::Diff, Command::Zoom(true), Command::Zoom(false)]
+        let commands = &[Command::ToggleFold, Command::Diff, Command::Zoom(true), Command::Zoom(false)];
+        if self.log.as_ref().is_some_and(|log| log.range.is_none()) { &[] } else { commands }
     }
 
     fn open_label(&self) -> &'static str {

@@ -13,10 +13,9 @@ use crate::tui::widgets::cursor::ListCursor;
 use crate::tui::widgets::grid::{Column, Grid};
 
 const MAX_EVENTS: usize = 100;
-const MAX_BROKER_LANES: usize = 6;
 
 /// The events up to the moment being shown, newest first: those about some kinds of object, or all if none is named.
-pub(crate) fn open_latest(kinds: &'static [Kind]) -> Box<dyn View> {
+pub(crate) fn open_latest_events(kinds: &'static [Kind]) -> Box<dyn View> {
     let title = if kinds.is_empty() { "Latest events" } else { "Related events" };
     ListView::open(title, vec![Column::number(""), Column::text("")], &[], move |ctx, _, _| {
         let events = ctx.events.iter().flat_map(|log| log.top_level().rev());
@@ -33,13 +32,14 @@ pub(crate) fn open_latest(kinds: &'static [Kind]) -> Box<dyn View> {
 
 #[derive(Debug, Default)]
 struct TimelineStrip {
+    max_broker_lanes: usize,
     width: usize,
     height: usize,
     list: ListCursor,
 }
 
-pub(crate) fn open_strip() -> Box<dyn View> {
-    Box::new(TimelineStrip::default())
+pub(crate) fn open_strip(max_broker_lanes: usize) -> Box<dyn View> {
+    Box::new(TimelineStrip { max_broker_lanes, ..TimelineStrip::default() })
 }
 
 impl View for TimelineStrip {
@@ -82,10 +82,10 @@ impl View for TimelineStrip {
         // While the log is being read, the room for its lanes is kept free.
         let brokers = match &ctx.events {
             Some(log) => log.range.map(|_| log.brokers.len()),
-            None => Some(ctx.state.image().cluster().brokers().len()),
+            None => ctx.has_timeline().then(|| ctx.state.image().cluster().brokers().len()),
         };
         self.height = brokers.map_or(0, |brokers| {
-            NON_BROKER_LINES - usize::from(ctx.moment.is_end) + brokers.clamp(1, MAX_BROKER_LANES)
+            NON_BROKER_LINES - usize::from(ctx.moment.is_end) + brokers.clamp(1, self.max_broker_lanes)
         });
     }
 
