@@ -45,8 +45,8 @@ fn goes_to_paths() {
     let mut model = open_tree(DYNAMIC, (80, 24));
     for (text, crumbs, path) in [
         (":cd image/topics/byName/orders<Enter>", "tree", "/image/topics/byName/orders"),
-        // from here, and the first that a pattern leads to
-        (":?<Enter>", "tree › orders", "/image/topics/byName/orders/0"),
+        // from here, and a list of what a pattern matches
+        (":?<Enter>", "tree › ls ?", "/image/topics/byName/orders/0"),
         ("t", "tree", "/image/topics/byName/orders/0"),
         (":cd /<Enter>", "tree", "/"),
         (":/image/cluster/brokers/2<Enter>", "tree › brokers", "/image/cluster/brokers/2"),

@@ -107,7 +107,7 @@ fn lone_snapshot_has_no_timeline() {
     let mut model =
         open_overview(&format!("{DYNAMIC}/__cluster_metadata-0/00000000000000000158-0000000001.checkpoint"), (80, 24));
     assert_eq!(super::text(&model).matches("no timeline").count(), 1);
-    keys(&mut model, "2+lD<Enter>");
+    keys(&mut model, "2+l<Enter>");
     line_with(&model, &["has no timeline"]);
     assert!(!super::text(&model).contains("unfold"));
     keys(&mut model, "1");

@@ -23,7 +23,7 @@ fn copied_secret_stays_masked() {
     session
         .wait_for("1 Overview")
         .press(":/image/scram/*/*<Enter>")
-        .wait_for("Tree: ")
+        .wait_for("/image/scram/SCRAM-SHA-512/")
         .press("d")
         .wait_for("[redacted]");
     session.press("qY").wait_for("copied").quit();
