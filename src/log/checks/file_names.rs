@@ -5,7 +5,7 @@ use crate::base::error::Location;
 use crate::base::ids::Offset;
 use crate::base::problem::{Code, Defect, Defects, Severity, StartupEffect};
 use crate::log::directory::content::{FileContent, sniff_content};
-use crate::log::directory::discovery::contains_metadata;
+use crate::log::directory::discovery::{BUNDLED_PARTITIONS_DIR, contains_metadata};
 use crate::log::file::{
     METADATA_DIR, file_name, has_partition_name, parse_log_file_offset, parse_snapshot_id, segment_name, snapshot_name,
 };
@@ -133,7 +133,8 @@ pub(crate) fn check_missing_meta_properties(storage: &Files, dir: &Path) -> Opti
             && (has(sibling, "partition.metadata")
                 || has(sibling, &segment_name(Offset(0))) && !contains_metadata(storage, sibling))
     };
-    let partitions = || storage.list(&log_dir).ok()?.iter().any(is_partition).then_some("partitions of topics");
+    let shows_partitions = |sibling: &PathBuf| sibling.ends_with(BUNDLED_PARTITIONS_DIR) || is_partition(sibling);
+    let partitions = || storage.list(&log_dir).ok()?.iter().any(shows_partitions).then_some("partitions of topics");
     let found = MARKERS.into_iter().find(|name| has(&log_dir, name)).or_else(partitions)?;
     let message = format!("the log directory has no meta.properties, but it has {found}");
     Some(
