@@ -95,7 +95,7 @@ fn write_objects(table: &Table<'_>, fields: &[&Field], out: &mut dyn CellWriter)
         let Some(object) = cursor.seek(index as RowIndex) else { continue };
         let same_topic = topic.is_some() && topic == object.id().topic();
         topic = object.id().topic();
-        if let Some(topic) = object.topic().filter(|_| !same_topic) {
+        if let Some(topic) = object.topic().filter(|_| !same_topic && object.partition().is_some()) {
             object.records().prefetch_partitions([topic]);
         }
         let same_snapshot = Origin::is_same_snapshot(origin.as_ref(), object.origin());

@@ -24,8 +24,8 @@ use std::sync::Arc;
 const ROWS_PER_GROUP: usize = 1 << 16;
 /// How many rows are buffered before they are encoded. They should fit into the CPU's cache.
 const ROWS_PER_BATCH: usize = 1 << 10;
-/// Limits the memory on machines with many cores.
-const MAX_PARALLEL_GROUPS: usize = 8;
+/// How many row groups are encoded before they are written. It limits the memory on machines with many cores.
+const GROUPS_PER_ROUND: usize = 8;
 /// The end of the year 9999. Spark and DuckDB fail on times near `i64::MAX`, which a token's expiry can be.
 const MAX_TIME: i64 = 253_402_300_799_999;
 
@@ -52,9 +52,9 @@ fn write_groups(table: &ExportTable<'_>, reveal: bool, out: impl Write + Send, p
     let schema = SchemaDescriptor::new(schema);
     let starts = (0..table.row_count).step_by(ROWS_PER_GROUP);
     let groups: Vec<_> = starts.map(|start| start..table.row_count.min(start + ROWS_PER_GROUP)).collect();
-    for groups in groups.chunks((2 * rayon::current_num_threads()).min(MAX_PARALLEL_GROUPS)) {
+    for groups in groups.chunks(GROUPS_PER_ROUND) {
         let encode = |rows: &Range<usize>| encode_group(table, rows.clone(), reveal, &schema, &properties);
-        for chunks in groups.par_iter().map(encode).collect::<Result<Vec<_>>>()? {
+        for chunks in groups.par_iter().with_max_len(1).map(encode).collect::<Result<Vec<_>>>()? {
             let mut group = file.next_row_group()?;
             chunks.into_iter().try_for_each(|(pages, summary)| group.append_column(&pages, summary))?;
             group.close()?;
