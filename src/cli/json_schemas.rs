@@ -1,7 +1,5 @@
 //! Generates the JSON schemas from the types. KRAFTLENS_REWRITE=1 updates docs/schema.
 
-mod records;
-
 use crate::render::formats::json::VERSION;
 use schemars::generate::SchemaSettings;
 use schemars::{JsonSchema, SchemaGenerator};
@@ -27,7 +25,7 @@ pub(super) fn check_shared_schema<T: JsonSchema>(name: &str, commands: &str) {
     check_document(name, commands, generator().into_root_schema_for::<T>().to_value());
 }
 
-/// The same for a [`Stream`](super::json::Stream).
+/// The same for a [`JsonStream`](crate::render::formats::json::JsonStream).
 pub(super) fn check_stream<Head: JsonSchema, Item: JsonSchema, Tail: JsonSchema>(command: &str, key: &str) {
     let mut generator = generator();
     let list = json!({"properties": {key: generator.subschema_for::<Vec<Item>>()}, "required": [key]});
