@@ -224,7 +224,7 @@ pub const COMMANDS: &[&str] = &[
     "audit @",
     "audit @ -v",
     "audit @ -o json",
-    "audit @ -o sarif",
+    "audit @ -o csv",
     "audit @ -o junit",
     "info @",
     "info @ -v",
@@ -306,7 +306,7 @@ pub fn audit(data: &[u8]) {
             assert!(text.is_empty() || serde_json::from_str::<serde::de::IgnoredAny>(text).is_ok(), "{line}: {text}");
         };
         match line.rsplit(' ').next() {
-            Some("json" | "sarif") => assert_json(&out),
+            Some("json") => assert_json(&out),
             Some("jsonl") => out.lines().for_each(assert_json),
             _ => assert_harmless(&out),
         }

@@ -161,7 +161,7 @@ fn all_command_lines<'a>(path: &'a str, other: &'a str) -> Vec<Vec<&'a str>> {
             all.push(vec!["history", path, object, "--format", format]);
         }
     }
-    for format in ["text", "json", "jsonl", "csv", "sarif", "junit"] {
+    for format in ["text", "json", "jsonl", "csv", "junit"] {
         for command in ["info", "audit", "verify"] {
             all.push(vec![command, path, "-v", "--format", format]);
         }

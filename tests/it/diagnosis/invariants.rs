@@ -467,7 +467,7 @@ fn problem_between_copies_can_be_selected() {
     copy_dir(&case(EMPTY_AND_LAGGING), &nodes);
     let assert_reported = |more: &[&str], expected: bool| {
         for (format, mark) in [
-            ("sarif", r#""ruleId": "records-at-risk""#),
+            ("jsonl", r#""code":"records-at-risk""#),
             ("junit", r#"type="records-at-risk""#),
             ("text", "  records-at-risk\n"),
         ] {

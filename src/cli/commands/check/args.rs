@@ -57,8 +57,6 @@ pub(super) enum CheckFormat {
     Jsonl,
     /// One row per problem
     Csv,
-    /// SARIF 2.1.0, for code scanning and the like
-    Sarif,
     /// `JUnit` XML: one suite per cluster, one test case per code
     Junit,
 }
@@ -129,7 +127,7 @@ pub(crate) struct CompareArgs {
 Examples:
   kraftlens audit node1/ node2/ node3/
   kraftlens audit /var/lib/kafka --rule offline-partition,under-min-isr
-  kraftlens audit /var/lib/kafka --baseline accepted.json -o sarif")]
+  kraftlens audit /var/lib/kafka --baseline accepted.json -o junit")]
 pub(crate) struct AuditArgs {
     #[command(flatten)]
     pub(super) shared: CheckArgs,

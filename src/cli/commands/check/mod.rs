@@ -3,7 +3,6 @@
 mod args;
 mod json;
 mod junit;
-mod sarif;
 mod text;
 
 pub(crate) use args::{AuditArgs, CompareArgs, InfoArgs, VerifyArgs};
@@ -180,7 +179,6 @@ impl Report<'_> {
             CheckFormat::Json => json::print(self, console)?,
             CheckFormat::Jsonl => json::print_lines(self, console)?,
             CheckFormat::Csv => json::print_csv(self, console)?,
-            CheckFormat::Sarif => sarif::write(self, console.out)?,
             CheckFormat::Junit => junit::write(self, console.out)?,
         }
         Ok(outcome)

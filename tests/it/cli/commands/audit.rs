@@ -18,10 +18,6 @@ fn audit(more: &[&str]) -> RunOutput {
     kraftlens(args)
 }
 
-fn json(ran: &RunOutput) -> Value {
-    serde_json::from_str(&ran.out).unwrap()
-}
-
 #[test]
 fn fail_on_sets_severity_threshold() {
     for (more, status) in [
@@ -109,29 +105,6 @@ fn baseline_accepts_damage_by_location() {
     // The other case has the same kind of problem in other places.
     let other = project().join("tests/cases/records/broker-epoch-mismatch/a-change");
     assert_eq!(kraftlens(["audit", arg(&other), "--baseline", file]).status, 1);
-}
-
-/// The parts of SARIF 2.1.0 that its schema asks for, and those that code scanning shows.
-#[test]
-fn sarif_has_rules_results_and_locations() {
-    let log = json(&audit(&["--format", "sarif"]));
-    assert_eq!(log["version"], "2.1.0");
-    let run = &log["runs"][0];
-    let rules = run["tool"]["driver"]["rules"].as_array().unwrap();
-    let results = run["results"].as_array().unwrap();
-    for result in results {
-        assert!(rules.iter().any(|rule| rule["id"] == result["ruleId"]));
-        assert!(["note", "warning", "error"].contains(&result["level"].as_str().unwrap()));
-        assert!(result["message"]["text"].is_string());
-    }
-    let offline = results.iter().find(|r| r["ruleId"] == "offline-partition").unwrap();
-    assert_eq!(offline["occurrenceCount"], 2);
-    let location = &offline["locations"][0];
-    assert_eq!(location["logicalLocations"][0]["name"], "orders-1");
-    let physical = &location["physicalLocation"];
-    assert!(physical["region"]["byteOffset"].is_u64());
-    let uri = physical["artifactLocation"]["uri"].as_str().unwrap();
-    assert!(uri.ends_with("__cluster_metadata-0/00000000000000000000.log"), "{uri}");
 }
 
 #[test]
