@@ -150,7 +150,7 @@ fn diffs(directory: &Path) {
     });
     let reads = median(KRAFTLENS, &base, &["diff", "PATH", few.to_str().unwrap()]) / median(KRAFTLENS, &base, READ);
     println!("diff, 1,000 partitions differ: {reads:.2} reads");
-    for options in ["", "-q", "--stat", "--risk", "-v --risk", "-o json --risk", "-o csv", "-o commands"] {
+    for options in ["", "-q", "-v", "-o json", "-o csv", "-o commands"] {
         let command: Vec<&str> =
             ["diff", "PATH", all.to_str().unwrap()].into_iter().chain(options.split_whitespace()).collect();
         println!(

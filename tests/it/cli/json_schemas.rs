@@ -348,7 +348,7 @@ fn differences_fit_their_schema() {
     let marked = sample("marked-controllers");
     let (unmarked, marked) = (marked.join("option-g"), marked.join("option-a-and-g"));
     for (before, after) in [(&dynamic, &every), (&every, &static_configs), (&unmarked, &marked)] {
-        for more in [&[][..], &["--exact"], &["--risk"], &["--only", "image"]] {
+        for more in [&[][..], &["--exact"], &["--only", "image"]] {
             let diff = |format: &str| {
                 let mut args = vec!["diff", arg(before), arg(after), "--format", format];
                 args.extend(more);

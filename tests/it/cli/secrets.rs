@@ -151,7 +151,7 @@ fn all_command_lines<'a>(path: &'a str, other: &'a str) -> Vec<Vec<&'a str>> {
         for format in ["text", "json", "jsonl", "csv", "commands"] {
             all.push(vec!["diff", a, b, "--format", format]);
         }
-        all.push(vec!["diff", a, b, "--risk"]);
+        all.push(vec!["diff", a, b, "-v"]);
         all.push(vec!["diff", a, b, "--untrusted", "-v"]);
         all.push(vec!["tree", a, "--untrusted", "-o", "lines"]);
         all.push(vec!["records", a, "-o", "csv"]);

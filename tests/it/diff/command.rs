@@ -103,18 +103,19 @@ fn changed_secrets_are_masked() {
 /// In the 4.4.0 sample `doomed` was created again, voter 3003 removed and all brokers shut down. `--at 100` is
 /// before all of it.
 #[test]
-fn risks_are_sorted_by_level_with_reasons() {
+fn risks_have_levels_and_reasons() {
     let path = sample();
     let diff = |more: &[&str]| {
-        let mut args = vec!["diff", &path, "--from", "100", "--risk"];
+        let mut args = vec!["diff", &path, "--from", "100"];
         args.extend(more);
         kraftlens(&args)
     };
-    let text = diff(&[]).out;
+    let text = diff(&["-v"]).out;
     let level =
         |line: &str| ["  high  ", "  medium  ", "  low  ", ""].iter().position(|expected| line.contains(expected));
     let rows = text.lines().filter(|line| line.starts_with(['+', '-', '~', '!']));
     let mut levels: Vec<usize> = rows.filter_map(level).collect();
+    levels.sort_unstable();
     levels.dedup();
     assert_eq!(levels, [0, 1, 2, 3], "{text}");
     let answer = run_json(&["diff", &path, "--from", "100"]);
@@ -131,20 +132,18 @@ fn risks_are_sorted_by_level_with_reasons() {
         assert!(text.contains(codes[0]), "{text}");
     }
     // Every layout has the same count.
-    for layout in [&[][..], &["-v"], &["--stat"]] {
+    for layout in [&[][..], &["-v"]] {
         assert!(diff(layout).out.contains(&format!("\n{} changes ", answer["total"])), "{layout:?}");
     }
-    let summary = diff(&["--stat"]).out;
-    let normalize = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
-    let rows: Vec<String> = summary.lines().map(normalize).collect();
-    let row = "medium broker-fenced 3".to_owned();
-    assert!(rows.contains(&row), "{summary}");
+    let fenced = serde_json::json!({"level": "medium", "code": "broker-fenced", "count": 3});
+    assert!(answer["risks"].as_array().unwrap().contains(&fenced), "{}", answer["risks"]);
     let lines = diff(&["--format", "jsonl"]).out;
     let level = |line| serde_json::from_str::<serde_json::Value>(line).unwrap()["risks"][0]["level"].clone();
     let mut levels: Vec<_> = lines.lines().map(level).collect();
     assert_eq!(answer["total"], levels.len());
+    levels.sort_by_key(ToString::to_string);
     levels.dedup();
-    assert_eq!(serde_json::json!(levels), serde_json::json!(["high", "medium", "low", null]));
+    assert_eq!(serde_json::json!(levels), serde_json::json!(["high", "low", "medium", null]));
 }
 
 #[test]

@@ -477,8 +477,6 @@ fn equal_states_give_no_script() {
     let path: &Path = dir.path();
     let ran = kraftlens(["diff", arg(path), arg(path), "--format", "commands"]);
     assert_eq!((ran.status, ran.out.as_str()), (0, ""));
-    let ran = kraftlens(["diff", arg(path), arg(path), "--format", "commands", "--risk"]);
-    assert_eq!(ran.status, 2, "{}", ran.err);
 }
 
 /// A comment for each of millions of partitions would neither be read nor fit in memory.

@@ -10,7 +10,7 @@ use crate::base::text::{Thousands, counted};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::selection::SelectionArgs;
 use crate::cli::args::when::{When, parse_when};
-use crate::cli::outcome::{CommandResult, Outcome, usage};
+use crate::cli::outcome::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
 use crate::diff::{Change, Comparison, RiskLevel, Selection, SelectionTerm, Totals};
 use crate::render::formats::csv::CsvWriter;
@@ -66,13 +66,9 @@ pub(crate) struct DiffArgs {
     #[arg(long, value_name = "RISK", value_enum, default_value_t = FailOn::Any, hide_possible_values = true, hide_default_value = true)]
     fail_on: FailOn,
 
-    /// List each change and its fields; -vv adds records
+    /// List each change, its risks and fields; -vv adds records
     #[arg(long, short, action = ArgAction::Count)]
     verbose: u8,
-
-    /// Only count the changes, by kind and by risk
-    #[arg(long, conflicts_with_all = ["verbose", "format"])]
-    stat: bool,
 
     /// Also compare epochs, ids and other volatile fields
     #[arg(long)]
@@ -81,10 +77,6 @@ pub(crate) struct DiffArgs {
     /// Two clusters: ignore ids, addresses and placement
     #[arg(long, conflicts_with = "exact")]
     by_name: bool,
-
-    /// Sort by risk, and explain each risk
-    #[arg(long)]
-    risk: bool,
 
     /// Output format
     #[arg(short = 'o', long, value_enum, default_value_t = DiffFormat::Text)]
@@ -135,9 +127,6 @@ impl FailOn {
 
 pub(crate) fn run(args: &DiffArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let selection = args.selection.parse()?;
-    if args.format == DiffFormat::Commands && args.risk {
-        return Err(usage("-o commands has an order of its own, and does not take --risk"));
-    }
     let is_exact = args.exact || selection.only.contains(&SelectionTerm::KafkaImage);
     let inputs = common.leak_on_exit(DiffInputs::load(args, is_exact, common)?);
     let (before, after) = (&inputs.before.state, &inputs.after.state);
@@ -166,7 +155,7 @@ pub(crate) fn run(args: &DiffArgs, common: &GlobalArgs, console: &mut Console<'_
         };
     outcome.failed = inputs.is_damaged() || is_doubtful || (!inputs.is_complete() && !outcome.is_negative_verdict);
 
-    let is_listed = args.format == DiffFormat::Text && !args.stat && totals.changes > 0;
+    let is_listed = args.format == DiffFormat::Text && totals.changes > 0;
     if let Some(caveat) = inputs.caveat().filter(|_| is_doubtful || !(is_listed || common.quiet || args.by_name)) {
         common.note(caveat);
     }
@@ -196,22 +185,18 @@ fn print(
     let reveal = common.reveal;
     let for_each_change = |show: &mut dyn FnMut(Change) -> io::Result<()>| {
         // The exit status needs the totals, even if nobody reads on.
-        let mut show = |change| if common.is_output_discarded.load(Ordering::Relaxed) { Ok(()) } else { show(change) };
-        if args.risk { run_by_risk_level(comparison, &mut show) } else { comparison.run(&mut show) }
+        comparison
+            .run(&mut |change| if common.is_output_discarded.load(Ordering::Relaxed) { Ok(()) } else { show(change) })
     };
     match args.format {
         _ if common.quiet => comparison.run(&mut |_| Ok(())),
         DiffFormat::Text => {
             let mut table = text::ChangeTable::new(inputs, args, reveal, console.width());
-            let totals = if args.stat {
-                let totals = comparison.run::<io::Error>(&mut |_| Ok(()))?;
-                console.show(&text::statistics(&totals))?;
-                totals
-            } else if args.verbose > 0 {
+            let totals = if args.verbose > 0 {
                 for_each_change(&mut |change| table.print_row(&comparison.row(change, reveal), console))?
             } else {
                 let (rows, totals) = comparison.summary(reveal, &|| true).unwrap_or_default();
-                table.print_summary(rows, console)?;
+                table.print_summary(&rows, console)?;
                 totals
             };
             // Like diff(1), it prints nothing for a script if there is no difference.
@@ -234,21 +219,4 @@ fn print(
         }
         DiffFormat::Commands => script::write_script(inputs, comparison, common, console.out),
     }
-}
-
-/// Reports the worst changes first. It compares once per level, because millions of changes do not fit in memory.
-fn run_by_risk_level(
-    comparison: &Comparison<'_>,
-    show: &mut dyn FnMut(Change) -> io::Result<()>,
-) -> io::Result<Totals> {
-    let mut pass =
-        |level| comparison.run(&mut |change: Change| if change.risk_level() == level { show(change) } else { Ok(()) });
-    let totals = pass(Some(RiskLevel::High))?;
-    for level in totals.by_risk_level.keys().filter(|level| **level != RiskLevel::High) {
-        pass(Some(*level))?;
-    }
-    if totals.by_risk_level.values().sum::<u64>() < totals.changes {
-        pass(None)?;
-    }
-    Ok(totals)
 }

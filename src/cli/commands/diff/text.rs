@@ -3,13 +3,11 @@
 use super::{DiffArgs, DiffInputs};
 use crate::base::text::{PadRight, ShortUtc, Thousands, Utc, counted, display_width, escape, escape_sentence};
 use crate::cli::output::console::Console;
-use crate::diff::{Action, Change, RiskLevel, SummaryRow, Totals};
+use crate::diff::{Change, Risk, RiskLevel, SummaryRow, Totals};
 use crate::image::State;
-use crate::model::Kind;
 use crate::render::{Page, Row, Tone, action_mark, field_rows, wrap_text};
 use crate::source::RecordRef;
 use std::io;
-use std::iter::once;
 
 /// The width of the column of subjects is that of the longest, up to this. Longer subjects are not cut.
 const MAX_SUBJECT_WIDTH: usize = 36;
@@ -41,10 +39,7 @@ impl<'a> ChangeTable<'a> {
         }
     }
 
-    pub(super) fn print_summary(mut self, mut rows: Vec<SummaryRow>, console: &mut Console<'_>) -> io::Result<()> {
-        if self.args.risk {
-            rows.sort_by_key(|row| (row.risk.is_none(), row.risk));
-        }
+    pub(super) fn print_summary(mut self, rows: &[SummaryRow], console: &mut Console<'_>) -> io::Result<()> {
         let widths = rows.iter().map(|row| display_width(&escape(&row.subject)));
         self.subject_width = widths.filter(|width| *width <= self.subject_width).max().unwrap_or(0);
         self.risk_width = if rows.iter().any(|row| row.risk.is_some()) { RISK_WIDTH } else { 0 };
@@ -69,17 +64,16 @@ impl<'a> ChangeTable<'a> {
         let room = self.screen_width.map_or(usize::MAX, |width| width.saturating_sub(indent));
         let message = wrap_text(&escape_sentence(&row.message), room).join(&format!("\n{:indent$}", ""));
         writeln!(console.out, "{start}{message}")?;
+        if self.args.verbose == 0 {
+            return Ok(());
+        }
         let change = &row.changes[0];
-        let is_verbose = self.args.verbose > 0;
-        let risks = change.risks.iter().filter(|risk| is_verbose || (self.args.risk && Some(risk.code) == row.risk));
-        for risk in risks {
-            // The reason has facts of one object, which the others in a group may not share.
-            let reason = if row.count == 1 { &risk.reason } else { risk.code.reason() };
-            for line in wrap_text(&escape_sentence(&format!("{}: {reason}", risk.code.name())), room) {
+        for Risk { code, reason } in &change.risks {
+            for line in wrap_text(&escape_sentence(&format!("{}: {reason}", code.name())), room) {
                 writeln!(console.out, "{:indent$}{}", "", paint.text(Tone::Dim, line))?;
             }
         }
-        if is_verbose { paint.write_page(&self.details(change), self.screen_width, console.out) } else { Ok(()) }
+        paint.write_page(&self.details(change), self.screen_width, console.out)
     }
 
     fn details(&self, Change { difference, .. }: &Change) -> Page {
@@ -175,28 +169,4 @@ fn describe_span(inputs: &DiffInputs<'_>) -> String {
     } else {
         format!("{span}, {} to {}", ShortUtc(from), ShortUtc(to))
     }
-}
-
-/// The tables of `--stat`: changes by kind and action, and by risk.
-pub(super) fn statistics(totals: &Totals) -> Page {
-    let mut page = Page::default();
-    if totals.changes == 0 {
-        return page;
-    }
-    let actions = || Action::ALL.into_iter().filter(|action| totals.by_kind.keys().any(|(_, own)| own == action));
-    let kinds = Kind::ALL.iter().filter(|kind| totals.by_kind.keys().any(|(own, _)| own == *kind));
-    let row = |kind: &Kind| {
-        let counts = actions().map(|action| totals.by_kind.get(&(*kind, action)).copied().unwrap_or(0));
-        once(kind.plural().to_owned()).chain(counts.map(|count| Thousands(count).to_string())).collect()
-    };
-    let head = once("").chain(actions().map(Action::name)).map(str::to_owned).collect();
-    page.table(once(head).chain(kinds.map(row)).collect());
-    if !totals.by_risk_code.is_empty() {
-        let risks = totals.by_risk_code.iter();
-        let rows = risks
-            .map(|(code, count)| vec![code.level().name().into(), code.name().into(), Thousands(*count).to_string()]);
-        page.blank_line();
-        page.table(once(["risk", "code", "changes"].map(str::to_owned).to_vec()).chain(rows).collect());
-    }
-    page
 }

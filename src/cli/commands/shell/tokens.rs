@@ -179,7 +179,7 @@ mod tests {
             ("info", 1),
             ("list topics --sort name", 2),
             ("list -o csv topics", 4),
-            ("diff other --risk", 2),
+            ("diff other --exact", 2),
             ("diff --fail-on high other", 4),
             ("diff --from 3 --to 9", 1),
             ("whatif 3", 1),
