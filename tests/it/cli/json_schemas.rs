@@ -290,8 +290,7 @@ fn lines_of_records_fit_their_schema() {
         });
         for file in files {
             let ran = kraftlens(["records", arg(&file), "--format", "jsonl"]);
-            let raw = kraftlens(["records", arg(&file), "--format", "jsonl", "--raw"]);
-            for line in raw.out.lines().chain(ran.out.lines()) {
+            for line in ran.out.lines() {
                 let line: Value = serde_json::from_str(line).unwrap();
                 let kind = line["kind"].as_str().unwrap().to_owned();
                 *lines.entry(kind).or_insert(0) += 1;
@@ -308,7 +307,7 @@ fn lines_of_records_fit_their_schema() {
     }
     // Every kind of line was there, faults and problems in the odd logs.
     assert_eq!(lines.len(), 4);
-    assert!(lines["record"] > 5000 && lines["fault"] > 5, "{lines:?}");
+    assert!(lines["record"] > 2500 && lines["fault"] > 2, "{lines:?}");
 }
 
 #[test]

@@ -135,10 +135,8 @@ fn all_command_lines<'a>(path: &'a str, other: &'a str) -> Vec<Vec<&'a str>> {
     all.push(vec!["tree", path, "--format", "kafka-jsonl"]);
     for format in ["text", "jsonl", "dump-log"] {
         all.push(vec!["records", path, "--format", format]);
-        if format != "dump-log" {
-            all.push(vec!["records", path, "--raw", "--format", format]);
-        }
     }
+    all.push(vec!["records", path, "--raw"]);
     for format in ["text", "csv", "json", "jsonl"] {
         for kind in ["configs", "static-configs", "effective-configs", "scram", "brokers", "problems"] {
             all.push(vec!["list", kind, path, "--format", format]);

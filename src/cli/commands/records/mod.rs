@@ -112,10 +112,8 @@ pub(crate) fn run(args: &RecordsArgs, common: &GlobalArgs, console: &mut Console
     let (paint, terminal, reveal) = (console.paint, console.is_terminal, common.reveal);
     let formatter: Box<dyn RecordFormatter> = match args.format {
         RecordsFormat::Text => Box::new(text::TextFormatter::new(paint, reveal, args.noops || args.raw, args.raw)),
-        RecordsFormat::Jsonl => Box::new(jsonl::JsonlFormatter::new(reveal, args.raw)),
-        RecordsFormat::DumpLog | RecordsFormat::Csv if args.raw => {
-            return Err(usage("--raw works only with -o text and -o jsonl"));
-        }
+        _ if args.raw => return Err(usage("--raw works only with -o text")),
+        RecordsFormat::Jsonl => Box::new(jsonl::JsonlFormatter::new(reveal)),
         RecordsFormat::Csv => {
             writeln!(console.out, "{}", csv::HEADER)?;
             Box::new(csv::CsvFormatter { reveal })

@@ -1,7 +1,6 @@
 //! `--format jsonl`: one line per batch, record and defect. See docs/json.md.
 
 use super::formatter::{CONTROL_TYPE_NAMES, LineCache, RecordFormatter};
-use super::raw;
 use crate::base::ids::Timestamp;
 use crate::base::problem::Defect;
 use crate::base::text::Append as _;
@@ -20,14 +19,13 @@ use std::fmt::Display;
 
 pub(crate) struct JsonlFormatter {
     reveal: bool,
-    shows_raw_bytes: bool,
     /// The current file's path, as a JSON string.
     file_json: String,
 }
 
 impl JsonlFormatter {
-    pub(crate) fn new(reveal: bool, raw: bool) -> Self {
-        Self { reveal, shows_raw_bytes: raw, file_json: String::new() }
+    pub(crate) fn new(reveal: bool) -> Self {
+        Self { reveal, file_json: String::new() }
     }
 }
 
@@ -74,17 +72,11 @@ impl RecordFormatter for JsonlFormatter {
             batch.is_trusted(),
             batch.is_applicable(),
         ));
-        if self.shows_raw_bytes {
-            raw::header_json(batch, out);
-        }
         out.push_str("}\n");
     }
 
     fn record(&self, context: &RecordContext<'_, '_>, cache: &mut LineCache, out: &mut String) {
         RecordLine { context, reveal: self.reveal }.write(&self.file_json, cache, out);
-        if self.shows_raw_bytes {
-            raw::record_json(context, self.reveal, out);
-        }
         out.push_str("}\n");
     }
 

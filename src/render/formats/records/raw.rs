@@ -2,7 +2,6 @@
 
 use crate::base::text::{Append, Escaped, Hex};
 use crate::log::Batch;
-use crate::record::json::add_string;
 use crate::render::Tone;
 use crate::render::formats::paint::Paint;
 use crate::render::records::RecordContext;
@@ -16,11 +15,6 @@ pub(super) fn header_text(batch: &Batch<'_>, paint: Paint, out: &mut String) {
     header_fields(batch).iter().for_each(|field| write_line(field, paint, out));
 }
 
-/// `,"raw":[...]` of a header.
-pub(super) fn header_json(batch: &Batch<'_>, out: &mut String) {
-    write_json_fields(&header_fields(batch), out.add(",\"raw\":"));
-}
-
 pub(super) fn record_text(context: &RecordContext<'_, '_>, reveal: bool, paint: Paint, out: &mut String) {
     if context.batch.is_decompressed() {
         let text = "    positions are relative to the decompressed batch";
@@ -28,14 +22,6 @@ pub(super) fn record_text(context: &RecordContext<'_, '_>, reveal: bool, paint: 
     }
     let fields = record_fields(context.batch, context.record, reveal);
     fields.iter().for_each(|field| write_line(field, paint, out));
-}
-
-/// `,"raw":{"in":...,"fields":[...]}` of a record.
-pub(super) fn record_json(context: &RecordContext<'_, '_>, reveal: bool, out: &mut String) {
-    let buffer = if context.batch.is_decompressed() { "decompressed" } else { "file" };
-    out.add(",\"raw\":{\"in\":\"").add(buffer).add("\",\"fields\":");
-    write_json_fields(&record_fields(context.batch, context.record, reveal), out);
-    out.push('}');
 }
 
 fn write_line(field: &ByteField<'_>, paint: Paint, out: &mut String) {
@@ -57,19 +43,4 @@ fn write_line(field: &ByteField<'_>, paint: Paint, out: &mut String) {
         let text = format!("    {:14}  {chunk}", "");
         out.add(&paint.text(Tone::Dim, text)).add("\n");
     }
-}
-
-fn write_json_fields(fields: &[ByteField<'_>], out: &mut String) {
-    out.push('[');
-    for (n, field) in fields.iter().enumerate() {
-        add_string(out.add(if n == 0 { "{\"path\":" } else { ",{\"path\":" }), &field.path);
-        out.add(",\"position\":").number(field.position).add(",\"length\":").number(field.length);
-        match field.bytes {
-            // The subfields carry the bytes and are redacted individually.
-            _ if field.has_children => out.add(",\"hex\":null}"),
-            Some(bytes) => out.add(",\"hex\":\"").add(&Hex(bytes).to_string()).add("\"}"),
-            None => out.add(",\"hex\":\"").add(REDACTED).add("\"}"),
-        };
-    }
-    out.push(']');
 }

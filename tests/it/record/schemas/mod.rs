@@ -522,12 +522,10 @@ fn raw_bytes_of_secret_fields_are_masked_too() {
         3, 7, 7, b's', b'3', b'c', b'r', b'3', b't', // tag 3: ClientSecret "s3cr3t"
     ];
     let fixture = Fixture::new(&[("v.json", VAULT_SCHEMA)], &[value.to_vec()]);
-    for format in ["text", "jsonl"] {
-        let out = fixture.with_schemas(&["records", "--raw", "--format", format]).out;
-        let plain = out.replace(' ', "");
-        assert!(!plain.contains("733363723374"), "{out}");
-        assert!(out.contains("[redacted]"), "{out}");
-    }
+    let out = fixture.with_schemas(&["records", "--raw"]).out;
+    let plain = out.replace(' ', "");
+    assert!(!plain.contains("733363723374"), "{out}");
+    assert!(out.contains("[redacted]"), "{out}");
 }
 
 #[test]
