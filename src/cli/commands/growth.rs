@@ -105,8 +105,7 @@ pub(crate) fn run(args: &GrowthArgs, common: &GlobalArgs, console: &mut Console<
         console.show(&page(&log, &activity, &summary))?;
         return Ok(Outcome::new(log.defects()));
     }
-    let mut rows =
-        RowWriter::begin(args.format, (&summary, "rows"), &["from", "type", "records", "bytes"], console.out)?;
+    let mut rows = RowWriter::begin(args.format, (&summary, "rows"), "from,type,records,bytes", console.out)?;
     for bucket in &activity.buckets {
         for (r#type, _, TypeTally { records, bytes }) in largest_first(&log, &bucket.tallies_by_type) {
             rows.write(&PeriodRow { from: bucket.start, r#type, records, bytes }, console.out)?;

@@ -99,7 +99,7 @@ enum VariantArg {
     Patched,
 }
 
-const CSV_COLUMNS: &[&str] = &["variant", "role", "id", "cause", "feature", "range", "release", "status", "endpoints"];
+const CSV_HEADER: &str = "variant,role,id,cause,feature,range,release,status,endpoints";
 
 /// Reads a release whose ranges are known.
 pub(crate) fn parse_release(text: &str) -> std::result::Result<Release, String> {
@@ -136,7 +136,7 @@ pub(crate) fn run(args: &PreflightArgs, common: &GlobalArgs, console: &mut Conso
         }
         RowFormat::Text => console.show(&render::preflight(&preflight, args.verbose))?,
         RowFormat::Jsonl | RowFormat::Csv => {
-            let mut writer = RowWriter::begin(args.format, (&(), ""), CSV_COLUMNS, console.out)?;
+            let mut writer = RowWriter::begin(args.format, (&(), ""), CSV_HEADER, console.out)?;
             let mut blockers = preflight.variants.iter().flat_map(|answer| &answer.blockers);
             blockers.try_for_each(|row| writer.write(row, console.out))?;
         }

@@ -113,8 +113,7 @@ struct PartitionRow<'a> {
     complete: Vec<i32>,
 }
 
-const CSV_COLUMNS: &[&str] =
-    &["without", "object", "topic", "partition", "impact", "leaderBefore", "leader", "isr", "minIsr"];
+const CSV_HEADER: &str = "without,object,topic,partition,impact,leaderBefore,leader,isr,minIsr";
 
 /// Builds each row when it is written, since a rack may have a million partitions.
 fn rows<'a>(outage: &'a Outage<'a>) -> impl Iterator<Item = PartitionRow<'a>> {
@@ -175,7 +174,7 @@ pub(crate) fn run(args: &WhatifArgs, common: &GlobalArgs, console: &mut Console<
             json::print(&Document { copy: Subject::new(state, &args.path), shutdown, answers }, console.out)?;
         }
         RowFormat::Jsonl | RowFormat::Csv => {
-            let mut writer = RowWriter::begin(args.format, (&(), ""), CSV_COLUMNS, console.out)?;
+            let mut writer = RowWriter::begin(args.format, (&(), ""), CSV_HEADER, console.out)?;
             outages.iter().flat_map(rows).try_for_each(|row| writer.write(&row, console.out))?;
         }
     }

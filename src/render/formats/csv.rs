@@ -32,12 +32,12 @@ pub(crate) fn quote_csv_cell(text: &mut String, from: usize, kind: FieldType) {
 }
 
 /// Writes rows that have a JSON form as CSV, one at a time. Lists are joined with commas; null and absent are empty.
-pub(crate) struct CsvWriter(&'static [&'static str]);
+pub(crate) struct CsvWriter(Vec<&'static str>);
 
 impl CsvWriter {
-    /// Writes the header. `columns` are keys of the rows' JSON.
-    pub(crate) fn new(columns: &'static [&'static str], out: &mut dyn Write) -> io::Result<Self> {
-        writeln!(out, "{}", columns.join(",")).map(|()| Self(columns))
+    /// Writes the header. Its comma-separated columns are keys of the rows' JSON.
+    pub(crate) fn new(header: &'static str, out: &mut dyn Write) -> io::Result<Self> {
+        writeln!(out, "{header}").map(|()| Self(header.split(',').collect()))
     }
 
     pub(crate) fn row(&self, row: &impl Serialize, out: &mut dyn Write) -> io::Result<()> {

@@ -26,18 +26,18 @@ pub(crate) enum RowWriter {
 }
 
 impl RowWriter {
-    /// Starts a JSON document with the fields of `head` and the list `key`, or CSV with `columns`. Commands write their
-    /// own text, so that format counts as JSON lines here.
+    /// Starts a JSON document with the fields of `head` and the list `key`, or CSV with its header. Commands write
+    /// their own text, so that format counts as JSON lines here.
     pub(crate) fn begin(
         format: RowFormat,
         (head, key): (&impl Serialize, &str),
-        columns: &'static [&'static str],
+        csv_header: &'static str,
         out: &mut dyn Write,
     ) -> io::Result<Self> {
         match format {
             RowFormat::Json => JsonStream::begin(head, key, out).map(Self::Json),
             RowFormat::Text | RowFormat::Jsonl => Ok(Self::Jsonl),
-            RowFormat::Csv => CsvWriter::new(columns, out).map(Self::Csv),
+            RowFormat::Csv => CsvWriter::new(csv_header, out).map(Self::Csv),
         }
     }
 

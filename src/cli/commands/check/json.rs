@@ -10,8 +10,8 @@ use crate::evidence::{Fork, History, IdCollision, NodeRef, Subject};
 use crate::plan::{Assessment, Safety, Step};
 use crate::predict::replicas::MissingReplica;
 use crate::predict::{Loss, StartupEvent};
-use crate::render::formats::csv::CsvWriter;
 use crate::render::formats::json;
+use crate::render::formats::rows::{RowFormat, RowWriter};
 use crate::render::roles;
 use serde::Serialize;
 
@@ -207,14 +207,10 @@ fn rows<'a>(report: &'a Report<'_>) -> impl Iterator<Item = ProblemRow<'a>> {
     })
 }
 
-pub(super) fn print_lines(report: &Report<'_>, console: &mut Console<'_>) -> Result<(), Failure> {
-    Ok(rows(report).try_for_each(|row| json::write_line(&row, console.out))?)
-}
-
-pub(super) fn print_csv(report: &Report<'_>, console: &mut Console<'_>) -> Result<(), Failure> {
-    let writer =
-        CsvWriter::new(&["cluster", "nodes", "severity", "code", "cause", "summary", "file", "offset"], console.out)?;
-    Ok(rows(report).try_for_each(|row| writer.row(&row, console.out))?)
+pub(super) fn print_rows(report: &Report<'_>, format: RowFormat, console: &mut Console<'_>) -> Result<(), Failure> {
+    const CSV_HEADER: &str = "cluster,nodes,severity,code,cause,summary,file,offset";
+    let mut writer = RowWriter::begin(format, (&(), ""), CSV_HEADER, console.out)?;
+    Ok(rows(report).try_for_each(|row| writer.write(&row, console.out))?)
 }
 
 #[cfg(test)]

@@ -18,6 +18,7 @@ use crate::evidence::{Cluster, Evidence, IdCollision, collect};
 use crate::image::State;
 use crate::log::ServerProperties;
 use crate::plan::{Assessment, Plan, Safety, assess};
+use crate::render::formats::rows::RowFormat;
 use args::{CheckArgs, CheckFormat};
 use std::path::{Path, PathBuf};
 
@@ -177,8 +178,8 @@ impl Report<'_> {
             CheckFormat::Text if self.clusters.is_empty() => {}
             CheckFormat::Text => console.show(&text::page(self, common))?,
             CheckFormat::Json => json::print(self, console)?,
-            CheckFormat::Jsonl => json::print_lines(self, console)?,
-            CheckFormat::Csv => json::print_csv(self, console)?,
+            CheckFormat::Jsonl => json::print_rows(self, RowFormat::Jsonl, console)?,
+            CheckFormat::Csv => json::print_rows(self, RowFormat::Csv, console)?,
             CheckFormat::Junit => junit::write(self, console.out)?,
         }
         Ok(outcome)

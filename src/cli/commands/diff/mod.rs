@@ -207,14 +207,14 @@ fn print(
         }
         DiffFormat::Json | DiffFormat::Jsonl => {
             let format = if args.format == DiffFormat::Json { RowFormat::Json } else { RowFormat::Jsonl };
-            let mut rows = RowWriter::begin(format, (&json::Head::new(inputs), "changes"), &[], console.out)?;
+            let mut rows = RowWriter::begin(format, (&json::Head::new(inputs), "changes"), "", console.out)?;
             let totals =
                 for_each_change(&mut |change| rows.write(&json::Change::new(inputs, &change, reveal), console.out))?;
             rows.end(&json::Totals::new(inputs, &totals), console.out)?;
             Ok(totals)
         }
         DiffFormat::Csv => {
-            let csv = CsvWriter::new(json::CSV_COLUMNS, console.out)?;
+            let csv = CsvWriter::new(json::CSV_HEADER, console.out)?;
             for_each_change(&mut |change| json::write_csv(&change, reveal, &csv, console.out))
         }
         DiffFormat::Commands => script::write_script(inputs, comparison, common, console.out),

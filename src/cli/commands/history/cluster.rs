@@ -36,11 +36,11 @@ pub(super) fn run(
     match args.format {
         RowFormat::Text => console.show(&build_page(args, &log, &history))?,
         RowFormat::Csv | RowFormat::Jsonl if args.intervals => {
-            let mut writer = begin_rows(args.format, &log, IntervalRow::COLUMNS, console.out)?;
+            let mut writer = begin_rows(args.format, &log, IntervalRow::CSV_HEADER, console.out)?;
             intervals().try_for_each(|row| writer.write(&row, console.out))?;
         }
         RowFormat::Csv | RowFormat::Json | RowFormat::Jsonl => {
-            let mut writer = begin_rows(args.format, &log, EventRow::COLUMNS, console.out)?;
+            let mut writer = begin_rows(args.format, &log, EventRow::CSV_HEADER, console.out)?;
             event_rows(&history.events, &mut 0).iter().try_for_each(|row| writer.write(row, console.out))?;
             writer.end(&Tail { intervals: intervals().collect() }, console.out)?;
         }
@@ -71,7 +71,7 @@ pub(super) fn follow(
     console: &mut Console<'_>,
 ) -> CommandResult {
     let mut following = FollowSession::open(&args.path, common, BaseSnapshot::EarliestWithDeleted)?;
-    let mut writer = begin_rows(args.format, following.live_state.log(), EventRow::COLUMNS, console.out)?;
+    let mut writer = begin_rows(args.format, following.live_state.log(), EventRow::CSV_HEADER, console.out)?;
     let mut recorder = HistoryRecorder::new(following.live_state.log(), options.clone());
     let (mut days, mut next_id) = (DayHeadings::default(), 0);
     loop {

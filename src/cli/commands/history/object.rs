@@ -209,7 +209,7 @@ impl<'a> EventPrinter<'a> {
 
     fn begin(&mut self, log: &Log, out: &mut dyn Write) -> io::Result<()> {
         if self.args.format != RowFormat::Text {
-            self.rows = Some(begin_rows(self.args.format, log, ChangeRow::COLUMNS, out)?);
+            self.rows = Some(begin_rows(self.args.format, log, ChangeRow::CSV_HEADER, out)?);
             return Ok(());
         }
         let start = match log.snapshot().map(LogFile::kind) {

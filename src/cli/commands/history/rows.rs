@@ -113,26 +113,8 @@ impl<'a> EventRow<'a> {
         ("parent", T::Number, |row, to| to.put(row.parent)),
     ];
 
-    pub(super) const COLUMNS: &'static [&'static str] = &[
-        "time",
-        "offset",
-        "event",
-        "object",
-        "summary",
-        "severity",
-        "durationMs",
-        "ongoing",
-        "moved",
-        "offline",
-        "offlineMs",
-        "stillOffline",
-        "online",
-        "unclean",
-        "before",
-        "after",
-        "id",
-        "parent",
-    ];
+    pub(super) const CSV_HEADER: &'static str = "time,offset,event,object,summary,severity,durationMs,ongoing,moved,offline,\
+        offlineMs,stillOffline,online,unclean,before,after,id,parent";
 }
 
 /// A row for each event and each of its parts, in log order. Groups exist only to save lines, and have no row.
@@ -217,21 +199,8 @@ impl IntervalRow {
         ("summary", T::Text, |row, to| to.put(&*row.summary)),
     ];
 
-    pub(super) const COLUMNS: &'static [&'static str] = &[
-        "start",
-        "end",
-        "durationMs",
-        "interval",
-        "node",
-        "partitions",
-        "beganEarlier",
-        "ongoing",
-        "cause",
-        "causeObject",
-        "summary",
-        "startOffset",
-        "endOffset",
-    ];
+    pub(super) const CSV_HEADER: &'static str = "start,end,durationMs,interval,node,partitions,beganEarlier,ongoing,cause,\
+        causeObject,summary,startOffset,endOffset";
 
     pub(crate) fn new(interval: &Interval, cause: Option<&ClusterEvent>) -> Self {
         let (node, partitions) = match interval.kind {
@@ -281,8 +250,7 @@ pub(super) struct ChangeRow<'a> {
 }
 
 impl<'a> ChangeRow<'a> {
-    pub(super) const COLUMNS: &'static [&'static str] =
-        &["time", "offset", "event", "object", "summary", "record", "originEpoch", "originLeader"];
+    pub(super) const CSV_HEADER: &'static str = "time,offset,event,object,summary,record,originEpoch,originLeader";
 
     pub(super) fn new(event: &'a ObjectEvent<'_>, reveal: bool) -> Self {
         Self {
@@ -303,7 +271,7 @@ impl<'a> ChangeRow<'a> {
 pub(super) fn begin_rows(
     format: RowFormat,
     log: &Log,
-    columns: &'static [&'static str],
+    csv_header: &'static str,
     out: &mut dyn Write,
 ) -> io::Result<RowWriter> {
     let snapshot = log.snapshot().map(|file| Snapshot {
@@ -313,7 +281,7 @@ pub(super) fn begin_rows(
         time: file.last_contained_time(),
     });
     let head = Head { path: log.path().to_string_lossy().into_owned(), snapshot, from: log.apply_from() };
-    RowWriter::begin(format, (&head, "events"), columns, out)
+    RowWriter::begin(format, (&head, "events"), csv_header, out)
 }
 
 #[cfg(test)]

@@ -61,7 +61,7 @@ impl<'a> NodeJson<'a> {
 
 /// Starts the output of [`NodeJson`] rows.
 pub(super) fn node_writer(format: RowFormat, out: &mut dyn Write) -> io::Result<RowWriter> {
-    RowWriter::begin(format, (&(), "nodes"), &["path", "kind", "directory", "note"], out)
+    RowWriter::begin(format, (&(), "nodes"), "path,kind,directory,note", out)
 }
 
 /// Visits a node and all below it with their paths, parents first. Paths are built on the way down: asking the tree for
