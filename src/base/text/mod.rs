@@ -35,7 +35,7 @@ pub(crate) use similarity::edit_distance;
 pub use time::Rfc3339;
 pub(crate) use time::spec::{TimeSpec, resolve_time};
 pub(crate) use time::{JavaTime, ShortUtc, Utc, parse_time};
-pub(crate) use width::{PadLeft, PadRight, display_width};
+pub(crate) use width::{PadLeft, PadRight, display_width, truncate_end, truncate_start};
 
 /// Writes a path as a string, also if it is not UTF-8: for `#[serde(serialize_with)]`.
 pub(crate) fn serialize_path<S: serde::Serializer>(path: &std::path::Path, serializer: S) -> Result<S::Ok, S::Error> {

@@ -1,7 +1,7 @@
 //! Prints rows as text, CSV or JSON. Values are written directly into output buffers, in parallel.
 
 use super::console::{Console, Tone};
-use crate::base::text::{Append as _, display_width};
+use crate::base::text::{Append as _, display_width, truncate_end};
 use crate::export::tables::CellWriter;
 use crate::model::{Column, FieldType, ValueFormat, ValueSink, ValueWriter};
 use crate::render::formats::chunks::{CHUNK_BYTES, chunk_buffer, format_in_order};
@@ -254,7 +254,7 @@ impl<'s> TextLayout<'s> {
     fn line(&self, cells: &[&str], line: &mut String) {
         for (n, ((&cell, &width), Column(_, kind))) in cells.iter().zip(&self.widths).zip(self.columns).enumerate() {
             let cell = match self.screen_width {
-                Some(_) => &truncate(cell, width),
+                Some(_) => &truncate_end(cell, width),
                 None => cell,
             };
             let blanks = width.saturating_sub(cell_width(cell));
@@ -271,34 +271,4 @@ impl<'s> TextLayout<'s> {
 /// The display width of an escaped cell, with a fast path for ASCII.
 fn cell_width(cell: &str) -> usize {
     if cell.is_ascii() { cell.len() } else { display_width(cell) }
-}
-
-/// Truncates text to `width` columns, ending in an ellipsis if shortened.
-fn truncate(text: &str, width: usize) -> String {
-    if display_width(text) <= width {
-        return text.to_owned();
-    }
-    let mut out = String::new();
-    for c in text.chars() {
-        out.push(c);
-        if display_width(&out) >= width {
-            out.pop();
-            break;
-        }
-    }
-    out.push('…');
-    out
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn cells_are_truncated_by_display_width() {
-        assert_eq!(truncate("orders", 6), "orders");
-        assert_eq!(truncate("orders-1", 6), "order…");
-        assert_eq!(truncate("日本日本", 6), "日本…");
-        assert_eq!(truncate("日本日本", 5), "日本…");
-    }
 }

@@ -1,8 +1,7 @@
 //! Resolves, completes and corrects tree paths.
 
-use crate::base::text::{Thousands, edit_distance, escape};
+use crate::base::text::{Thousands, edit_distance, escape, truncate_end};
 use crate::query::tree::{Component, Node, Pattern, Tree, quote, split};
-use crate::tui::widgets::truncate::truncate_end;
 
 /// How many names Tab lists.
 const MAX_CANDIDATES: usize = 20;

@@ -10,7 +10,7 @@
 //! 4743  00 02 00 00 00 03 00 00  …
 //! ```
 
-use crate::base::text::{counted, display_width, escape};
+use crate::base::text::{counted, display_width, escape, truncate_start};
 use crate::image::State;
 use crate::model::{Fields, Value};
 use crate::query::tree::Secrets;
@@ -20,7 +20,6 @@ use crate::source::RecordRef;
 use crate::tui::keys::{Command, line_delta};
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
-use crate::tui::widgets::truncate::truncate_start;
 use crate::tui::{file_name, theme};
 use ratatui::style::Modifier;
 use std::ops::Range;

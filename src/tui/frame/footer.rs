@@ -1,13 +1,12 @@
 //! The footer: the prompt or the available keys, and above them a message, which grows upwards instead of being cut.
 
-use crate::base::text::{display_width, escape};
+use crate::base::text::{display_width, escape, truncate_start};
 use crate::tui::app::browser::Browser;
 use crate::tui::app::{Mode, Model};
 use crate::tui::keys::{Command, binding};
 use crate::tui::layout::Layout;
 use crate::tui::theme;
 use crate::tui::widgets::canvas::LineWriter;
-use crate::tui::widgets::truncate::truncate_start;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::Text;

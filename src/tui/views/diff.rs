@@ -4,7 +4,7 @@ use super::listing::{ListRow, ListView, Listing};
 use super::timeline::event_time;
 use super::{View, split_args};
 use crate::base::ids::Offset;
-use crate::base::text::{Thousands, counted};
+use crate::base::text::{Thousands, counted, truncate_start};
 use crate::diff::{Comparison, RiskLevel, Selection, SummaryRow, damage_problems};
 use crate::image::{Progress as _, State, Stride, Timeline};
 use crate::render::{self, Page, Tone, action_mark, field_rows};
@@ -15,7 +15,6 @@ use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
 use crate::tui::widgets::grid::Column;
 use crate::tui::widgets::pager::tone_style;
-use crate::tui::widgets::truncate::truncate_start;
 use std::path::PathBuf;
 use std::sync::Arc;
 

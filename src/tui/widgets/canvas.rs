@@ -1,7 +1,6 @@
 //! Writes text into the buffer of a frame: never beyond its line, never half a wide character.
 
-use super::truncate::truncate_end;
-use crate::base::text::display_width;
+use crate::base::text::{display_width, truncate_end};
 use crate::tui::theme::{self, Status};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;

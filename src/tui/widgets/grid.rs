@@ -6,11 +6,10 @@
 //!    payments           3        0            0
 //! ```
 
-use crate::base::text::display_width;
+use crate::base::text::{display_width, truncate_end};
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
-use crate::tui::widgets::truncate::truncate_end;
 use ratatui::layout::{Alignment, Constraint};
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};

@@ -5,4 +5,3 @@ pub(crate) mod cursor;
 pub(crate) mod grid;
 pub(crate) mod matcher;
 pub(crate) mod pager;
-pub(crate) mod truncate;

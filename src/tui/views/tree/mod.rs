@@ -11,7 +11,7 @@
 mod rows;
 
 use super::{Response, Selection, Target, View};
-use crate::base::text::escape;
+use crate::base::text::{escape, truncate_end};
 use crate::query::tree::Node;
 use crate::tui::data::context::Context;
 use crate::tui::keys::Command;
@@ -21,7 +21,6 @@ use crate::tui::theme::{self, Status};
 use crate::tui::widgets::canvas::{Canvas, LineWriter};
 use crate::tui::widgets::cursor::ListCursor;
 use crate::tui::widgets::matcher::Matcher;
-use crate::tui::widgets::truncate::truncate_end;
 use rows::{TreeQuery, TreeRow, TreeRows, ancestors};
 
 #[derive(Default)]
