@@ -1,6 +1,5 @@
 //! ANSI colors.
 
-use crate::render::records::Highlighter;
 use crate::render::{Page, Tone};
 use std::io::{self, Write};
 
@@ -8,12 +7,6 @@ use std::io::{self, Write};
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Paint {
     is_enabled: bool,
-}
-
-impl Highlighter for Paint {
-    fn highlight(self, tone: Tone, text: impl std::fmt::Display) -> String {
-        self.text(tone, text)
-    }
 }
 
 impl Paint {

@@ -16,38 +16,23 @@ use crate::record::{
     ControlRecord, Frame, MetadataRecord, ParseError, ParsedControlRecord, ParsedRecord, Text, dynamic,
 };
 use crate::render::Tone;
+use crate::render::formats::paint::Paint;
 use itertools::Itertools;
 use std::fmt::{self, Display};
 
 /// The maximum number of bytes shown in hex.
 const MAX_HEX_BYTES: usize = 64;
 
-/// Highlights parts of a line, if the output supports it.
-pub(crate) trait Highlighter: Copy {
-    /// Highlights `text`, which must already be escaped.
-    fn highlight(self, tone: Tone, text: impl Display) -> String;
-}
-
-/// No highlighting.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct NoHighlight;
-
-impl Highlighter for NoHighlight {
-    fn highlight(self, _: Tone, text: impl Display) -> String {
-        text.to_string()
-    }
-}
-
 /// A record's line, without the offset.
-pub(crate) struct RecordLine<'s, 'w, 'l, P> {
+pub(crate) struct RecordLine<'s, 'w, 'l> {
     pub(crate) context: &'s RecordContext<'w, 'l>,
     pub(crate) reveal: bool,
-    pub(crate) highlighter: P,
+    pub(crate) paint: Paint,
     /// Omits the record type and subject, for callers that show them in separate columns.
     pub(crate) value_only: bool,
 }
 
-impl<P: Highlighter> Display for RecordLine<'_, '_, '_, P> {
+impl Display for RecordLine<'_, '_, '_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.context.content {
             RecordContent::Data(content) => self.write_data(f, content)?,
@@ -66,17 +51,17 @@ impl<P: Highlighter> Display for RecordLine<'_, '_, '_, P> {
             Outcome::Aborted | Outcome::Open => Tone::Warning,
         };
         let name = name.as_ref().map(|name| format!(" \"{}\"", Escaped(name))).unwrap_or_default();
-        write!(f, "  {}", self.highlighter.highlight(tone, format_args!("({outcome} transaction{name})")))
+        write!(f, "  {}", self.paint.text(tone, format_args!("({outcome} transaction{name})")))
     }
 }
 
-impl<'l, P: Highlighter> RecordLine<'_, '_, 'l, P> {
+impl<'l> RecordLine<'_, '_, 'l> {
     fn error(&self, text: impl Display) -> String {
-        self.highlighter.highlight(Tone::Error, text)
+        self.paint.text(Tone::Error, text)
     }
 
     fn warning(&self, text: impl Display) -> String {
-        self.highlighter.highlight(Tone::Warning, text)
+        self.paint.text(Tone::Warning, text)
     }
 
     /// Whether to redact bytes outside any known field.

@@ -11,4 +11,4 @@ pub(crate) mod transactions;
 pub(crate) mod unknown_tags;
 
 pub(crate) use content::{RecordContent, RecordContext, with_record};
-pub(crate) use line::{Highlighter, NoHighlight, RecordLine, record_type_label};
+pub(crate) use line::{RecordLine, record_type_label};

@@ -4,7 +4,8 @@ use super::formatter::{LineCache, RecordFormatter, describe_divergence};
 use crate::base::text::{Rfc3339, escape};
 use crate::log::Divergence;
 use crate::render::formats::csv::add_csv_row;
-use crate::render::records::{NoHighlight, RecordContext, RecordLine, record_type_label};
+use crate::render::formats::paint::Paint;
+use crate::render::records::{RecordContext, RecordLine, record_type_label};
 
 pub(crate) const HEADER: &str = "offset,epoch,time,applied,type,object,value";
 
@@ -18,7 +19,7 @@ impl RecordFormatter for CsvFormatter {
     }
 
     fn record(&self, context: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
-        let value = RecordLine { context, reveal: self.reveal, highlighter: NoHighlight, value_only: true }.to_string();
+        let value = RecordLine { context, reveal: self.reveal, paint: Paint::new(false), value_only: true }.to_string();
         let cells = [
             context.offset.to_string(),
             context.batch.header().epoch.to_string(),

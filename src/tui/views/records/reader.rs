@@ -6,7 +6,8 @@ use crate::log::{Batch, Log, Record};
 use crate::model::TopicNames;
 use crate::query::tree::Secrets;
 use crate::record::{Frame, MetadataRecord};
-use crate::render::records::{NoHighlight, RecordContent, RecordContext, RecordLine, record_type_label, with_record};
+use crate::render::formats::paint::Paint;
+use crate::render::records::{RecordContent, RecordContext, RecordLine, record_type_label, with_record};
 use crate::source::RecordRef;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
@@ -224,7 +225,7 @@ pub(super) fn cells(record: &RecordContext<'_, '_>, secrets: Secrets) -> [String
     let line = RecordLine {
         context: record,
         reveal: secrets == Secrets::Revealed,
-        highlighter: NoHighlight,
+        paint: Paint::new(false),
         value_only: true,
     };
     let epoch = record.batch.header().epoch.to_string();
