@@ -1,8 +1,8 @@
 //! Prefix search over child names, for completion. Only the matches that are shown get sorted, so it scales to a
 //! hundred thousand topics.
 
-use super::{Node, TopicsBy, Tree};
-use crate::base::text::java_cmp;
+use super::{Component, Node, TopicsBy, Tree, split};
+use crate::base::text::{edit_distance, java_cmp};
 
 /// The names that match a prefix.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -68,11 +68,57 @@ impl Tree<'_> {
         }
         completions.sorted()
     }
+
+    /// The first component of a path that names no child, and the node that lacks it.
+    pub(crate) fn first_missing(&self, path: &str) -> Option<(Node, Component)> {
+        let mut parent = Node::Root;
+        for component in split(path) {
+            let (Component::Quoted(name) | Component::Unquoted(name)) = &component;
+            let Some(child) = self.child(&parent, name) else { return Some((parent, component)) };
+            parent = child;
+        }
+        None
+    }
+
+    /// The name among the first `limit` children that is most like a misspelled one.
+    pub(crate) fn nearest_child(&self, parent: &Node, name: &str, limit: usize) -> Option<String> {
+        let names = self.complete(parent, "", limit).matches.into_iter();
+        names.filter_map(|(other, _)| Some((edit_distance(name, &other)?, other))).min().map(|(_, other)| other)
+    }
+}
+
+/// Splits a partly typed path after its last slash outside quotes: the directory as typed, and the unquoted rest.
+pub(crate) fn split_partial_path(path: &str) -> (&str, String) {
+    let (mut start, mut name, mut is_quoted) = (0, String::new(), false);
+    let mut chars = path.char_indices();
+    while let Some((index, c)) = chars.next() {
+        match c {
+            '"' if index == start || is_quoted => is_quoted = !is_quoted,
+            '\\' if is_quoted => name.extend(chars.next().map(|(_, escaped)| escaped)),
+            '/' if !is_quoted => (start, name) = (index + 1, String::new()),
+            _ => name.push(c),
+        }
+    }
+    (&path[..start], name)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::Completions;
+    use super::{Completions, split_partial_path};
+
+    #[test]
+    fn partial_path_is_split_outside_quotes() {
+        for (path, dir, name) in [
+            ("/image/to", "/image/", "to"),
+            ("/image/", "/image/", ""),
+            ("im", "", "im"),
+            (r#"/a/"b/c"#, "/a/", "b/c"),
+            (r#"/a/"b/c"/d"#, r#"/a/"b/c"/"#, "d"),
+            (r#""a \"b"#, "", r#"a "b"#),
+        ] {
+            assert_eq!(split_partial_path(path), (dir, name.to_owned()));
+        }
+    }
 
     #[test]
     fn keeps_first_matches_and_counts_all() {

@@ -16,7 +16,7 @@ pub use crate::base::text::Pattern;
 pub(crate) use crate::base::text::path::push as push_component;
 pub use crate::base::text::path::{Component, quote, split};
 pub(crate) use annotation::{Annotation, StatusMark, level_name};
-pub(crate) use completion::Completions;
+pub(crate) use completion::{Completions, split_partial_path};
 pub(crate) use kafka_shell::{ShellEntry, ShellNode};
 pub use kafka_shell::{ShellTree, read_as_shell};
 pub use node::{Node, TopicsBy};

@@ -1,7 +1,7 @@
 //! Resolves, completes and corrects tree paths.
 
-use crate::base::text::{Thousands, edit_distance, escape, truncate_end};
-use crate::query::tree::{Component, Node, Pattern, Tree, quote, split};
+use crate::base::text::{Thousands, escape, truncate_end};
+use crate::query::tree::{Component, Node, Pattern, Tree, quote, split, split_partial_path};
 
 /// How many names Tab lists.
 const MAX_CANDIDATES: usize = 20;
@@ -28,21 +28,13 @@ fn join(tree: &Tree<'_>, from: &Node, path: &str) -> String {
 }
 
 fn describe_missing(tree: &Tree<'_>, path: &str) -> String {
-    let mut current = Node::Root;
-    for component in split(path) {
-        let (Component::Quoted(name) | Component::Unquoted(name)) = &component;
-        match tree.child(&current, name) {
-            Some(child) => current = child,
-            None if is_pattern(&component) => break,
-            None => {
-                let names = tree.complete(&current, "", MAX_SPELLING_CANDIDATES).matches.into_iter();
-                let nearest = names.filter_map(|(other, _)| Some((edit_distance(name, &other)?, other))).min();
-                let nearest = nearest.map(|(_, other)| format!("; nearest: {other}")).unwrap_or_default();
-                return format!("no {} in {}{nearest}", truncate_end(name, 40), tree.path(&current));
-            }
-        }
-    }
-    format!("nothing matches {}", truncate_end(path, 60))
+    let Some((parent, component)) = tree.first_missing(path).filter(|(_, component)| !is_pattern(component)) else {
+        return format!("nothing matches {}", truncate_end(path, 60));
+    };
+    let (Component::Quoted(name) | Component::Unquoted(name)) = &component;
+    let nearest = tree.nearest_child(&parent, name, MAX_SPELLING_CANDIDATES);
+    let nearest = nearest.map(|other| format!("; nearest: {other}")).unwrap_or_default();
+    format!("no {} in {}{nearest}", truncate_end(name, 40), tree.path(&parent))
 }
 
 fn is_pattern(component: &Component) -> bool {
@@ -61,13 +53,11 @@ pub(crate) struct Completion {
 /// Completes the last component of a path.
 pub(crate) fn complete(tree: &Tree<'_>, from: &Node, path: &str) -> Option<Completion> {
     let path = path.trim_start();
-    let cut = last_component_start(path);
-    let (dir, start) = path.split_at_checked(cut)?;
+    let (dir, start) = split_partial_path(path);
     let relative = !path.starts_with('/');
     let dir_path = if relative { join(tree, from, dir) } else { dir.to_owned() };
     let dir_node = tree.find(&dir_path).into_iter().next()?;
-    let start = start.strip_prefix('"').unwrap_or(start);
-    let found = tree.complete(&dir_node, start, MAX_CANDIDATES);
+    let found = tree.complete(&dir_node, &start, MAX_CANDIDATES);
     let mut out = dir.to_owned();
     match found.matches.as_slice() {
         [] => return None,
@@ -83,34 +73,4 @@ pub(crate) fn complete(tree: &Tree<'_>, from: &Node, path: &str) -> Option<Compl
         names.push(format!("… {} in all", Thousands(found.total as u64)));
     }
     Some(Completion { text: out, candidates: (found.total > 1).then(|| names.join("  ")) })
-}
-
-/// Where the last component begins: after the last slash outside quotes.
-fn last_component_start(path: &str) -> usize {
-    let (mut from, mut quoted, mut escaped) = (0usize, false, false);
-    for (index, c) in path.char_indices() {
-        match c {
-            _ if escaped => escaped = false,
-            '\\' if quoted => escaped = true,
-            '"' if index == from => quoted = true,
-            '"' => quoted = false,
-            '/' if !quoted => from = index + 1,
-            _ => {}
-        }
-    }
-    from
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn last_component_ignores_quoted_slashes() {
-        assert_eq!(last_component_start("/image/to"), 7);
-        assert_eq!(last_component_start("/image/"), 7);
-        assert_eq!(last_component_start("im"), 0);
-        assert_eq!(last_component_start("/a/\"b/c"), 3);
-        assert_eq!(last_component_start("/a/\"b/c\"/d"), 9);
-    }
 }

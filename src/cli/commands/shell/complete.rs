@@ -2,7 +2,7 @@
 
 use super::tokens::{self, Token};
 use crate::cli::commands::tree::entries::WorkingDir;
-use crate::query::tree::{Completions, quote};
+use crate::query::tree::{Completions, quote, split_partial_path};
 use rustyline::completion::{FilenameCompleter, Pair};
 
 /// Further names are only counted.
@@ -91,13 +91,13 @@ pub(crate) fn arguments(program: &clap::Command, before: &[String], last: &str, 
 
 /// Completes a tree path.
 pub(crate) fn entries(cwd: WorkingDir<'_>, path: &str, from: usize) -> Candidates {
-    let (dir, name) = split_dir(path);
+    let (dir, name) = split_partial_path(path);
     let mut nodes = cwd.tree.find(&cwd.absolute(dir));
     let node = match (nodes.pop(), nodes.pop()) {
         (Some(node), None) if node.is_directory() => node,
         _ => return Candidates::default(),
     };
-    names(cwd.tree.complete(&node, &unquote_prefix(name), MAX_CANDIDATES), dir, from, quote_component)
+    names(cwd.tree.complete(&node, &name, MAX_CANDIDATES), dir, from, quote_component)
 }
 
 /// The names in the typed directory that have this prefix.
@@ -136,40 +136,6 @@ pub(super) fn escape_for_kafka(name: &str) -> String {
         typed.push(c);
     }
     typed
-}
-
-/// Splits a typed path after its last unquoted slash.
-pub(super) fn split_dir(path: &str) -> (&str, &str) {
-    let mut quoted = false;
-    let mut escaped = false;
-    let mut cut = 0;
-    for (position, c) in path.char_indices() {
-        match c {
-            _ if escaped => escaped = false,
-            '\\' if quoted => escaped = true,
-            '"' => quoted = !quoted,
-            '/' if !quoted => cut = position + 1,
-            _ => {}
-        }
-    }
-    path.split_at(cut)
-}
-
-/// Removes the quotes and backslashes from a partly typed component.
-pub(super) fn unquote_prefix(component: &str) -> String {
-    let Some(quoted) = component.strip_prefix('"') else {
-        return component.to_owned();
-    };
-    let mut name = String::new();
-    let mut chars = quoted.chars();
-    while let Some(c) = chars.next() {
-        match c {
-            '"' => break,
-            '\\' => name.extend(chars.next()),
-            c => name.push(c),
-        }
-    }
-    name
 }
 
 #[cfg(test)]
@@ -214,8 +180,5 @@ mod tests {
         assert_eq!(quote_component("clientId(a)"), "clientId(a)");
         assert_eq!(quote_component("clientId(my app)"), "\"clientId(my app)\"");
         assert_eq!(quote_component("a/b"), "\"a/b\"");
-        assert_eq!(split_dir("/image/\"a/b"), ("/image/", "\"a/b"));
-        assert_eq!(split_dir("ima"), ("", "ima"));
-        assert_eq!(unquote_prefix("\"a \\\"b"), "a \"b");
     }
 }

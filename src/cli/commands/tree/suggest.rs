@@ -1,9 +1,9 @@
 //! Suggestions for a tree path that does not exist.
 
 use crate::base::error::{Error, ErrorKind, Location};
-use crate::base::text::{edit_distance, shell_quote};
+use crate::base::text::shell_quote;
 use crate::cli::outcome::print_error;
-use crate::query::tree::{Component, Node, Tree, push_component, split};
+use crate::query::tree::{Component, Node, Tree, push_component};
 use std::io::Write;
 
 /// Reports a missing entry, with a suggestion.
@@ -61,21 +61,8 @@ fn nearest(tree: &Tree<'_>, path: &str) -> Option<String> {
     if let Some(node) = tree.find(&below_image).first() {
         return Some(tree.path(node));
     }
-    let mut parent = Node::Root;
-    for component in split(path) {
-        let (Component::Quoted(name) | Component::Unquoted(name)) = component;
-        if let Some(child) = tree.child(&parent, &name) {
-            parent = child;
-            continue;
-        }
-        let near = tree
-            .children(&parent)
-            .into_iter()
-            .filter_map(|child| Some((edit_distance(&name, &child.name)?, child.name)))
-            .min()?;
-        let mut found = tree.path(&parent);
-        push_component(&mut found, &near.1);
-        return Some(found);
-    }
-    None
+    let (parent, Component::Quoted(name) | Component::Unquoted(name)) = tree.first_missing(path)?;
+    let mut found = tree.path(&parent);
+    push_component(&mut found, &tree.nearest_child(&parent, &name, usize::MAX)?);
+    Some(found)
 }
