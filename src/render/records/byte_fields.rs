@@ -77,11 +77,7 @@ pub(crate) fn record_fields<'a>(batch: &Batch<'a>, record: &Record<'_>, reveal: 
     let hides_value = !is_control
         && (redaction::hides_value(has_valid_crc, key, value)
             || frame.is_some_and(|frame| redaction::hides_by_schema(schemas, &frame)));
-    let hides_bytes = if is_control {
-        redaction::hides_control_bytes(batch, record)
-    } else {
-        redaction::hides_bytes(has_valid_crc, key)
-    };
+    let hides_bytes = redaction::hides_bytes(batch, record);
     let bytes = batch.record_bytes(record);
     let start = record.reference().position().0;
     let to_field = |label: LabeledSpan<'_>| {

@@ -38,9 +38,7 @@ impl Display for RecordLine<'_, '_, '_> {
             RecordContent::Data(content) => self.write_data(f, content)?,
             RecordContent::ExternalSchema(external) => self.write_external(f, external)?,
             RecordContent::Control(Ok(parsed)) => self.write_control(f, parsed)?,
-            RecordContent::Control(Err(error)) => {
-                self.write_unreadable(f, format!("unreadable: {error}"), self.hides_control_bytes())?
-            }
+            RecordContent::Control(Err(error)) => self.write_unreadable(f, format!("unreadable: {error}"))?,
         }
         self.write_envelope(f)?;
         let Some(TransactionSpan { name, begin, outcome, .. }) = self.context.transaction else { return Ok(()) };
@@ -65,12 +63,8 @@ impl<'l> RecordLine<'_, '_, 'l> {
     }
 
     /// Whether to redact bytes outside any known field.
-    fn hides_bytes(&self, key: Option<i16>) -> bool {
-        !self.reveal && redaction::hides_bytes(self.context.batch.has_valid_crc(), key)
-    }
-
-    fn hides_control_bytes(&self) -> bool {
-        !self.reveal && redaction::hides_control_bytes(self.context.batch, self.context.record)
+    fn hides_bytes(&self) -> bool {
+        !self.reveal && redaction::hides_bytes(self.context.batch, self.context.record)
     }
 
     fn write_data(
@@ -81,7 +75,6 @@ impl<'l> RecordLine<'_, '_, 'l> {
         let value = self.context.record.value().unwrap_or_default();
         let frame = Frame::parse(value).ok();
         let key = frame.map(|frame| frame.api_key);
-        let hides_bytes = self.hides_bytes(key);
         let hidden = !self.reveal && redaction::hides_value(self.context.batch.has_valid_crc(), key, value);
         if !self.value_only {
             f.write_str(&type_name(self.context.batch.log().schemas(), frame))?;
@@ -91,11 +84,11 @@ impl<'l> RecordLine<'_, '_, 'l> {
             Ok(parsed) => {
                 self.write_record(f, value, &parsed.record)?;
                 let decoded = (parsed.unknown_tags > 0).then(|| dynamic::decode(Schemas::builtin(), value).ok());
-                return decoded.flatten().map_or(Ok(()), |decoded| self.write_unknown_tags(f, &decoded, hides_bytes));
+                return decoded.flatten().map_or(Ok(()), |decoded| self.write_unknown_tags(f, &decoded));
             }
             Err(ParseError::TrailingBytes(_, record, leftover)) => {
                 self.write_record(f, value, record)?;
-                return self.write_leftover(f, leftover, hides_bytes);
+                return self.write_leftover(f, leftover);
             }
             Err(ParseError::Frame(error)) => (None, format!("not a metadata record: {error}")),
             Err(ParseError::UnknownType(frame)) => (Some(frame), "unknown type".to_owned()),
@@ -107,7 +100,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
         if let Some(frame) = frame {
             write!(f, " version {}: ", frame.version)?;
         }
-        self.write_unreadable(f, error, hides_bytes)
+        self.write_unreadable(f, error)
     }
 
     /// Writes a record decoded with a user-supplied or assumed schema.
@@ -122,17 +115,16 @@ impl<'l> RecordLine<'_, '_, 'l> {
             self.write_name(f)?;
             self.write_fields(f, decoded, fields_in_name(&self.context.subject()))?;
         }
-        let hides_bytes = self.hides_bytes(Some(decoded.frame.api_key));
         match external {
             DecodedRecord::AssumedCompatible(_, _, frame) => {
                 let text = format!("of unknown version {}, read as {}", frame.version, decoded.frame.version);
                 write!(f, "  {}", self.warning(text))?;
             }
             DecodedRecord::Incompatible(_, error) => write!(f, "  {}", self.error(format!("not applied: {error}")))?,
-            DecodedRecord::TrailingBytes(_) => self.write_leftover(f, decoded.leftover, hides_bytes)?,
+            DecodedRecord::TrailingBytes(_) => self.write_leftover(f, decoded.leftover)?,
             _ => {}
         }
-        self.write_unknown_tags(f, decoded, hides_bytes)
+        self.write_unknown_tags(f, decoded)
     }
 
     /// Writes the subject's name. The record type already implies its kind.
@@ -144,10 +136,12 @@ impl<'l> RecordLine<'_, '_, 'l> {
     }
 
     /// Writes why the value cannot be read, and the value in hex.
-    fn write_unreadable(&self, f: &mut fmt::Formatter<'_>, error: String, hidden: bool) -> fmt::Result {
+    fn write_unreadable(&self, f: &mut fmt::Formatter<'_>, error: String) -> fmt::Result {
         match self.context.record.value() {
             None => write!(f, "{}; null", self.error(error)),
-            Some(value) => write!(f, "{}; {} bytes: {}", self.error(error), value.len(), hex(value, hidden)),
+            Some(value) => {
+                write!(f, "{}; {} bytes: {}", self.error(error), value.len(), hex(value, self.hides_bytes()))
+            }
         }
     }
 
@@ -216,16 +210,21 @@ impl<'l> RecordLine<'_, '_, 'l> {
         if fields.is_empty() { Ok(()) } else { write!(f, "  {fields}") }
     }
 
-    fn write_leftover(&self, f: &mut fmt::Formatter<'_>, bytes: &[u8], hidden: bool) -> fmt::Result {
-        write!(f, "  {} {}", self.error(format_args!("{} bytes left over:", bytes.len())), hex(bytes, hidden))
+    fn write_leftover(&self, f: &mut fmt::Formatter<'_>, bytes: &[u8]) -> fmt::Result {
+        write!(
+            f,
+            "  {} {}",
+            self.error(format_args!("{} bytes left over:", bytes.len())),
+            hex(bytes, self.hides_bytes())
+        )
     }
 
-    fn write_unknown_tags(&self, f: &mut fmt::Formatter<'_>, decoded: &DynamicRecord<'_>, hidden: bool) -> fmt::Result {
+    fn write_unknown_tags(&self, f: &mut fmt::Formatter<'_>, decoded: &DynamicRecord<'_>) -> fmt::Result {
         let mut result = Ok(());
         super::unknown_tags::for_each_unknown_tag(&decoded.data, &mut |path, tag, bytes| {
             let location = if path.is_record() { String::new() } else { format!(" in {path}") };
             let label = self.warning(format_args!("unknown tag {tag}{location}:"));
-            result = result.and_then(|()| write!(f, "  {label} {}", hex(bytes, hidden)));
+            result = result.and_then(|()| write!(f, "  {label} {}", hex(bytes, self.hides_bytes())));
         });
         result
     }
@@ -239,7 +238,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
             }
             ControlRecord::Unknown { type_id } => {
                 let error = format!("unknown control record of type {type_id}");
-                self.write_unreadable(f, error, self.hides_control_bytes())?;
+                self.write_unreadable(f, error)?;
             }
             ControlRecord::LeaderChange(change) => {
                 let [voters, granting] = [change.voters, change.granting_voters].map(|list| {
@@ -262,11 +261,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
                 }
             }
         }
-        if parsed.leftover.is_empty() {
-            Ok(())
-        } else {
-            self.write_leftover(f, parsed.leftover, self.hides_control_bytes())
-        }
+        if parsed.leftover.is_empty() { Ok(()) } else { self.write_leftover(f, parsed.leftover) }
     }
 
     /// Writes what metadata records normally lack: a key, headers, attributes or their own timestamp.

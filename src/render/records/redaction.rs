@@ -41,16 +41,16 @@ pub(crate) fn hides_value(has_valid_crc: bool, api_key: Option<i16>, value: &[u8
 
 /// Whether to redact bytes outside any field: unknown tags, leftover bytes and undecodable values. With a bad CRC the
 /// type may be corrupt too, so no type is safe.
-pub(crate) fn hides_bytes(has_valid_crc: bool, api_key: Option<i16>) -> bool {
-    !has_valid_crc || secrets::redacts_entire_value(api_key)
-}
-
-/// Like `hides_bytes`, for control records. Kafka's own control types contain no secrets.
-pub(crate) fn hides_control_bytes(batch: &Batch<'_>, record: &Record<'_>) -> bool {
-    let key = record.key().unwrap_or_default();
-    // Abort and commit markers have no schema.
-    let is_known = |id| matches!(id, 0 | 1) || Schemas::builtin().control(id).is_some();
-    !batch.has_valid_crc() || !control_type(key).is_ok_and(is_known)
+pub(crate) fn hides_bytes(batch: &Batch<'_>, record: &Record<'_>) -> bool {
+    let may_be_secret = if batch.header().is_control() {
+        // Kafka's own control types contain no secrets. Abort and commit markers have no schema.
+        let is_known = |id| matches!(id, 0 | 1) || Schemas::builtin().control(id).is_some();
+        !control_type(record.key().unwrap_or_default()).is_ok_and(is_known)
+    } else {
+        let frame = Frame::parse(record.value().unwrap_or_default());
+        secrets::redacts_entire_value(frame.ok().map(|frame| frame.api_key))
+    };
+    may_be_secret || !batch.has_valid_crc()
 }
 
 fn decodes_completely(value: &[u8]) -> bool {

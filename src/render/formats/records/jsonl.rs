@@ -189,12 +189,12 @@ impl RecordLine<'_, '_, '_> {
             out.truncate(before);
         }
         match content {
-            RecordContent::Data(content) => self.write_data(out, content, value, key, hidden),
+            RecordContent::Data(content) => self.write_data(out, content, value, hidden),
             RecordContent::ExternalSchema(record) => self.write_external(out, record, hidden),
             RecordContent::Control(Ok(parsed)) => self.write_control(out, parsed, value),
             RecordContent::Control(Err(fault)) => {
                 add_string(out.add(",\"fault\":"), &fault.to_string());
-                self.write_raw_value(out, self.hides_control_bytes());
+                self.write_raw_value(out);
             }
         }
     }
@@ -242,12 +242,8 @@ impl RecordLine<'_, '_, '_> {
     }
 
     /// Whether to redact bytes outside any known field.
-    fn hides_bytes(&self, key: Option<i16>) -> bool {
-        !self.reveal && redaction::hides_bytes(self.context.batch.has_valid_crc(), key)
-    }
-
-    fn hides_control_bytes(&self) -> bool {
-        !self.reveal && redaction::hides_control_bytes(self.context.batch, self.context.record)
+    fn hides_bytes(&self) -> bool {
+        !self.reveal && redaction::hides_bytes(self.context.batch, self.context.record)
     }
 
     /// Writes the key, attributes, timestamp delta and headers if present. Metadata records normally have none.
@@ -287,14 +283,12 @@ impl RecordLine<'_, '_, '_> {
         out: &mut String,
         content: &Result<ParsedRecord<'_>, ParseError<'_>>,
         value: &[u8],
-        key: Option<i16>,
         hidden: bool,
     ) {
-        let hides_bytes = self.hides_bytes(key);
         let fault = match content {
             Ok(_) => None,
             Err(ParseError::TrailingBytes(_, _, left)) => {
-                add_bytes(out.add(",\"leftover\":"), left, hides_bytes);
+                add_bytes(out.add(",\"leftover\":"), left, self.hides_bytes());
                 Some(format!("{} bytes left over", left.len()))
             }
             Err(ParseError::Frame(fault)) => Some(fault.to_string()),
@@ -316,10 +310,10 @@ impl RecordLine<'_, '_, '_> {
                 JsonWriter { is_lossless: true, redact: hide }.fields(&record.data, out.add(",\"data\":"));
                 write_absent_fields(record.data.layout(), record.data.version(), record.data.known_tag_mask(), out);
                 if !matches!(content, Ok(parsed) if parsed.unknown_tags == 0) {
-                    write_unknown_tags(&record.data, hides_bytes, out);
+                    write_unknown_tags(&record.data, self.hides_bytes(), out);
                 }
             }
-            Err(_) => self.write_raw_value(out, hides_bytes),
+            Err(_) => self.write_raw_value(out),
         }
     }
 
@@ -328,7 +322,7 @@ impl RecordLine<'_, '_, '_> {
         let Some(decoded) = record.dynamic() else {
             return;
         };
-        let hides_bytes = self.hides_bytes(Some(decoded.frame.api_key));
+        let hides_bytes = self.hides_bytes();
         let fault = match record {
             DecodedRecord::AssumedCompatible(..) => {
                 Some(format!("unknown version, read with the layout of version {}", decoded.frame.version))
@@ -352,7 +346,7 @@ impl RecordLine<'_, '_, '_> {
     }
 
     fn write_control(&self, out: &mut String, parsed: &ParsedControlRecord<'_>, value: &[u8]) {
-        let hides_bytes = self.hides_control_bytes();
+        let hides_bytes = self.hides_bytes();
         if !parsed.leftover.is_empty() {
             add_bytes(out.add(",\"leftover\":"), parsed.leftover, hides_bytes);
         }
@@ -360,24 +354,24 @@ impl RecordLine<'_, '_, '_> {
             ControlRecord::Abort { coordinator_epoch } | ControlRecord::Commit { coordinator_epoch } => {
                 out.add(",\"data\":{\"coordinatorEpoch\":").number(coordinator_epoch).add("}");
             }
-            ControlRecord::Unknown { .. } => self.write_raw_value(out.add(",\"fault\":\"unknown type\""), hides_bytes),
+            ControlRecord::Unknown { .. } => self.write_raw_value(out.add(",\"fault\":\"unknown type\"")),
             _ => {
                 let key = self.context.record.key().unwrap_or_default();
                 match dynamic::decode_control(Schemas::builtin(), key, value) {
                     Ok(Some(control)) => {
                         write_fields(out, &control.data, (!self.reveal).then_some(should_redact_field), hides_bytes);
                     }
-                    _ => self.write_raw_value(out, hides_bytes),
+                    _ => self.write_raw_value(out),
                 }
             }
         }
     }
 
     /// Writes the undecoded value.
-    fn write_raw_value(&self, out: &mut String, hidden: bool) {
+    fn write_raw_value(&self, out: &mut String) {
         out.push_str(",\"value\":");
         match self.context.record.value() {
-            Some(value) => add_bytes(out, value, hidden),
+            Some(value) => add_bytes(out, value, self.hides_bytes()),
             None => out.push_str("null"),
         }
     }
