@@ -22,7 +22,7 @@ pub(crate) use pages::summary::{cluster_label, describe_collisions, not_seen_row
 pub(crate) use wrap::wrap_text;
 
 use crate::base::problem::Severity;
-use crate::base::text::{PadLeft, PadRight, display_width, escape, escape_sentence};
+use crate::base::text::{PadLeft, PadRight, Thousands, display_width, escape, escape_sentence};
 
 /// What a color is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -86,6 +86,11 @@ pub struct Row {
 impl Row {
     pub(crate) fn new(label: impl Into<String>, text: impl Into<String>) -> Self {
         Self { label: label.into(), text: text.into(), ..Self::default() }
+    }
+
+    /// `and 5 more`, if a list left out any entries.
+    pub(crate) fn more(count: u64) -> Option<Self> {
+        (count > 0).then(|| Self::new("", format!("and {} more", Thousands(count))))
     }
 
     pub(crate) fn with_tone(self, tone: impl Into<Option<Tone>>) -> Self {

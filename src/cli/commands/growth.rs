@@ -202,9 +202,7 @@ fn flapping_rows(node: &FlappingNode<'_>) -> Vec<Row> {
             format!("{host}, {}, {}", process.incarnation, counted(process.registration_count, "time", "times")),
         )
     }));
-    if let more @ 1.. = node.processes.len().saturating_sub(MAX_LISTED) {
-        rows.push(Row::new("", format!("and {more} more")));
-    }
+    rows.extend(Row::more(node.processes.len().saturating_sub(MAX_LISTED) as u64));
     rows
 }
 

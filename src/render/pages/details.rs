@@ -137,10 +137,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
 
     /// Adds a section with the first of `count` rows, unless there are none.
     fn add_section(&mut self, heading: &str, mut rows: Vec<Row>, count: usize) {
-        if count > rows.len() {
-            let more = Thousands((count - rows.len()) as u64);
-            rows.push(Row::new("", format!("and {more} more")).with_tone(Tone::Dim));
-        }
+        rows.extend(Row::more(count.saturating_sub(rows.len()) as u64).map(|row| row.with_tone(Tone::Dim)));
         if count > 0 {
             self.page.blank_line();
             self.page.line(heading, Tone::Heading);

@@ -44,7 +44,7 @@ impl Page {
 fn limited_rows(label: &str, max: usize, texts: impl Iterator<Item = String>) -> Vec<Row> {
     let mut texts = texts.fuse();
     let mut rows: Vec<Row> = texts.by_ref().take(max).map(|text| Row::new("", text)).collect();
-    rows.extend(Some(texts.count()).filter(|more| *more > 0).map(|more| Row::new("", format!("and {more} more"))));
+    rows.extend(Row::more(texts.count() as u64));
     rows.iter_mut().take(1).for_each(|row| label.clone_into(&mut row.label));
     rows
 }

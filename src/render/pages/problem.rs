@@ -36,7 +36,7 @@ impl Page {
             };
             Row::new(symptom.code.as_str(), format!("{}{location_text}", symptom.summary))
         }));
-        rows.extend(more_row(cause.symptoms.len().saturating_sub(MAX_SYMPTOMS) as u64 + cause.omitted));
+        rows.extend(Row::more(cause.symptoms.len().saturating_sub(MAX_SYMPTOMS) as u64 + cause.omitted));
         self.cause_rows(assessment, index, rows);
     }
 
@@ -62,10 +62,6 @@ impl Page {
 
 /// How many objects are named.
 const MAX_LISTED: usize = 3;
-
-fn more_row(count: u64) -> Option<Row> {
-    (count > 0).then(|| Row::new("", format!("and {} more", Thousands(count))))
-}
 
 fn labeled_details(problem: &Problem) -> impl Iterator<Item = Row> {
     problem.details.iter().map(|(label, text)| Row::new(label, text))
@@ -100,7 +96,7 @@ pub(crate) fn evidence_rows(cause: &Cause) -> Vec<Row> {
         };
         Row::new("also", if symptom.summary == problem.summary { same() } else { symptom.summary.clone() })
     }));
-    rows.extend(more_row(symptoms.len().saturating_sub(MAX_SYMPTOMS) as u64 + cause.omitted));
+    rows.extend(Row::more(symptoms.len().saturating_sub(MAX_SYMPTOMS) as u64 + cause.omitted));
     rows
 }
 
@@ -155,9 +151,7 @@ fn object_rows(problem: &Problem, max: usize) -> Vec<Row> {
             Row::new(&*object.name, format!("{}{location_text}", object.description)).with_link(&*object.path)
         })
         .collect();
-    if let more @ 1.. = affected.count.saturating_sub(max as u64) {
-        rows.push(Row::new("", format!("and {} more", Thousands(more))));
-    }
+    rows.extend(Row::more(affected.count.saturating_sub(max as u64)));
     rows
 }
 

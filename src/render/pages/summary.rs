@@ -20,7 +20,7 @@ use std::sync::Arc;
 fn truncate_rows(rows: &mut Vec<Row>, max: usize) {
     if rows.len() > max {
         let more = rows.split_off(max.saturating_sub(1)).len();
-        rows.extend((max > 0).then(|| Row::new("", format!("and {more} more"))));
+        rows.extend(Row::more(more as u64).filter(|_| max > 0));
     }
 }
 
