@@ -3,6 +3,7 @@
 use crate::base::error::{Error, ErrorKind, Location, PermissionDenied};
 use crate::base::problem::{Code, Defects, Severity};
 use crate::base::text::{Escaped, Thousands, shell_quote};
+use crate::recover::Refusal;
 use itertools::Itertools as _;
 use std::io::{self, Write};
 use std::path::Path;
@@ -43,24 +44,33 @@ impl Outcome {
     }
 }
 
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub(crate) enum Failure {
     /// It cannot continue.
-    Error(Error),
-    /// Its output cannot be written.
-    Write(io::Error),
+    #[error(transparent)]
+    Error(#[from] Error),
+    /// It refuses the request. The message is already escaped, since it may have several lines.
+    #[error("{message}")]
+    Refused { message: String, hint: Option<String> },
+    /// Its output cannot be written. Only writing gives a bare `io::Error`: reading has a location in an `Error`.
+    #[error("output: {0}")]
+    Write(#[from] io::Error),
 }
 
-impl From<Error> for Failure {
-    fn from(error: Error) -> Self {
-        Self::Error(error)
+impl Failure {
+    /// Prints it with its hint, ignoring a closed stderr.
+    pub(crate) fn print(&self, err: &mut dyn Write) {
+        let _ = match self {
+            Self::Error(error) => return print_error(error, err),
+            Self::Refused { hint: Some(hint), .. } => writeln!(err, "kraftlens: {self}\nhint: {}", Escaped(hint)),
+            _ => writeln!(err, "kraftlens: {self}"),
+        };
     }
 }
 
-// Only writing gives a bare io::Error: reading carries its location in an Error.
-impl From<io::Error> for Failure {
-    fn from(error: io::Error) -> Self {
-        Self::Write(error)
+impl From<Refusal> for Failure {
+    fn from(refusal: Refusal) -> Self {
+        Self::Refused { message: Escaped(&refusal.message).to_string(), hint: Some(refusal.hint) }
     }
 }
 
@@ -82,13 +92,9 @@ pub(crate) fn finish(result: CommandResult, command: &str, is_strict: bool, err:
     match result {
         Ok(outcome) => exit_status(&outcome, is_strict, err),
         Err(Failure::Write(error)) if error.kind() == io::ErrorKind::BrokenPipe => broken_pipe_status(command),
-        Err(Failure::Write(error)) => {
-            let _ = writeln!(err, "kraftlens: output: {error}");
-            EXIT_ERROR
-        }
-        Err(Failure::Error(error)) => {
-            print_error(&error, err);
-            if let ErrorKind::Usage(_) = error.kind() {
+        Err(failure) => {
+            failure.print(err);
+            if matches!(failure, Failure::Error(error) if matches!(error.kind(), ErrorKind::Usage(_))) {
                 point_to_help(command, err);
             }
             EXIT_ERROR

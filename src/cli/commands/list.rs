@@ -5,7 +5,7 @@ use crate::base::text::{Escaped, Thousands, escape_sentence, join_and};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::node_config::read_all_server_properties;
 use crate::cli::args::when::AtArg;
-use crate::cli::outcome::{CommandResult, Outcome, usage};
+use crate::cli::outcome::{CommandResult, Failure, Outcome, usage};
 use crate::cli::output::console::{Console, Tone};
 use crate::cli::output::table::{RowBuffer, TableWriter};
 use crate::diagnosis::audit::{Acls, AuditOptions, audit};
@@ -125,10 +125,7 @@ pub(crate) fn run(args: &ListArgs, common: &GlobalArgs, console: &mut Console<'_
         return Err(usage("KIND is missing"));
     };
     // Validate the arguments before reading the input.
-    let request = match ListRequest::parse(args, *kind) {
-        Ok(request) => request,
-        Err(error) => return error.print_error(console),
-    };
+    let request = ListRequest::parse(args, *kind)?;
     let files = read_all_server_properties(&args.server_properties)?;
     let (state, unlisted) = match kind {
         Kind::Problem => super::check::state_with_problems(&args.path, &files, common)?,
@@ -225,20 +222,13 @@ struct ListRequest {
     count_by: Option<&'static Field>,
 }
 
-enum RequestError {
-    Filter(FilterError),
-    Field(&'static str, UnknownField),
-}
-
 impl ListRequest {
-    fn parse(args: &ListArgs, kind: Kind) -> Result<Self, RequestError> {
-        let field = |flag: &'static str, name: &str| {
-            kind.field(name.trim()).map_err(|missing| RequestError::Field(flag, missing))
-        };
+    fn parse(args: &ListArgs, kind: Kind) -> Result<Self, Failure> {
+        let field = |flag: &str, name: &str| kind.field(name.trim()).map_err(|missing| unknown_column(flag, &missing));
         let filters = args.filters.iter().map(|text| Filter::parse(text, kind));
         let sort = args.sort.iter().map(|name| match name.trim().strip_prefix('-') {
-            Some(name) => Ok((field("--sort", name)?, true)),
-            None => Ok((field("--sort", name)?, false)),
+            Some(name) => field("--sort", name).map(|field| (field, true)),
+            None => field("--sort", name).map(|field| (field, false)),
         });
         let chosen = args.columns.iter().map(|name| field("--columns", name));
         let mut columns = chosen.collect::<Result<Vec<_>, _>>()?;
@@ -247,7 +237,7 @@ impl ListRequest {
             columns = kind.fields().filter(|field| all || field.is_default_column).collect();
         }
         Ok(Self {
-            filters: filters.collect::<Result<_, _>>().map_err(RequestError::Filter)?,
+            filters: filters.collect::<Result<_, _>>().map_err(invalid_filter)?,
             sort: sort.collect::<Result<_, _>>()?,
             columns,
             count_by: args.count_by.as_deref().map(|name| field("--count-by", name)).transpose()?,
@@ -255,29 +245,18 @@ impl ListRequest {
     }
 }
 
-impl RequestError {
-    /// Prints a syntax error with a marker under it.
-    fn print_error(self, console: &mut Console<'_>) -> CommandResult {
-        let hint = match self {
-            Self::Filter(error) => {
-                let (text, marks) = error.underline();
-                writeln!(console.err, "kraftlens: --where: {}", Escaped(&error.message))?;
-                writeln!(console.err, "  {text}\n  {marks}")?;
-                error.hint
-            }
-            Self::Field(flag, missing) => {
-                writeln!(console.err, "kraftlens: {flag}: {}", Escaped(&missing.to_string()))?;
-                Some(match missing.nearest {
-                    Some(name) => format!("did you mean {name}"),
-                    None => format!("`kraftlens list {} --help` shows the columns", missing.kind.plural()),
-                })
-            }
-        };
-        if let Some(hint) = hint {
-            writeln!(console.err, "hint: {}", Escaped(&hint))?;
-        }
-        Ok(Outcome::failed())
-    }
+/// A syntax error with a marker under it.
+fn invalid_filter(error: FilterError) -> Failure {
+    let (text, marks) = error.underline();
+    Failure::Refused { message: format!("--where: {}\n  {text}\n  {marks}", Escaped(&error.message)), hint: error.hint }
+}
+
+fn unknown_column(flag: &str, missing: &UnknownField) -> Failure {
+    let hint = match missing.nearest {
+        Some(name) => format!("did you mean {name}"),
+        None => format!("`kraftlens list {} --help` shows the columns", missing.kind.plural()),
+    };
+    Failure::Refused { message: format!("{flag}: {}", Escaped(&missing.to_string())), hint: Some(hint) }
 }
 
 fn print(

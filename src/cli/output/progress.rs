@@ -56,25 +56,10 @@ impl crate::image::Progress for ReplayProgress<'_> {
 }
 
 /// Shows on a terminal that work of unknown length is under way, until it is dropped.
-pub(crate) struct Spinner(ProgressBar);
-
-pub(crate) fn spinner(message: &'static str) -> Spinner {
+pub(crate) fn spinner(message: &'static str) -> ProgressBar {
     let bar = ProgressBar::new_spinner().with_message(message);
     if !bar.is_hidden() {
         bar.enable_steady_tick(SHOW_BAR_AFTER / 4);
     }
-    Spinner(bar)
-}
-
-impl Spinner {
-    /// Shows it while `work` runs.
-    pub(crate) fn wrap<T>(self, work: impl FnOnce() -> T) -> T {
-        work()
-    }
-}
-
-impl Drop for Spinner {
-    fn drop(&mut self) {
-        self.0.finish_and_clear();
-    }
+    bar
 }

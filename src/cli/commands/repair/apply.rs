@@ -1,6 +1,5 @@
 //! `apply`: carries out one node's part of a recovery plan, or takes it back.
 
-use super::refuse;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::outcome::{CommandResult, Outcome, usage};
 use crate::cli::output::console::Console;
@@ -46,14 +45,10 @@ pub(crate) struct ApplyArgs {
 
 pub(crate) fn run(args: &ApplyArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let bytes = crate::source::Files::Disk.head(&args.plan, u64::MAX);
-    let plan = match RecoveryPlan::parse(&bytes.map_err(|error| crate::Error::io(error, &args.plan))?.0) {
-        Ok(plan) => plan,
-        Err(refusal) => return refuse(&refusal, console),
-    };
-    let repair = match spinner("checking").wrap(|| NodeRepair::open(&plan, args.node, &args.dirs)) {
-        Ok(repair) => repair,
-        Err(refusal) => return refuse(&refusal, console),
-    };
+    let plan = RecoveryPlan::parse(&bytes.map_err(|error| crate::Error::io(error, &args.plan))?.0)?;
+    let progress = spinner("checking");
+    let repair = NodeRepair::open(&plan, args.node, &args.dirs)?;
+    drop(progress);
     let steps = if args.undo { repair.undo_steps() } else { repair.steps() };
     if !steps.is_empty() {
         console.show(&apply_page(&plan, args.node, &repair, args.undo))?;
@@ -68,9 +63,9 @@ pub(crate) fn run(args: &ApplyArgs, common: &GlobalArgs, console: &mut Console<'
                 return Ok(Outcome::failed());
             }
         }
-        if let Err(refusal) = spinner("moving files").wrap(|| steps.iter().try_for_each(|step| repair.take(step))) {
-            return refuse(&refusal, console);
-        }
+        let progress = spinner("moving files");
+        steps.iter().try_for_each(|step| repair.take(step))?;
+        drop(progress);
         writeln!(console.out)?;
     }
     console.show(&apply_result_page(&plan, args.node, args.undo))?;

@@ -1,6 +1,5 @@
 //! `recover`: plans new metadata for a cluster that does not come back.
 
-use super::refuse;
 use crate::base::ids::Uuid;
 use crate::base::text::shell_quote;
 use crate::cli::args::global::GlobalArgs;
@@ -144,12 +143,9 @@ pub(crate) fn run(args: &RecoverArgs, common: &GlobalArgs, console: &mut Console
         Ok(OutputFile::create(out, OutputOptions { replace: args.force, has_secrets: true })?)
     };
     let file = args.out.as_ref().map(create).transpose()?;
-    let planned = recover(&evidence, &backups, &options).map(|recovery| (recovery.alternative(&evidence), recovery));
+    let recovery = recover(&evidence, &backups, &options)?;
+    let alternative = recovery.alternative(&evidence);
     drop(progress);
-    let (alternative, recovery) = match planned {
-        Ok(planned) => planned,
-        Err(refusal) => return refuse(&refusal, console),
-    };
     if let Some(mut file) = file {
         file.write_all(&recovery.plan.to_bytes()).map_err(|error| file.error(error))?;
         file.commit()?;

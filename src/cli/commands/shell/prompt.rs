@@ -1,7 +1,7 @@
 //! The prompt: line editing, completion and history.
 
 use super::{Interpreter, LineResult, LineStatus};
-use crate::cli::outcome::{Failure, print_error};
+use crate::cli::outcome::Failure;
 use crate::cli::output::console::Console;
 use crate::cli::signal::set_on_interrupt;
 use etcetera::BaseStrategy as _;
@@ -51,8 +51,8 @@ fn run_piped(shell: &mut dyn Interpreter, console: &mut Console<'_>) -> Result<b
 /// Runs a line and prints its error. Only output that cannot be written ends the prompt.
 fn run_line(shell: &mut dyn Interpreter, line: &str, lines: &[String], console: &mut Console<'_>) -> LineResult {
     match shell.run(&shell.tokens(line), lines, console) {
-        Err(Failure::Error(error)) => {
-            print_error(&error, console.err);
+        Err(failure) if !matches!(failure, Failure::Write(_)) => {
+            failure.print(console.err);
             Ok(LineStatus::Failed)
         }
         result => result,
