@@ -44,20 +44,29 @@ pub(crate) fn parse_when(text: &str) -> Result<When, String> {
     }
 }
 
-/// Resolves `--from` and `--to` of a history against the log at a path.
-pub(crate) fn resolve_bounds(
-    from: Option<When>,
+/// The part of a history to show.
+#[derive(Clone, Copy, Debug, clap::Args)]
+pub(crate) struct BoundsArgs {
+    /// Start here; also last-healthy, or yesterday and -2h before the log ends
+    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
+    pub(crate) from: Option<When>,
+
+    /// Stop at this offset or time
+    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
     to: Option<When>,
-    path: &Path,
-    common: &GlobalArgs,
-) -> Result<HistoryBounds, Failure> {
-    let resolve = |when: Option<When>| when.map(|when| when.resolve(path, common)).transpose();
-    // Start after these states, not with the record that led to them.
-    let from = match (resolve(from)?, from) {
-        (Some(Moment::Offset(offset)), Some(When::LastHealthy | When::End)) => Some(Moment::Offset(offset.plus(1))),
-        (from, _) => from,
-    };
-    Ok(HistoryBounds { from, to: resolve(to)? })
+}
+
+impl BoundsArgs {
+    /// Resolves them against the log at a path.
+    pub(crate) fn resolve(self, path: &Path, common: &GlobalArgs) -> Result<HistoryBounds, Failure> {
+        let resolve = |when: Option<When>| when.map(|when| when.resolve(path, common)).transpose();
+        // Start after these states, not with the record that led to them.
+        let from = match (resolve(self.from)?, self.from) {
+            (Some(Moment::Offset(offset)), Some(When::LastHealthy | When::End)) => Some(Moment::Offset(offset.plus(1))),
+            (from, _) => from,
+        };
+        Ok(HistoryBounds { from, to: resolve(self.to)? })
+    }
 }
 
 impl When {

@@ -18,6 +18,13 @@ pub(crate) enum RowFormat {
     Csv,
 }
 
+/// The formats of commands that print one answer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+pub(crate) enum DocumentFormat {
+    Text,
+    Json,
+}
+
 /// Writes rows one at a time.
 pub(crate) enum RowWriter {
     Json(JsonStream),

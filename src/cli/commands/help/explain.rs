@@ -6,9 +6,10 @@ use crate::cli::outcome::{CommandResult, Failure, Outcome, usage};
 use crate::cli::output::console::{Console, Tone};
 use crate::diagnosis::audit::{Explanation, KnownMessage, codes, find_known_messages, rule};
 use crate::render::formats::json;
+use crate::render::formats::rows::DocumentFormat;
 use crate::render::{Page, Row};
 use crate::source::{Files, STDIN};
-use clap::{Args, ValueEnum};
+use clap::Args;
 use serde::Serialize;
 use std::path::Path;
 
@@ -30,14 +31,8 @@ pub(crate) struct ExplainArgs {
     subject: Vec<String>,
 
     /// Output format
-    #[arg(short = 'o', long, value_enum, default_value_t = ExplainFormat::Text)]
-    format: ExplainFormat,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum ExplainFormat {
-    Text,
-    Json,
+    #[arg(short = 'o', long, value_enum, default_value_t = DocumentFormat::Text)]
+    format: DocumentFormat,
 }
 
 impl Explanation {
@@ -147,8 +142,8 @@ pub(crate) fn run(args: &ExplainArgs, console: &mut Console<'_>) -> CommandResul
         (ExplainDocument { messages: Some(messages), ..document }, page)
     };
     match args.format {
-        ExplainFormat::Json => json::print(&document, console.out)?,
-        ExplainFormat::Text => console.show(&page)?,
+        DocumentFormat::Json => json::print(&document, console.out)?,
+        DocumentFormat::Text => console.show(&page)?,
     }
     Ok(Outcome::default())
 }

@@ -103,7 +103,7 @@ pub(super) fn follow(
 
 fn build_page(args: &HistoryArgs, log: &Log, history: &ClusterHistory) -> Page {
     let (mut page, mut days) = (Page::default(), DayHeadings::default());
-    if let (Some(_), Some((first, _)), None) = (log.snapshot(), history.range, args.from) {
+    if let (Some(_), Some((first, _)), None) = (log.snapshot(), history.range, args.bounds.from) {
         let when = ShortUtc(first.time);
         let is_older = |batch: Batch<'_>| !batch.in_snapshot() && batch.header().base_offset < log.apply_from();
         let note = if log.batches().any(is_older) {

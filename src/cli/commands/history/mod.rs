@@ -8,7 +8,7 @@ use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::ShortUtc;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::selection::SelectionArgs;
-use crate::cli::args::when::{When, parse_when, resolve_bounds};
+use crate::cli::args::when::BoundsArgs;
 use crate::cli::outcome::{CommandResult, Failure, usage};
 use crate::cli::output::console::Console;
 use crate::history::{HistoryBounds, HistoryOptions};
@@ -38,13 +38,8 @@ pub(crate) struct HistoryArgs {
     /// An object such as topic:orders: see `kraftlens help objects`
     object: Option<Selector>,
 
-    /// Start here; also last-healthy, or yesterday and -2h before the log ends
-    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
-    from: Option<When>,
-
-    /// Stop at this offset or time
-    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
-    to: Option<When>,
+    #[command(flatten)]
+    bounds: BoundsArgs,
 
     #[command(flatten)]
     selection: SelectionArgs,
@@ -69,7 +64,7 @@ pub(crate) struct HistoryArgs {
 impl HistoryArgs {
     fn options(&self, common: &GlobalArgs) -> Result<HistoryOptions, Failure> {
         let selection = self.selection.parse()?;
-        let bounds = resolve_bounds(self.from, self.to, &self.path, common)?;
+        let bounds = self.bounds.resolve(&self.path, common)?;
         Ok(HistoryOptions { bounds, selection, reveals_secrets: common.reveal })
     }
 }

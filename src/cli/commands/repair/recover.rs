@@ -12,9 +12,10 @@ use crate::evidence::collect;
 use crate::export::{OutputFile, OutputOptions};
 use crate::recover::{Alternative, Note, RecoverOptions, Repaired, SourceCopy, recover};
 use crate::render::formats::json;
+use crate::render::formats::rows::DocumentFormat;
 use crate::render::pages::recovery::recovery_page;
 use crate::source::Files;
-use clap::{Args, ValueEnum};
+use clap::Args;
 use serde::Serialize;
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -82,14 +83,8 @@ pub(crate) struct RecoverArgs {
     verbose: bool,
 
     /// Output format
-    #[arg(short = 'o', long, value_enum, default_value_t = Format::Text)]
-    format: Format,
-}
-
-#[derive(Clone, Copy, Debug, ValueEnum)]
-enum Format {
-    Text,
-    Json,
+    #[arg(short = 'o', long, value_enum, default_value_t = DocumentFormat::Text)]
+    format: DocumentFormat,
 }
 
 /// The document of `-o json`.
@@ -151,14 +146,14 @@ pub(crate) fn run(args: &RecoverArgs, common: &GlobalArgs, console: &mut Console
         file.commit()?;
     }
     match args.format {
-        Format::Text => {
+        DocumentFormat::Text => {
             let paths = args.paths.iter().map(|path| path.to_string_lossy()).collect::<Vec<_>>();
             let audit =
                 common.command_line(&["audit"].into_iter().chain(paths.iter().map(AsRef::as_ref)).collect::<Vec<_>>());
             let saved = args.out.as_ref().map(|path| shell_quote(&path.to_string_lossy()).into_owned());
             console.show(&recovery_page(&recovery, alternative, &audit, saved.as_deref(), args.verbose))?;
         }
-        Format::Json => {
+        DocumentFormat::Json => {
             let (source, cluster, notes) = (&recovery.source, &recovery.outcome, &*recovery.notes);
             json::print(&Document { plan_id: recovery.plan.id(), alternative, source, cluster, notes }, console.out)?;
         }

@@ -3,7 +3,7 @@
 use super::check_outside_inputs;
 use crate::base::text::Escaped;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::when::{When, parse_when, resolve_bounds};
+use crate::cli::args::when::BoundsArgs;
 use crate::cli::commands::check::{assess_paths, interrupted_error};
 use crate::cli::outcome::{CommandResult, Failure, Outcome, print_error};
 use crate::cli::output::console::Console;
@@ -40,13 +40,8 @@ pub(crate) struct ReportArgs {
     #[arg(long, value_name = "FILE")]
     out: PathBuf,
 
-    /// Start here; also last-healthy, or yesterday and -2h before the log ends
-    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
-    from: Option<When>,
-
-    /// Stop at this offset or time
-    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
-    to: Option<When>,
+    #[command(flatten)]
+    bounds: BoundsArgs,
 
     /// Add the SHA-256 of each input. Beside a masked bundle, it lets a reader guess a weak password
     #[arg(long)]
@@ -70,7 +65,7 @@ pub(crate) fn run(args: &ReportArgs, common: &GlobalArgs, console: &mut Console<
     let mut clusters = Vec::new();
     for assessment in &assessed.clusters {
         let (cluster, log) = (&assessment.cluster, &assessment.cluster.best_node().log);
-        let bounds = resolve_bounds(args.from, args.to, log.dir().unwrap_or(log.path()), common)?;
+        let bounds = args.bounds.resolve(log.dir().unwrap_or(log.path()), common)?;
         let options = HistoryOptions { bounds, ..HistoryOptions::default() };
         let server_properties =
             cluster.server_properties(&assessed.server_properties).iter().map(masked_config).collect();

@@ -24,6 +24,17 @@ pub(crate) struct EntryArgs {
     pub(crate) at: AtArg,
 }
 
+/// The arguments of `ls` and `find`.
+#[derive(Debug, clap::Args)]
+pub(crate) struct ListingArgs {
+    #[command(flatten)]
+    pub(super) entries: EntryArgs,
+
+    /// Output format
+    #[arg(short = 'o', long, value_enum, default_value_t = RowFormat::Text)]
+    pub(super) format: RowFormat,
+}
+
 /// An entry of the tree.
 #[derive(Debug, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]

@@ -1,32 +1,13 @@
 //! `ls`: the names in a directory of nodes.
 
-use super::entries::{EntryArgs, NodeJson, WorkingDir, node_writer, note};
+use super::entries::{ListingArgs, NodeJson, WorkingDir, node_writer, note};
 use crate::cli::outcome::Failure;
 use crate::cli::output::console::Console;
 use crate::cli::output::listing::{Entry, write_listing};
 use crate::query::tree::{Node, push_component, quote};
 use crate::render::formats::rows::RowFormat;
-use clap::Args;
 
-/// List entries of the metadata tree, and flag problems
-///
-/// Uses the names and layout of kafka-metadata-shell. `-o csv` has a row for each name.
-#[derive(Debug, Args)]
-#[command(after_help = "\
-Examples:
-  kraftlens ls /var/lib/kafka
-  kraftlens ls /var/lib/kafka /image/cluster/controllers
-  kraftlens ls /var/lib/kafka '/image/cluster/*' -o json")]
-pub(crate) struct LsArgs {
-    #[command(flatten)]
-    pub(super) entries: EntryArgs,
-
-    /// Output format
-    #[arg(short = 'o', long, value_enum, default_value_t = RowFormat::Text)]
-    format: RowFormat,
-}
-
-pub(super) fn show(args: &LsArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
+pub(super) fn show(args: &ListingArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
     let tree = &cwd.tree;
     let (nodes, failed) = cwd.resolve(&args.entries.nodes, ".", console);
     if args.format == RowFormat::Text {

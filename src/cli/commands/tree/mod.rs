@@ -11,22 +11,36 @@ use crate::cli::args::global::GlobalArgs;
 use crate::cli::outcome::{CommandResult, Failure, Outcome};
 use crate::cli::output::console::Console;
 use crate::query::tree::Tree;
-use entries::{EntryArgs, WorkingDir};
+use entries::{EntryArgs, ListingArgs, WorkingDir};
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum TreeCommand {
-    Ls(ls::LsArgs),
+    /// List entries of the metadata tree, and flag problems
+    ///
+    /// Uses the names and layout of kafka-metadata-shell. `-o csv` has a row for each name.
+    #[command(after_help = "\
+Examples:
+  kraftlens ls /var/lib/kafka
+  kraftlens ls /var/lib/kafka /image/cluster/controllers
+  kraftlens ls /var/lib/kafka '/image/cluster/*' -o json")]
+    Ls(ListingArgs),
     Cat(cat::CatArgs),
-    Find(find::FindArgs),
+    /// Print the paths of entries and of everything below them
+    ///
+    /// Prints one path per line. Unusual names are quoted, so that every path can be passed to `cat`.
+    #[command(after_help = "\
+Examples:
+  kraftlens find /var/lib/kafka '/image/topics/byName/*orders*'
+  kraftlens find /var/lib/kafka /image/configs | grep min.insync")]
+    Find(ListingArgs),
     Tree(print::TreeArgs),
 }
 
 impl TreeCommand {
     pub(super) fn entry_args(&self) -> &EntryArgs {
         match self {
-            Self::Ls(args) => &args.entries,
+            Self::Ls(args) | Self::Find(args) => &args.entries,
             Self::Cat(args) => &args.entries,
-            Self::Find(args) => &args.entries,
             Self::Tree(args) => &args.entries,
         }
     }
