@@ -3,9 +3,8 @@
 use super::args::global::GlobalArgs;
 use super::outcome::{Failure, usage};
 use super::signal::set_on_interrupt;
-use crate::base::ids::Offset;
 use crate::image::{LiveState, LiveUpdate};
-use crate::log::{BaseSnapshot, LogOptions};
+use crate::log::{BaseSnapshot, LogOptions, Moment};
 use signal_hook::consts::{SIGINT, SIGTERM};
 use std::path::Path;
 use std::sync::Arc;
@@ -46,10 +45,9 @@ impl FollowSession {
         }
     }
 
-    /// Whether the log has reached this offset.
-    pub(crate) fn is_past(&self, offset: Option<Offset>) -> bool {
-        let end = self.live_state.log().log_end();
-        offset.is_some_and(|offset| end.is_some_and(|end| end > offset))
+    /// Whether the log has reached `--to`. Only an offset ends following.
+    pub(crate) fn is_past(&self, to: Option<Moment>) -> bool {
+        matches!((to, self.live_state.log().log_end()), (Some(Moment::Offset(to)), Some(end)) if end > to)
     }
 }
 

@@ -8,7 +8,7 @@ use crate::diagnosis::BackupStatus;
 use crate::evidence::Node;
 use crate::image::{Broker, Image, METADATA_VERSION, Provenance, QuorumKind, State, TransactionEnd, TypeTally, Voter};
 use crate::kafka::codes::ZkMigrationState;
-use crate::log::{BaseSnapshot, Log, LogFile};
+use crate::log::{BaseSnapshot, Log, LogFile, file_name};
 use crate::model::analysis::AvailabilityCounts;
 use crate::model::{directory_name, static_config_ids};
 use crate::plan::Assessment;
@@ -17,7 +17,6 @@ use crate::render::{Page, Row, Tone};
 use crate::source::RecordRef;
 use itertools::Itertools;
 use std::collections::BTreeMap;
-use std::path::Path;
 
 /// How many rows one label gets, except for lists of nodes.
 const MAX_ROWS: usize = 6;
@@ -60,10 +59,6 @@ fn since_suffix(log: &Log, record: RecordRef) -> String {
         Some(origin) if origin.in_snapshot => format!(", since offset {} or before", origin.offset),
         Some(origin) => format!(", since offset {}{}", origin.offset, time_suffix(origin.time)),
     }
-}
-
-fn file_name(path: &Path) -> std::path::Display<'_> {
-    Path::new(path.file_name().unwrap_or_default()).display()
 }
 
 fn file_rows(node: &Node) -> Vec<Row> {

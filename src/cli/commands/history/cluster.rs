@@ -1,7 +1,7 @@
 //! The history of the whole cluster.
 
 use super::rows::{EventRow, IntervalRow, Tail, begin_rows, event_rows};
-use super::{DayHeadings, HistoryArgs, last_offset};
+use super::{DayHeadings, HistoryArgs};
 use crate::base::text::{ShortUtc, shell_quote};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::follow::FollowSession;
@@ -85,7 +85,7 @@ pub(super) fn follow(
             event_rows(&events, &mut next_id).iter().try_for_each(|row| writer.write(row, console.out))?;
         }
         console.out.flush()?;
-        if following.is_past(last_offset(options.bounds)) {
+        if following.is_past(options.bounds.to) {
             break;
         }
         match following.next_update()? {

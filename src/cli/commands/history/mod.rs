@@ -4,15 +4,14 @@ mod cluster;
 mod object;
 pub(super) mod rows;
 
-use crate::base::ids::{Offset, Timestamp};
+use crate::base::ids::Timestamp;
 use crate::base::text::ShortUtc;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::selection::SelectionArgs;
 use crate::cli::args::when::BoundsArgs;
 use crate::cli::outcome::{CommandResult, Failure, usage};
 use crate::cli::output::console::Console;
-use crate::history::{HistoryBounds, HistoryOptions};
-use crate::log::Moment;
+use crate::history::HistoryOptions;
 use crate::model::Selector;
 use crate::render::formats::rows::RowFormat;
 use crate::render::{Page, Row, Tone};
@@ -80,14 +79,6 @@ pub(crate) fn run(args: &HistoryArgs, common: &GlobalArgs, console: &mut Console
         (None, true) => cluster::follow(args, options, common, console),
         (Some(object), false) => object::run(args, object, &options, common, console),
         (Some(object), true) => object::follow(args, object, &options, common, console),
-    }
-}
-
-/// The offset at which following ends.
-fn last_offset(bounds: HistoryBounds) -> Option<Offset> {
-    match bounds.to {
-        Some(Moment::Offset(offset)) => Some(offset),
-        _ => None,
     }
 }
 

@@ -1,7 +1,7 @@
 //! The history of an object, record by record.
 
 use super::rows::{ChangeRow, Tail, begin_rows};
-use super::{DayHeadings, HistoryArgs, last_offset};
+use super::{DayHeadings, HistoryArgs};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{Escaped, ShortUtc, Thousands, counted};
 use crate::cli::args::global::GlobalArgs;
@@ -131,7 +131,7 @@ pub(super) fn follow(
         if event_count == 0 && update.is_none() {
             writeln!(console.err, "kraftlens: no record mentions this object yet")?;
         }
-        update = if following.is_past(last_offset(options.bounds)) { None } else { following.next_update()? };
+        update = if following.is_past(options.bounds.to) { None } else { following.next_update()? };
         if update.is_none() {
             return Ok(Outcome::new(following.live_state.state().defects()));
         }

@@ -4,7 +4,7 @@ use crate::base::problem::Defects;
 use crate::cli::follow::FollowSession;
 use crate::cli::outcome::Failure;
 use crate::image::{LiveUpdate, NoObserver};
-use crate::log::{Log, Moment};
+use crate::log::Log;
 use crate::render::formats::records::filter::RecordFilter;
 use crate::render::formats::records::walk::{AppendedBatches, Printer, walk_appended};
 use crate::render::records::transactions::Transactions;
@@ -21,11 +21,7 @@ pub(super) fn follow(
     let mut defects = Defects::default();
     session.live_state.apply_new_records(NoObserver);
     printer.out.flush()?;
-    let end = match filter.to {
-        Some(Moment::Offset(offset)) => Some(offset),
-        Some(Moment::Time(_)) | None => None,
-    };
-    while !session.is_past(end) {
+    while !session.is_past(filter.to) {
         let last = last_file(session.live_state.log());
         let defect_count = session.live_state.log().defects().stored().len();
         let Some(update) = session.next_update()? else { break };

@@ -9,7 +9,7 @@ use crate::cli::args::when::{When, parse_when};
 use crate::cli::follow::FollowSession;
 use crate::cli::outcome::{CommandResult, Outcome, usage};
 use crate::cli::output::console::Console;
-use crate::log::{BaseSnapshot, Log, LogFile, Moment};
+use crate::log::{BaseSnapshot, Log, LogFile, Moment, file_name};
 use crate::model::Selector;
 use crate::render::formats::records::filter::{RecordFilter, parse_type};
 use crate::render::formats::records::formatter::RecordFormatter;
@@ -18,7 +18,7 @@ use crate::render::formats::records::{csv, dump_log, jsonl, text};
 use crate::render::records::transactions::Transactions;
 use clap::{Args, ValueEnum};
 use itertools::Itertools as _;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 /// Print the records of the log, one by one
@@ -164,12 +164,12 @@ fn print_sources(log: &Log, files: &[&LogFile], console: &mut Console<'_>) -> st
     let Some(dir) = log.dir() else {
         return Ok(());
     };
-    let name = |path: &Path| path.file_name().unwrap_or_default().display().to_string();
     let mut lines =
-        vec![format!("{}: reading {}", dir.display(), files.iter().map(|file| name(file.path())).join(", "))];
+        vec![format!("{}: reading {}", dir.display(), files.iter().map(|file| file_name(file.path())).join(", "))];
     if let Some(snapshot) = log.snapshot().filter(|snapshot| files.iter().all(|file| file.path() != snapshot.path())) {
-        lines.push(format!("ignored: {} (the log has everything up to its end)", name(snapshot.path())));
+        lines.push(format!("ignored: {} (the log has everything up to its end)", file_name(snapshot.path())));
     }
-    lines.extend(log.ignored_files().iter().map(|file| format!("ignored: {} ({})", name(&file.path), file.reason)));
+    lines
+        .extend(log.ignored_files().iter().map(|file| format!("ignored: {} ({})", file_name(&file.path), file.reason)));
     lines.iter().try_for_each(|line| writeln!(console.err, "{}", Escaped(line)))
 }
