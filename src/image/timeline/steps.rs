@@ -13,8 +13,6 @@ pub enum Stride {
     Record,
     /// To the end of the next batch (one write by the controller) that has more than NoOpRecords.
     Batch,
-    /// To where the next snapshot was taken.
-    Snapshot,
 }
 
 impl Timeline {
@@ -25,14 +23,7 @@ impl Timeline {
         let ends = ranges.iter().flat_map(|range| [range.first, range.last]);
         let ends = ends.chain(self.last_offset().filter(|_| forward));
         let is_available = |offset: &Offset| ranges.iter().any(|range| (range.first..=range.last).contains(offset));
-        let found = match stride {
-            Stride::Snapshot => {
-                let snapshots = log.snapshot_ends().into_iter();
-                let snapshots = snapshots.map(|(end, _)| end.plus(-1));
-                nearest(from, forward, snapshots.filter(is_available))
-            }
-            _ => find_next_record(log, from, stride, forward, progress)?,
-        };
+        let found = find_next_record(log, from, stride, forward, progress)?;
         // The start and end of an available range are always valid stops.
         let edge = nearest(from, forward, ends);
         match (found.filter(is_available), edge) {

@@ -100,16 +100,8 @@ fn batch_step_reports_all_its_records() {
 }
 
 #[test]
-fn snapshot_steps_stop_at_snapshots_and_ends() {
+fn no_step_leads_past_the_end() {
     let (timeline, end) = open(DYNAMIC);
-    let mut current = end.offset;
-    let mut stops = Vec::new();
-    while let Some(before) = timeline.step(current, Stride::Snapshot, false, &()) {
-        stops.push(before.0);
-        current = before;
-    }
-    assert_eq!(stops, [157, 79, 0]);
-    assert_eq!(timeline.step(Offset(157), Stride::Snapshot, true, &()), Some(end.offset));
     assert_eq!(timeline.step(end.offset, Stride::Record, true, &()), None);
 }
 
