@@ -105,7 +105,7 @@
 
 #![deny(missing_docs)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
-#![cfg_attr(not(feature = "tui"), allow(dead_code, unused_imports, reason = "the screens and commands use the rest"))]
+#![cfg_attr(not(feature = "cli"), allow(dead_code, unused_imports, reason = "the screens and commands use the rest"))]
 
 // Read: every input byte, records, batches and directories.
 mod base;
@@ -139,7 +139,7 @@ mod render;
 // Drive: the only modules that print.
 #[cfg(feature = "cli")]
 mod cli;
-#[cfg(feature = "tui")]
+#[cfg(feature = "cli")]
 mod tui;
 
 #[cfg(not(unix))]
@@ -177,9 +177,7 @@ pub mod internal {
     expose!(base, source, record, log, kafka, image, model, query, diff, history, evidence, predict, diagnosis, plan);
     expose!(recover);
     #[cfg(feature = "cli")]
-    expose!(export, render, cli);
-    #[cfg(feature = "tui")]
-    expose!(tui);
+    expose!(export, render, tui, cli);
 }
 
 // Code shared by unit and integration tests refers to the crate by name.

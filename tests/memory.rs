@@ -61,7 +61,7 @@ fn changed_partition_takes_no_more_memory() {
 
 /// The browser was promised to take less than 50 MB beyond the image of 2,000,000 partitions: 25 bytes a
 /// partition, also while it works. What does not grow with them is left out.
-#[cfg(feature = "tui")]
+#[cfg(feature = "cli")]
 #[test]
 fn browser_takes_at_most_25_bytes_per_partition() {
     use kraftlens::internal::tui::HeadlessApp;

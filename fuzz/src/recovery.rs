@@ -137,7 +137,7 @@ pub fn recover(data: &[u8]) {
     });
 }
 
-#[cfg(feature = "tui")]
+#[cfg(feature = "cli")]
 fn apply(plan: &RecoveryPlan, root: &Path) -> bool {
     for node in NODES {
         let dirs = [root.join(format!("{node}/data"))];
@@ -148,7 +148,7 @@ fn apply(plan: &RecoveryPlan, root: &Path) -> bool {
     true
 }
 
-#[cfg(not(feature = "tui"))]
+#[cfg(not(feature = "cli"))]
 fn apply(_: &RecoveryPlan, _: &Path) -> bool {
     false
 }

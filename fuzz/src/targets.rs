@@ -30,9 +30,9 @@ pub const ALL: &[Target] = &[
     ("record", record),
     ("image", image),
     ("control", control),
-    #[cfg(feature = "tui")]
+    #[cfg(feature = "cli")]
     ("audit", audit),
-    #[cfg(feature = "tui")]
+    #[cfg(feature = "cli")]
     ("report_export", report_export),
     ("codecs", codecs),
     ("side_files", side_files),
@@ -46,7 +46,7 @@ pub const ALL: &[Target] = &[
     ("plan_file", plan_file),
     ("glob", glob),
     ("filter", filter),
-    #[cfg(feature = "tui")]
+    #[cfg(feature = "cli")]
     ("browser", browser),
 ];
 
@@ -286,7 +286,7 @@ fn assert_harmless(text: &str) {
 
 /// The audit and the other commands, on any records: text is harmless, JSON is valid, and passwords are masked. The
 /// first byte chooses the command, the second is the shape of the files.
-#[cfg(feature = "tui")]
+#[cfg(feature = "cli")]
 pub fn audit(data: &[u8]) {
     use kraftlens::internal::cli::InProcessCommand;
     use std::cell::OnceCell;
@@ -330,7 +330,7 @@ pub fn audit(data: &[u8]) {
 
 /// `report` and `export` on any records: names never become markup, and every value fits its Parquet column. The first
 /// byte is the shape of the files.
-#[cfg(feature = "tui")]
+#[cfg(feature = "cli")]
 pub fn report_export(data: &[u8]) {
     const TAGS: &str = "!DOCTYPE html head meta title style body article header footer nav section a b p h1 h2 h3 h4 div \
         span strong code pre dl dt dd ul li table thead tbody tr th td figure figcaption svg g line rect text";
@@ -715,7 +715,7 @@ pub fn filter(data: &[u8]) {
 
 /// The browser over a small cluster, with a few events as `ScriptRunner::play` reads them: what it shows is harmless, and
 /// passwords are masked. Only the last screen is drawn, since the earlier ones are those of shorter inputs.
-#[cfg(feature = "tui")]
+#[cfg(feature = "cli")]
 pub fn browser(data: &[u8]) {
     use kraftlens::internal::tui::ScriptRunner;
     thread_local! {

@@ -251,7 +251,6 @@ fn dispatch(cli: Cli, console: &mut Console<'_>) -> CommandResult {
 mod tests {
     use super::*;
 
-    #[cfg(feature = "tui")]
     #[test]
     fn state_flags_are_inherited_by_hints() {
         for (args_text, tokens, flags) in [

@@ -13,27 +13,20 @@ pub(super) fn set_on_interrupt(signal: i32, flag: &Arc<AtomicBool>) -> std::io::
 const TRUNCATED_MESSAGE: &[u8] =
     b"kraftlens: a file was truncated while it was being read\nhint: try again with --no-mmap, or on a copy\n";
 
-#[cfg(feature = "tui")]
 const ABORTED_MESSAGE: &[u8] = b"kraftlens: killed, probably because memory ran out\n";
 
 /// Installs both handlers. SIGBUS exits with status 2.
 #[expect(unsafe_code, reason = "a signal handler cannot be installed otherwise")]
 pub(super) fn install_crash_handlers() {
-    use signal_hook::consts::SIGBUS;
+    use signal_hook::consts::{SIGABRT, SIGBUS};
+    use signal_hook::low_level::register;
     // SAFETY: the handlers call dup(2), write(2), close(2), sigaction(2), nanosleep(2), _exit(2) and, when the
     // browser runs, tcsetattr(3), which are safe in a signal handler: no allocation, no return into the code
     // whose bytes are gone. Before tcsetattr crossterm takes a lock that is otherwise held only while the
     // screen is taken or given back. What may be lost is output that is still in the buffer.
-    let installed = unsafe { signal_hook::low_level::register(SIGBUS, report_truncated_input) };
+    let installed = unsafe { [register(SIGBUS, report_truncated_input), register(SIGABRT, restore_terminal_on_abort)] };
     // If this fails, only the message is lost.
     drop(installed);
-    #[cfg(feature = "tui")]
-    {
-        // SAFETY: as above.
-        let installed =
-            unsafe { signal_hook::low_level::register(signal_hook::consts::SIGABRT, restore_terminal_on_abort) };
-        drop(installed);
-    }
 }
 
 fn report_truncated_input() {
@@ -44,19 +37,15 @@ fn report_truncated_input() {
             std::thread::sleep(std::time::Duration::from_secs(1));
         }
     }
-    #[cfg(feature = "tui")]
-    {
-        park_other_threads();
-        crate::tui::stop_drawing();
-        crate::tui::restore_terminal();
-    }
+    park_other_threads();
+    crate::tui::stop_drawing();
+    crate::tui::restore_terminal();
     write_stderr(TRUNCATED_MESSAGE);
     signal_hook::low_level::exit(i32::from(super::outcome::EXIT_ERROR));
 }
 
 /// Parks other threads that hit the same fault. Rust's own handler has restored the default action, so a second fault
 /// would kill the process halfway through.
-#[cfg(feature = "tui")]
 #[expect(unsafe_code, reason = "signal-hook has no way to take its place again")]
 fn park_other_threads() {
     extern "C" fn wait(_: libc::c_int) {
@@ -73,7 +62,6 @@ fn park_other_threads() {
 }
 
 /// Anything printed before the abort vanishes with the alternate screen.
-#[cfg(feature = "tui")]
 fn restore_terminal_on_abort() {
     if crate::tui::restore_terminal() {
         write_stderr(ABORTED_MESSAGE);

@@ -4,7 +4,6 @@
 
 pub(crate) mod formats;
 pub(crate) mod pages;
-#[cfg(feature = "cli")]
 pub(crate) mod records;
 pub(crate) mod report;
 mod wrap;

@@ -5,7 +5,6 @@
 
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on has failed")]
 
-#[cfg(feature = "tui")]
 mod browser;
 #[path = "../support/hostile/mod.rs"]
 mod hostile;

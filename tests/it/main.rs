@@ -29,7 +29,7 @@ mod recover;
 mod render;
 #[path = "../support/mod.rs"]
 mod support;
-#[cfg(feature = "tui")]
+#[cfg(feature = "cli")]
 mod tui;
 #[path = "../../fuzz/src/zip.rs"]
 mod zip;

@@ -184,7 +184,6 @@ impl GlobalArgs {
     }
 
     /// The flags that decide how files are read, whatever the moment and the secrets.
-    #[cfg(feature = "tui")]
     pub(crate) fn reading_flags(&self) -> Vec<String> {
         Self { at: None, reveal: false, ..self.clone() }.inherited_flags(&[])
     }

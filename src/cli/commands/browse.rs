@@ -2,8 +2,12 @@
 
 use super::check;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::outcome::CommandResult;
+use crate::cli::args::node_config::read_all_server_properties;
+use crate::cli::outcome::{CommandResult, Failure, Outcome};
 use crate::cli::output::console::Console;
+use crate::source::STDIN;
+use crate::tui;
+use std::io::IsTerminal as _;
 use std::path::PathBuf;
 
 #[derive(Debug, clap::Args)]
@@ -18,14 +22,7 @@ pub(crate) struct BrowseArgs {
 }
 
 /// Runs the browser, or `info` if there is no terminal.
-#[cfg(feature = "tui")]
 pub(crate) fn run(args: BrowseArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    use crate::cli::args::node_config::read_all_server_properties;
-    use crate::cli::outcome::{Failure, Outcome};
-    use crate::source::STDIN;
-    use crate::tui;
-    use std::io::IsTerminal as _;
-
     let is_dumb_terminal = std::env::var_os("TERM").is_some_and(|term| term == "dumb");
     // With the files on stdin, keys come from the terminal itself, as in less.
     #[allow(clippy::disallowed_methods, reason = "the terminal is not an input file")]
@@ -61,10 +58,4 @@ pub(crate) fn run(args: BrowseArgs, common: &GlobalArgs, console: &mut Console<'
             Ok(Outcome::failed())
         }
     }
-}
-
-/// Runs `info`: this build has no browser.
-#[cfg(not(feature = "tui"))]
-pub(crate) fn run(args: BrowseArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    check::info(&check::InfoArgs::new(args.path, args.server_properties), common, console)
 }
