@@ -3,11 +3,8 @@
 use super::commands::shell::tokens::expects_value;
 use crate::base::text::{edit_distance, shell_quote};
 use crate::source::Files;
-use clap::Command;
+use clap::{ArgAction, Command};
 use std::path::Path;
-
-/// Commands that take several paths, so that a second one is no mistake.
-const MULTI_PATH_COMMANDS: &[&str] = &["audit", "compare", "diff", "info", "recover", "verify"];
 
 /// A hint, for arguments without the program's own name.
 pub(super) fn hint(program: &Command, args: &[String]) -> Option<String> {
@@ -54,7 +51,9 @@ fn hint_with(program: &Command, args: &[String], exists: &dyn Fn(&str) -> bool) 
         let (path, arg) = (shell_quote(path), shell_quote(arg));
         return Some(format!("PATH comes first: kraftlens {first} {path} {arg}"));
     }
-    (!MULTI_PATH_COMMANDS.contains(&first.as_str())).then(|| format!("{first} takes one PATH; `compare` takes several"))
+    let takes_several =
+        matches!(program.find_subcommand(first)?.get_positionals().next()?.get_action(), ArgAction::Append);
+    (!takes_several).then(|| format!("{first} takes one PATH; `compare` takes several"))
 }
 
 #[cfg(test)]
@@ -73,6 +72,9 @@ mod tests {
             ("info DIR DIR", ""),
             ("growth DIR DIR", "growth takes one PATH; `compare` takes several"),
             ("diff DIR DIR", ""),
+            ("report DIR DIR", ""),
+            ("export DIR DIR", ""),
+            ("bundle DIR DIR", ""),
             // Skip the values of flags.
             ("audit DIR --baseline DIR", ""),
             ("--schema DIR info DIR", ""),
