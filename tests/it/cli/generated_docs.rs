@@ -93,7 +93,7 @@ fn table_schema_is_current() {
 "description": "With --format jsonl each line is one of the rows or counts. A row has all fields, or those of --columns.",
 "type": "object",
 "properties": {{
-  "version": {{"const": 2}},
+  "version": {{"const": 1}},
   "kind": {{"type": "string"}},
   "rows": {{"type": "array"}},
   "counts": {counts}
