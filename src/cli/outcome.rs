@@ -49,9 +49,9 @@ pub(crate) enum Failure {
     /// It cannot continue.
     #[error(transparent)]
     Error(#[from] Error),
-    /// It refuses the request. The message is already escaped, since it may have several lines.
+    /// Any other reason, such as a refusal. The message is printed as it is, so input in it must be escaped.
     #[error("{message}")]
-    Refused { message: String, hint: Option<String> },
+    Other { message: String, hint: Option<String> },
     /// Its output cannot be written. Only writing gives a bare `io::Error`: reading has a location in an `Error`.
     #[error("output: {0}")]
     Write(#[from] io::Error),
@@ -62,7 +62,7 @@ impl Failure {
     pub(crate) fn print(&self, err: &mut dyn Write) {
         let _ = match self {
             Self::Error(error) => return print_error(error, err),
-            Self::Refused { hint: Some(hint), .. } => writeln!(err, "kraftlens: {self}\nhint: {}", Escaped(hint)),
+            Self::Other { hint: Some(hint), .. } => writeln!(err, "kraftlens: {self}\nhint: {}", Escaped(hint)),
             _ => writeln!(err, "kraftlens: {self}"),
         };
     }
@@ -70,7 +70,7 @@ impl Failure {
 
 impl From<Refusal> for Failure {
     fn from(refusal: Refusal) -> Self {
-        Self::Refused { message: Escaped(&refusal.message).to_string(), hint: Some(refusal.hint) }
+        Self::Other { message: Escaped(&refusal.message).to_string(), hint: Some(refusal.hint) }
     }
 }
 
@@ -85,6 +85,11 @@ pub(crate) type CommandResult = Result<Outcome, Failure>;
 /// A usage error.
 pub(crate) fn usage(message: impl Into<String>) -> Failure {
     Failure::Error(Error::new(ErrorKind::Usage(message.into()), Location::default()))
+}
+
+/// The prompt treats this like output that Ctrl-C cut short.
+pub(crate) fn interrupted_error() -> Failure {
+    Failure::Write(io::Error::other("stopped"))
 }
 
 /// Prints errors and damage to stderr, and returns the exit status. `command` is empty for the browser.

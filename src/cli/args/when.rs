@@ -3,7 +3,7 @@
 use super::global::GlobalArgs;
 use crate::base::ids::Offset;
 use crate::base::text::{TimeSpec, Utc};
-use crate::cli::outcome::{Failure, usage};
+use crate::cli::outcome::{Failure, interrupted_error, usage};
 use crate::cli::output::progress::ReplayProgress;
 use crate::history::{ClusterEvent, ClusterHistory, HistoryBounds, HistoryOptions, ProblemOnset};
 use crate::log::{BaseSnapshot, Moment};
@@ -88,9 +88,8 @@ impl When {
             Self::LastHealthy => {
                 let log = common.with_moment(None).open_from(path, BaseSnapshot::EarliestWithDeleted)?;
                 let progress = ReplayProgress::new("looking for last-healthy", &common.interrupted);
-                // The prompt treats this error like output that Ctrl-C cut short.
                 let history = ClusterHistory::replay(&log, &HistoryOptions::default(), &progress)
-                    .ok_or_else(|| Failure::Write(std::io::Error::other("stopped")))?;
+                    .ok_or_else(interrupted_error)?;
                 let reason = match history.problem_onset() {
                     ProblemOnset::NoProblem => "the end of the log, where all brokers are up and in sync".to_owned(),
                     ProblemOnset::StartedWith(first) => {

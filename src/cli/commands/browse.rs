@@ -53,9 +53,6 @@ pub(crate) fn run(args: BrowseArgs, common: &GlobalArgs, console: &mut Console<'
         }
         Err(tui::BrowseError::Load(error)) => Err(Failure::Error(error)),
         Err(tui::BrowseError::Terminal(error)) => Err(Failure::Write(error)),
-        Err(failure @ tui::BrowseError::Panicked(_)) => {
-            let _ = writeln!(console.err, "kraftlens: {failure}");
-            Ok(Outcome::failed())
-        }
+        Err(panic @ tui::BrowseError::Panicked(_)) => Err(Failure::Other { message: panic.to_string(), hint: None }),
     }
 }

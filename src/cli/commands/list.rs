@@ -248,7 +248,7 @@ impl ListRequest {
 /// A syntax error with a marker under it.
 fn invalid_filter(error: FilterError) -> Failure {
     let (text, marks) = error.underline();
-    Failure::Refused { message: format!("--where: {}\n  {text}\n  {marks}", Escaped(&error.message)), hint: error.hint }
+    Failure::Other { message: format!("--where: {}\n  {text}\n  {marks}", Escaped(&error.message)), hint: error.hint }
 }
 
 fn unknown_column(flag: &str, missing: &UnknownField) -> Failure {
@@ -256,7 +256,7 @@ fn unknown_column(flag: &str, missing: &UnknownField) -> Failure {
         Some(name) => format!("did you mean {name}"),
         None => format!("`kraftlens list {} --help` shows the columns", missing.kind.plural()),
     };
-    Failure::Refused { message: format!("{flag}: {}", Escaped(&missing.to_string())), hint: Some(hint) }
+    Failure::Other { message: format!("{flag}: {}", Escaped(&missing.to_string())), hint: Some(hint) }
 }
 
 fn print(

@@ -10,7 +10,7 @@ pub(crate) use args::{AuditArgs, CompareArgs, InfoArgs, VerifyArgs};
 use crate::base::error::Error;
 use crate::cli::args::fail_on::FailOn;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::outcome::{CommandResult, Failure, Outcome, print_error, usage};
+use crate::cli::outcome::{CommandResult, Failure, Outcome, interrupted_error, print_error, usage};
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::ReplayProgress;
 use crate::diagnosis::{Cause, DiagnoseOptions, Filter, Scope, diagnose};
@@ -223,11 +223,6 @@ pub(crate) fn state_with_problems(
     common.warnings.warn_if_incomplete(state);
     let problems = causes.clone().flat_map(Cause::problems).cloned().collect();
     Ok((state.with_problems(&problems), causes.map(|cause| cause.omitted).sum()))
-}
-
-/// The prompt treats this like output that Ctrl-C cut short.
-pub(crate) fn interrupted_error() -> Failure {
-    Failure::Write(std::io::Error::other("stopped"))
 }
 
 pub(crate) fn info(args: &InfoArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {

@@ -6,7 +6,7 @@ use crate::base::text::Escaped;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::commands::Command;
 use crate::cli::commands::tree::entries::WorkingDir;
-use crate::cli::outcome::{print_clap_error, usage};
+use crate::cli::outcome::{Failure, print_clap_error, usage};
 use crate::cli::output::console::Console;
 use crate::cli::{self, Cli};
 use crate::image::State;
@@ -97,12 +97,11 @@ impl<'a> NativeShell<'a> {
         if !names.contains(&name.as_str()) {
             let candidates = names.iter().filter(|known| known.starts_with(name.as_str()));
             let candidates: Vec<&str> = candidates.copied().collect();
-            let _ = writeln!(console.err, "kraftlens: no command {}", Escaped(name));
-            let _ = match candidates.as_slice() {
-                [] => writeln!(console.err, "hint: `help` lists the commands"),
-                candidates => writeln!(console.err, "hint: did you mean {}", candidates.join(" or ")),
+            let hint = match candidates.as_slice() {
+                [] => "`help` lists the commands".to_owned(),
+                candidates => format!("did you mean {}", candidates.join(" or ")),
             };
-            return Ok(LineStatus::Failed);
+            return Err(Failure::Other { message: format!("no command {}", Escaped(name)), hint: Some(hint) });
         }
         let mut args: Vec<OsString> = tokens.iter().map(OsString::from).collect();
         if let Some(index) = tokens::implicit_path_index(&self.command, tokens) {
