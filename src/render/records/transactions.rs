@@ -31,7 +31,8 @@ named! {
 #[derive(Debug, Default)]
 pub(crate) struct Transactions {
     all: Vec<TransactionSpan>,
-    has_carried_over: bool,
+    /// Whether the first transaction began before the scanned batches.
+    pub(crate) has_carried_over: bool,
 }
 
 impl Transactions {
@@ -42,11 +43,6 @@ impl Transactions {
     /// Finds transactions by the controller's rules: a nested begin and an unmatched end are ignored.
     pub(crate) fn scan(log: &Log) -> Self {
         Self::scan_batches(None, log.batches())
-    }
-
-    /// Whether the first transaction began before the scanned batches.
-    pub(crate) fn has_carried_over(&self) -> bool {
-        self.has_carried_over
     }
 
     /// Finds the transactions in subsequent batches, carrying over one that is still open.

@@ -56,13 +56,8 @@ impl<'a> Request<'a> {
             DiagnoseOptions { decodes_all_records: command == CheckCommand::Verify, ..DiagnoseOptions::default() };
         let fail_on =
             shared.fail_on.unwrap_or(if command == CheckCommand::Info { FailOn::Never } else { FailOn::Warning });
-        Self {
-            command,
-            check_args: shared,
-            options,
-            filter: Filter { scopes: scopes.to_vec(), ..Filter::default() },
-            fail_on,
-        }
+        let filter = Filter { scopes: scopes.to_vec(), ..Filter::default() };
+        Self { command, check_args: shared, options, filter, fail_on }
     }
 
     fn assess(&self, common: &GlobalArgs) -> Result<Report<'_>, Failure> {

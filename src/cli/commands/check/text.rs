@@ -37,10 +37,10 @@ pub(super) fn page(report: &Report<'_>, common: &GlobalArgs) -> Page {
 }
 
 /// A command about the same paths, ready to paste.
-fn command_for_paths(report: &Report<'_>, before: &[&str], after: &[&str], common: &GlobalArgs) -> String {
+fn command_for_paths(report: &Report<'_>, name: &[&str], common: &GlobalArgs) -> String {
     let mut paths: Vec<_> = report.request.check_args.paths.iter().map(|path| path.to_string_lossy()).collect();
     paths.sort();
-    common.command_line(&[before, &paths.iter().map(AsRef::as_ref).collect::<Vec<_>>(), after].concat())
+    common.command_line(&[name, &paths.iter().map(AsRef::as_ref).collect::<Vec<_>>()].concat())
 }
 
 fn unread_rows(report: &Report<'_>) -> Vec<Row> {
@@ -71,20 +71,14 @@ fn add_info_page(report: &Report<'_>, common: &GlobalArgs, page: &mut Page) {
     // Stdin cannot be read again.
     } else if shared.paths.iter().all(|path| path != Path::new("-")) {
         page.blank_line();
-        let (audit, browse) =
-            (command_for_paths(report, &["audit"], &[], common), command_for_paths(report, &[], &[], common));
+        let command = |name: &[&str]| command_for_paths(report, name, common);
         // `recover` takes the nodes of one cluster.
-        if matches!(report.clusters.as_slice(), [only] if only.needs_recovery()) && common.at.is_none() {
-            page.line(
-                format!(
-                    "More: -v, `{audit}`, or plan a repair with `{}`",
-                    command_for_paths(report, &["recover"], &[], common)
-                ),
-                Tone::Dim,
-            );
+        let next = if matches!(report.clusters.as_slice(), [only] if only.needs_recovery()) && common.at.is_none() {
+            format!("plan a repair with `{}`", command(&["recover"]))
         } else {
-            page.line(format!("More: -v, `{audit}`, or browse with `{browse}`"), Tone::Dim);
-        }
+            format!("browse with `{}`", command(&[]))
+        };
+        page.line(format!("More: -v, `{}`, or {next}", command(&["audit"])), Tone::Dim);
     }
 }
 
@@ -138,7 +132,7 @@ fn add_check_page(report: &Report<'_>, assessment: &Assessment, common: &GlobalA
         let count = counted(hidden.len(), "other problem", "other problems");
         let text = format!(
             "`{}` finds {count}: {}",
-            command_for_paths(report, &["audit"], &[], common),
+            command_for_paths(report, &["audit"], common),
             worst.describe(&assessment.cluster, offline)
         );
         page.line(text, Tone::from_severity(worst.problem.severity));
@@ -171,7 +165,7 @@ fn add_check_page(report: &Report<'_>, assessment: &Assessment, common: &GlobalA
     }
     if assessment.needs_recovery() && common.at.is_none() {
         page.blank_line();
-        let recover = command_for_paths(report, &["recover"], &[], common);
+        let recover = command_for_paths(report, &["recover"], common);
         page.line(
             format!(
                 "`{recover}` plans a repair that keeps the data on the disks. It needs the directories of all nodes."

@@ -189,7 +189,7 @@ impl RecordLine<'_, '_, '_> {
             out.truncate(before);
         }
         match content {
-            RecordContent::Data(content) => self.write_data(out, content, value, hidden),
+            RecordContent::Data(content) => self.write_data(out, content, hidden),
             RecordContent::ExternalSchema(record) => self.write_external(out, record, hidden),
             RecordContent::Control(Ok(parsed)) => self.write_control(out, parsed, value),
             RecordContent::Control(Err(fault)) => {
@@ -278,13 +278,7 @@ impl RecordLine<'_, '_, '_> {
         out.push(']');
     }
 
-    fn write_data(
-        &self,
-        out: &mut String,
-        content: &Result<ParsedRecord<'_>, ParseError<'_>>,
-        value: &[u8],
-        hidden: bool,
-    ) {
+    fn write_data(&self, out: &mut String, content: &Result<ParsedRecord<'_>, ParseError<'_>>, hidden: bool) {
         let fault = match content {
             Ok(_) => None,
             Err(ParseError::TrailingBytes(_, _, left)) => {
@@ -304,7 +298,7 @@ impl RecordLine<'_, '_, '_> {
         if hidden && matches!(content, Ok(_) | Err(ParseError::TrailingBytes(..))) {
             return add_redacted(out.add(",\"data\":"));
         }
-        match dynamic::decode(Schemas::builtin(), value) {
+        match dynamic::decode(Schemas::builtin(), self.context.record.value().unwrap_or_default()) {
             Ok(record) => {
                 let hide = redaction::redactor(self.reveal, record.frame.api_key);
                 JsonWriter { is_lossless: true, redact: hide }.fields(&record.data, out.add(",\"data\":"));

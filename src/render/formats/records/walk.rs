@@ -140,7 +140,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
         printer: &'w mut Printer<'o>,
     ) -> Self {
         // While following, a transaction may have begun before the first batch.
-        let is_open = transactions.has_carried_over();
+        let is_open = transactions.has_carried_over;
         Self {
             names,
             transactions,
