@@ -34,7 +34,7 @@ pub(crate) fn describe_agreement(cluster: &Cluster) -> String {
 
 impl Page {
     /// How far each node's log goes, and what is known to be committed.
-    pub(crate) fn log_table(&mut self, Assessment { cluster, .. }: &Assessment) {
+    pub(crate) fn add_log_ends(&mut self, Assessment { cluster, .. }: &Assessment) {
         let nodes = cluster.histories.iter().flat_map(|history| &history.nodes);
         let mut rows: Vec<Row> = nodes.map(|&node| log_row(cluster, node)).collect();
         let history = cluster.history_of(cluster.best_node_ref);
@@ -50,7 +50,7 @@ impl Page {
     }
 
     /// What was checked on each node, and what Kafka would do with it.
-    pub(crate) fn checked_files(&mut self, Assessment { cluster, diagnosis, .. }: &Assessment) {
+    pub(crate) fn add_verified_files(&mut self, Assessment { cluster, diagnosis, .. }: &Assessment) {
         for (index, node) in cluster.nodes.iter().enumerate() {
             let files = node.log.files().len() + node.log.snapshot_paths().count()
                 - usize::from(node.snapshot_end().is_some_and(|end| end.0 > 0));

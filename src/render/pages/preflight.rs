@@ -20,7 +20,7 @@ use std::collections::BTreeMap;
 pub(crate) fn preflight(preflight: &Preflight, verbose: bool) -> Page {
     let mut page = Page::default();
     let Some((answer, others)) = preflight.variants.split_first() else { return page };
-    let layout = Layout { preflight, deciding_answer: answer };
+    let layout = PreflightPage { preflight, deciding_answer: answer };
     let (headline, is_about_nodes) = layout.headline();
     page.line(headline, if preflight.is_yes() { Tone::Heading } else { Tone::Error });
 
@@ -53,13 +53,13 @@ pub(crate) fn preflight(preflight: &Preflight, verbose: bool) -> Page {
     page
 }
 
-struct Layout<'a> {
+struct PreflightPage<'a> {
     preflight: &'a Preflight,
     /// The answer that determines the result.
     deciding_answer: &'a VariantAnswer,
 }
 
-impl Layout<'_> {
+impl PreflightPage<'_> {
     /// The first line, and whether it is about the blocking nodes.
     fn headline(&self) -> (String, bool) {
         let Self { preflight, deciding_answer: answer } = self;

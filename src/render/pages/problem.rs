@@ -171,11 +171,11 @@ pub(crate) fn consequence_rows(problem: &Problem) -> impl Iterator<Item = Row> {
     })
 }
 
-fn describe_lost(describe_lost: &DataLoss) -> Option<String> {
+fn describe_lost(loss: &DataLoss) -> Option<String> {
     let parts = [
-        describe_lost.records.map(|records| counted(Thousands(records), "record", "records")),
-        describe_lost.offsets.map(|(first, last)| describe_offsets(first, last)),
-        describe_lost.bytes.map(|bytes| counted(Thousands(bytes), "byte", "bytes")),
+        loss.records.map(|records| counted(Thousands(records), "record", "records")),
+        loss.offsets.map(|(first, last)| describe_offsets(first, last)),
+        loss.bytes.map(|bytes| counted(Thousands(bytes), "byte", "bytes")),
     ];
     let parts: Vec<String> = parts.into_iter().flatten().collect();
     (!parts.is_empty()).then(|| parts.join(", "))

@@ -229,12 +229,12 @@ pub(crate) fn fact_rows(assessment: &Assessment, room: usize) -> Vec<Row> {
     let mut rows = vec![(5, Row::new("cluster", format!("{id}{level}")))];
     let mut state = Vec::new();
     if best.has_records() {
-        let judged = diagnosis.audited_state.image();
+        let audited_image = diagnosis.audited_state.image();
         state = vec![
             (3, Row::new("quorum", describe_quorum(image))),
-            (2, Row::new("brokers", brokers(judged, &diagnosis.situation))),
+            (2, Row::new("brokers", brokers(audited_image, &diagnosis.situation))),
         ];
-        state.push((4, Row::new("topics", topics(judged, &diagnosis.situation))));
+        state.push((4, Row::new("topics", topics(audited_image, &diagnosis.situation))));
     }
     state.extend(
         not_seen_row(assessment)
@@ -304,7 +304,7 @@ fn describe_quorum(image: &Image) -> String {
     let mut parts = vec![match named.as_slice() {
         [] if image.kraft_level() == Some(0) => "voters are in controller.quorum.voters of each node".to_owned(),
         [] => "voters unknown: their records are missing".to_owned(),
-        [assessment] => format!("voter {assessment}"),
+        [voter] => format!("voter {voter}"),
         all => format!("voters {}", join_and(all)),
     }];
     parts.extend(leader.filter(|id| !voters.contains(id)).map(|id| format!("last leader {id}")));

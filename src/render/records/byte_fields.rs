@@ -75,9 +75,9 @@ pub(crate) fn record_fields<'a>(batch: &Batch<'a>, record: &Record<'_>, reveal: 
     let key = frame.map(|frame| frame.api_key);
     let schemas = batch.log().schemas();
     let hides_value = !is_control
-        && (redaction::hides_value(has_valid_crc, key, value)
-            || frame.is_some_and(|frame| redaction::hides_by_schema(schemas, &frame)));
-    let hides_bytes = redaction::hides_bytes(batch, record);
+        && (redaction::redacts_value(has_valid_crc, key, value)
+            || frame.is_some_and(|frame| redaction::is_api_key_reused(schemas, &frame)));
+    let hides_bytes = redaction::redacts_unparsed_bytes(batch, record);
     let bytes = batch.record_bytes(record);
     let start = record.reference().position().0;
     let to_field = |label: LabeledSpan<'_>| {

@@ -3,7 +3,7 @@
 use super::content::{RecordContent, RecordContext};
 use super::fields::{Quoted, RecordFields};
 use super::redaction::{self, REDACTED};
-use super::transactions::{Outcome, TransactionSpan};
+use super::transactions::{TransactionOutcome, TransactionSpan};
 use crate::base::ids::Timestamp;
 use crate::base::text::{Escaped, Hex, JavaDouble, Rfc3339, Thousands};
 use crate::image::DecodedRecord;
@@ -44,9 +44,9 @@ impl Display for RecordLine<'_, '_, '_> {
         let Some(TransactionSpan { name, begin, outcome, .. }) = self.context.transaction else { return Ok(()) };
         // A committed transaction is labelled only on its first record.
         let tone = match outcome {
-            Outcome::Committed if *begin != self.context.record.reference() => return Ok(()),
-            Outcome::Committed => Tone::Dim,
-            Outcome::Aborted | Outcome::Open => Tone::Warning,
+            TransactionOutcome::Committed if *begin != self.context.record.reference() => return Ok(()),
+            TransactionOutcome::Committed => Tone::Dim,
+            TransactionOutcome::Aborted | TransactionOutcome::Open => Tone::Warning,
         };
         let name = name.as_ref().map(|name| format!(" \"{}\"", Escaped(name))).unwrap_or_default();
         write!(f, "  {}", self.paint.text(tone, format_args!("({outcome} transaction{name})")))
@@ -64,7 +64,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
 
     /// Whether to redact bytes outside any known field.
     fn hides_bytes(&self) -> bool {
-        !self.reveal && redaction::hides_bytes(self.context.batch, self.context.record)
+        !self.reveal && redaction::redacts_unparsed_bytes(self.context.batch, self.context.record)
     }
 
     fn write_data(
@@ -75,7 +75,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
         let value = self.context.record.value().unwrap_or_default();
         let frame = Frame::parse(value).ok();
         let key = frame.map(|frame| frame.api_key);
-        let hidden = !self.reveal && redaction::hides_value(self.context.batch.has_valid_crc(), key, value);
+        let hidden = !self.reveal && redaction::redacts_value(self.context.batch.has_valid_crc(), key, value);
         if !self.value_only {
             f.write_str(&type_name(self.context.batch.log().schemas(), frame))?;
         }
@@ -109,7 +109,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
         if !self.value_only {
             f.write_str(&type_label(decoded.schema.name()))?;
         }
-        if !self.reveal && redaction::hides_external(self.context.batch.has_valid_crc(), decoded) {
+        if !self.reveal && redaction::redacts_supplied_schema_value(self.context.batch.has_valid_crc(), decoded) {
             write!(f, "  {REDACTED}")?;
         } else {
             self.write_name(f)?;

@@ -15,13 +15,13 @@ pub(crate) fn redactor(reveal: bool, api_key: i16) -> Option<RedactFn> {
 }
 
 /// Whether a user-supplied schema reuses a secret-carrying apiKey for a different record, so that no field rules apply.
-pub(crate) fn hides_by_schema(schemas: &Schemas, frame: &Frame<'_>) -> bool {
+pub(crate) fn is_api_key_reused(schemas: &Schemas, frame: &Frame<'_>) -> bool {
     let schema = schemas.metadata_for_version(frame.api_key, frame.version);
     schema.is_some_and(|schema| secrets::redacts_supplied_record(frame.api_key, schema.name()))
 }
 
 /// Whether to redact the whole value of a record decoded with a user-supplied schema.
-pub(crate) fn hides_external(has_valid_crc: bool, record: &DynamicRecord<'_>) -> bool {
+pub(crate) fn redacts_supplied_schema_value(has_valid_crc: bool, record: &DynamicRecord<'_>) -> bool {
     let key = record.frame.api_key;
     let secret = secrets::carries_secrets(key);
     (secret && (!has_valid_crc || !record.leftover.is_empty()))
@@ -31,7 +31,7 @@ pub(crate) fn hides_external(has_valid_crc: bool, record: &DynamicRecord<'_>) ->
 
 /// Whether to redact a whole value because its fields cannot be identified reliably: its type may carry secrets or may
 /// itself be corrupt.
-pub(crate) fn hides_value(has_valid_crc: bool, api_key: Option<i16>, value: &[u8]) -> bool {
+pub(crate) fn redacts_value(has_valid_crc: bool, api_key: Option<i16>, value: &[u8]) -> bool {
     match (has_valid_crc, secrets::redacts_entire_value(api_key)) {
         (true, false) => false,
         (false, true) => true,
@@ -41,7 +41,7 @@ pub(crate) fn hides_value(has_valid_crc: bool, api_key: Option<i16>, value: &[u8
 
 /// Whether to redact bytes outside any field: unknown tags, leftover bytes and undecodable values. With a bad CRC the
 /// type may be corrupt too, so no type is safe.
-pub(crate) fn hides_bytes(batch: &Batch<'_>, record: &Record<'_>) -> bool {
+pub(crate) fn redacts_unparsed_bytes(batch: &Batch<'_>, record: &Record<'_>) -> bool {
     let may_be_secret = if batch.header().is_control() {
         // Kafka's own control types contain no secrets. Abort and commit markers have no schema.
         let is_known = |id| matches!(id, 0 | 1) || Schemas::builtin().control(id).is_some();

@@ -14,13 +14,13 @@ pub(crate) struct TransactionSpan {
     pub(crate) begin: RecordRef,
     /// The record that ends it.
     pub(crate) end: Option<RecordRef>,
-    pub(crate) outcome: Outcome,
+    pub(crate) outcome: TransactionOutcome,
 }
 
 named! {
     /// How a transaction ends.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-    pub(crate) enum Outcome {
+    pub(crate) enum TransactionOutcome {
         Committed = "committed",
         Aborted = "aborted",
         Open = "open",
@@ -32,7 +32,7 @@ named! {
 pub(crate) struct Transactions {
     all: Vec<TransactionSpan>,
     /// Whether the first transaction began before the scanned batches.
-    pub(crate) has_carried_over: bool,
+    pub(crate) starts_in_open_transaction: bool,
 }
 
 impl Transactions {
@@ -47,7 +47,7 @@ impl Transactions {
 
     /// Finds the transactions in subsequent batches, carrying over one that is still open.
     pub(crate) fn scan_more<'l>(&self, batches: impl Iterator<Item = Batch<'l>>) -> Self {
-        let open = self.all.last().filter(|last| last.outcome == Outcome::Open);
+        let open = self.all.last().filter(|last| last.outcome == TransactionOutcome::Open);
         Self::scan_batches(open.cloned(), batches)
     }
 
@@ -64,22 +64,27 @@ impl Transactions {
             if !Frame::parse(value).is_ok_and(|frame| matches!(frame.api_key, 23..=25)) {
                 continue;
             }
-            let open = spans.last_mut().filter(|last| last.outcome == Outcome::Open);
+            let open = spans.last_mut().filter(|last| last.outcome == TransactionOutcome::Open);
             let end = Some(record.reference());
             match (DecodedRecord::decode(log, &record).parsed().map(|parsed| &parsed.record), open) {
                 (Some(MetadataRecord::BeginTransaction(begin)), None) => {
                     let name = begin.name.value().map(|name| name.to_str().into_owned());
-                    spans.push(TransactionSpan { name, begin: record.reference(), end: None, outcome: Outcome::Open });
+                    spans.push(TransactionSpan {
+                        name,
+                        begin: record.reference(),
+                        end: None,
+                        outcome: TransactionOutcome::Open,
+                    });
                 }
                 (Some(MetadataRecord::EndTransaction(_)), Some(open)) => {
-                    (open.end, open.outcome) = (end, Outcome::Committed)
+                    (open.end, open.outcome) = (end, TransactionOutcome::Committed)
                 }
                 (Some(MetadataRecord::AbortTransaction(_)), Some(open)) => {
-                    (open.end, open.outcome) = (end, Outcome::Aborted)
+                    (open.end, open.outcome) = (end, TransactionOutcome::Aborted)
                 }
                 _ => {}
             }
         }
-        Self { all: spans, has_carried_over: begins_open }
+        Self { all: spans, starts_in_open_transaction: begins_open }
     }
 }

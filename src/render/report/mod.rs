@@ -113,7 +113,7 @@ impl ClusterReport<'_> {
     }
 
     /// The reasons to doubt the verdict.
-    fn doubts(&self, report: &Report<'_>) -> Vec<String> {
+    fn verdict_caveats(&self, report: &Report<'_>) -> Vec<String> {
         let node = self.assessment.cluster.best_node();
         let incomplete = IncompleteState::from_state(node.state()).map(|incomplete| incomplete.summary.join(" "));
         let unread = report.unread.iter().map(|error| format!("Not read: {error}"));
@@ -124,7 +124,7 @@ impl ClusterReport<'_> {
     fn tone(&self, report: &Report<'_>) -> &'static str {
         let diagnosis = &self.assessment.diagnosis;
         match diagnosis.worst_severity() {
-            None if self.doubts(report).is_empty() && diagnosis.caveat().is_none() => "good",
+            None if self.verdict_caveats(report).is_empty() && diagnosis.caveat().is_none() => "good",
             None => "warning",
             severity => markup::severity_class(severity),
         }
@@ -132,7 +132,7 @@ impl ClusterReport<'_> {
 
     fn article(&self, number: usize, report: &Report<'_>) -> Markup {
         let Assessment { cluster, diagnosis, .. } = self.assessment;
-        let (state, doubts) = (cluster.best_node().state(), self.doubts(report));
+        let (state, caveats) = (cluster.best_node().state(), self.verdict_caveats(report));
         let (end, derived) = (state.image().provenance(), || DerivedState::with_files(state, &self.server_properties));
         let objects = |kind| object_table(derived().with_full_replay(), kind);
         let timeline =
@@ -141,18 +141,18 @@ impl ClusterReport<'_> {
         let count = |severity| diagnosis.problems().filter(|cause| cause.problem.severity == severity).count();
         let unknown_configs = describe_unknown_configs(&derived());
         let mut copies = Page::default();
-        copies.log_table(self.assessment);
+        copies.add_log_ends(self.assessment);
         let sections = [
             self.problems(),
             html! { @for (index, ((nodes, history), timeline)) in self.histories.iter().zip(&timelines).enumerate() {
                 // What all copies have is listed once.
                 @let fork = cluster.forks.iter().map(|fork| fork.offset).min().filter(|_| index > 0);
-                (self.source(nodes, fork))
+                (self.source_nodes_note(nodes, fork))
                 @if let Some(timeline) = timeline { (timeline.outages(fork)) (events(history, fork)) }
                 @else { p.empty { "Unknown: these files have no records of this period." } }
             } },
             html! {
-                (self.source(&self.histories[0].0, None))
+                (self.source_nodes_note(&self.histories[0].0, None))
                 h3 { "Controllers" } (objects(Kind::Controller))
                 h3 { "Brokers" } (objects(Kind::Broker))
                 h3 { "Copies of the metadata" } (page(&copies))
@@ -164,13 +164,13 @@ impl ClusterReport<'_> {
             },
             html! {
                 (self.access_changes(timelines.iter().any(Option::is_some)))
-                (self.source(&self.histories[0].0, None))
+                (self.source_nodes_note(&self.histories[0].0, None))
                 @for (kind, name) in ACCESS_KINDS {
                     @if !derived().ids(kind).is_empty() { h3 { (name) " at the end of the log" } (objects(kind)) }
                 }
             },
             html! { ul {
-                @for limit in doubts.iter().chain(&unknown_configs).chain(&self.limits()) { li { (text(limit)) } }
+                @for gap in caveats.iter().chain(&unknown_configs).chain(&self.known_gaps()) { li { (text(gap)) } }
             } },
             inputs::to_html(cluster, &self.server_properties, report),
         ];
@@ -192,11 +192,11 @@ impl ClusterReport<'_> {
                 }
                 p.headline { (text(&self.assessment.headline())) }
                 @if let Some(step) = self.assessment.next_step() { p { (text(&step)) } }
-                @for doubt in doubts.iter().take(3) { p { strong { (text(doubt)) } } }
+                @for caveat in caveats.iter().take(3) { p { strong { (text(caveat)) } } }
             }
             (markup::rows(&fact_rows(self.assessment, 6)))
             @for ((nodes, _), timeline) in self.histories.iter().zip(&timelines) {
-                @if let Some(timeline) = timeline { figure { (self.source(nodes, None)) (timeline.picture()) } }
+                @if let Some(timeline) = timeline { figure { (self.source_nodes_note(nodes, None)) (timeline.picture()) } }
             }
             nav { @for (index, name) in (1..).zip(SECTIONS) { a href={ "#c" (number) "-" (index) } { (name) } } }
             @for (index, (name, content)) in SECTIONS.iter().zip(sections).enumerate() {
@@ -206,7 +206,7 @@ impl ClusterReport<'_> {
     }
 
     /// Says whose records follow, if the copies diverged.
-    fn source(&self, nodes: &[NodeRef], from: Option<Offset>) -> Markup {
+    fn source_nodes_note(&self, nodes: &[NodeRef], from: Option<Offset>) -> Markup {
         html! { @if self.histories.len() > 1 { p.source {
             "According to " (text(&self.assessment.cluster.node_names(nodes)))
             @if let Some(offset) = from { ", from offset " (offset) " on" }
@@ -273,30 +273,29 @@ impl ClusterReport<'_> {
     }
 
     /// What these files cannot show, a sentence each.
-    fn limits(&self) -> Vec<String> {
+    fn known_gaps(&self) -> Vec<String> {
         let Assessment { cluster, diagnosis, .. } = self.assessment;
-        let mut limits: Vec<String> = diagnosis.evidence_gaps.iter().map(|what| format!("Not seen: {what}.")).collect();
+        let mut gaps: Vec<String> = diagnosis.evidence_gaps.iter().map(|what| format!("Not seen: {what}.")).collect();
         for (nodes, history) in &self.histories {
             let on =
                 if self.histories.len() > 1 { format!("on {}, ", cluster.node_names(nodes)) } else { String::new() };
             if let Some((first, _)) = history.range.filter(|(first, _)| first.offset.0 > 0) {
                 let (time, offset) = (Utc(first.time), first.offset);
-                limits.push(sentence(&format!("{on}what happened before {time} (offset {offset}) is unknown")));
+                gaps.push(sentence(&format!("{on}what happened before {time} (offset {offset}) is unknown")));
             }
-            limits.extend(
+            gaps.extend(
                 history.range.is_none().then(|| sentence(&format!("{on}the history is unknown: there is no log"))),
             );
             let missing = history
                 .unfolded_events()
                 .into_iter()
                 .filter(|event| matches!(event.kind, ClusterEventKind::MissingOffsets { .. }));
-            limits.extend(missing.take(MAX_ROWS).map(|event| sentence(&format!("{on}{}", event.summary()))));
+            gaps.extend(missing.take(MAX_ROWS).map(|event| sentence(&format!("{on}{}", event.summary()))));
         }
-        limits.push("Kafka records what changed and when, but not who asked for it.".to_owned());
-        limits
-            .push("Access through super.users, certificates or another authorizer is not in the metadata.".to_owned());
-        limits.push("Times come from the clock of the controller that was the leader.".to_owned());
-        limits
+        gaps.push("Kafka records what changed and when, but not who asked for it.".to_owned());
+        gaps.push("Access through super.users, certificates or another authorizer is not in the metadata.".to_owned());
+        gaps.push("Times come from the clock of the controller that was the leader.".to_owned());
+        gaps
     }
 }
 

@@ -139,7 +139,7 @@ fn add_check_page(report: &Report<'_>, assessment: &Assessment, common: &GlobalA
     }
     if command == CheckCommand::Compare {
         page.blank_line();
-        page.log_table(assessment);
+        page.add_log_ends(assessment);
     }
     let shown = if verbose {
         [problems.as_slice(), &notes].concat()
@@ -174,7 +174,7 @@ fn add_check_page(report: &Report<'_>, assessment: &Assessment, common: &GlobalA
         );
     }
     if command == CheckCommand::Verify {
-        page.checked_files(assessment);
+        page.add_verified_files(assessment);
     }
     let not_seen_rows = [unread_rows(report), render::not_seen_row(assessment).into_iter().collect()].concat();
     if !not_seen_rows.is_empty() {
@@ -188,7 +188,7 @@ fn add_check_page(report: &Report<'_>, assessment: &Assessment, common: &GlobalA
     let more: Vec<String> = more
         .into_iter()
         .filter(|(count, ..)| *count > 0 && !verbose)
-        .map(|(count, assessment, many)| counted(count, assessment, many))
+        .map(|(count, one, many)| counted(count, one, many))
         .collect();
     let footer = [
         (!more.is_empty()).then(|| format!("-v also shows {}.", more.join(" and "))),

@@ -14,7 +14,7 @@ pub(crate) struct CsvFormatter {
 }
 
 impl RecordFormatter for CsvFormatter {
-    fn fork(&self) -> Box<dyn RecordFormatter> {
+    fn clone_for_thread(&self) -> Box<dyn RecordFormatter> {
         Box::new(Self { ..*self })
     }
 

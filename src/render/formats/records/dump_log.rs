@@ -69,7 +69,7 @@ impl DumpLogFormatter {
         match crate::record::decode_as_kafka(Schemas::builtin(), value) {
             Ok(record) => {
                 let key = record.frame.api_key;
-                if !self.reveal && redaction::hides_value(batch.has_valid_crc(), Some(key), value) {
+                if !self.reveal && redaction::redacts_value(batch.has_valid_crc(), Some(key), value) {
                     out.push_str(redaction::REDACTED);
                 } else {
                     let json = JsonWriter { is_lossless: false, redact: redaction::redactor(self.reveal, key) };
@@ -138,7 +138,7 @@ fn escape_json_for_terminal(text: &str) -> String {
 }
 
 impl RecordFormatter for DumpLogFormatter {
-    fn fork(&self) -> Box<dyn RecordFormatter> {
+    fn clone_for_thread(&self) -> Box<dyn RecordFormatter> {
         Box::new(Self::new(self.reveal, self.is_terminal))
     }
 
@@ -229,7 +229,7 @@ impl RecordFormatter for DumpLogFormatter {
         }
     }
 
-    fn fault(&mut self, batch: &Batch<'_>, fault: &RecordError, out: &mut String) {
+    fn record_error(&mut self, batch: &Batch<'_>, fault: &RecordError, out: &mut String) {
         match fault.kind {
             // Already reported with the batch.
             _ if matches!(batch.header().codec(), Codec::Unknown(_)) => {}

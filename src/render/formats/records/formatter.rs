@@ -12,7 +12,7 @@ pub(super) const CONTROL_TYPE_NAMES: [&str; 7] =
 /// An output format, with a callback for each item of the walk.
 pub(crate) trait RecordFormatter: Sync {
     /// A copy with which other threads format metadata records while this one prints.
-    fn fork(&self) -> Box<dyn RecordFormatter>;
+    fn clone_for_thread(&self) -> Box<dyn RecordFormatter>;
     /// Called at the start of a file.
     fn file(&mut self, _: &LogFile, _: &mut String) {}
     /// Called at the start of a batch that is shown.
@@ -26,9 +26,9 @@ pub(crate) trait RecordFormatter: Sync {
     /// Called for each folded record.
     fn fold(&mut self, _: Offset, _: Timestamp) {}
     /// Called before a run of record lines.
-    fn before_lines(&mut self, _: &mut String) {}
+    fn flush_folded(&mut self, _: &mut String) {}
     /// Called for an unreadable record, or records that do not match the batch header.
-    fn fault(&mut self, _: &Batch<'_>, _: &RecordError, _: &mut String) {}
+    fn record_error(&mut self, _: &Batch<'_>, _: &RecordError, _: &mut String) {}
     /// Called for a byte-level defect, at its position between batches.
     fn defect(&mut self, _: &Defect, _: &mut String) {}
     /// Called at the end of a file, with the bytes after its last batch.
@@ -43,17 +43,17 @@ pub(crate) trait RecordFormatter: Sync {
 #[derive(Default)]
 pub(crate) struct LineCache {
     /// The keys from `epoch` to `version`, cached by timestamp, apiKey and version.
-    pub(super) epoch_to_version_json: Memo<(Timestamp, i16, i16)>,
+    pub(super) common_keys_json: CachedText<(Timestamp, i16, i16)>,
     /// The key `object` of a partition up to its number, cached by topic id.
-    pub(super) partition_prefix_json: Memo<Uuid>,
+    pub(super) partition_prefix_json: CachedText<Uuid>,
     /// The absent fields, cached by apiKey, version and tags.
-    pub(super) absent_fields_json: Memo<(i16, i16, u32)>,
+    pub(super) absent_fields_json: CachedText<(i16, i16, u32)>,
 }
 
 #[derive(Default)]
-pub(super) struct Memo<K>(Option<K>, String);
+pub(super) struct CachedText<K>(Option<K>, String);
 
-impl<K: PartialEq> Memo<K> {
+impl<K: PartialEq> CachedText<K> {
     /// Returns the cached text, calling `write` first if `key` is `None` or has changed.
     pub(super) fn get_or_write(&mut self, key: Option<K>, write: impl FnOnce(&mut String)) -> &str {
         if key.is_none() || key != self.0 {

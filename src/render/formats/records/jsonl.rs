@@ -30,7 +30,7 @@ impl JsonlFormatter {
 }
 
 impl RecordFormatter for JsonlFormatter {
-    fn fork(&self) -> Box<dyn RecordFormatter> {
+    fn clone_for_thread(&self) -> Box<dyn RecordFormatter> {
         Box::new(Self { file_json: self.file_json.clone(), ..*self })
     }
 
@@ -76,11 +76,11 @@ impl RecordFormatter for JsonlFormatter {
     }
 
     fn record(&self, context: &RecordContext<'_, '_>, cache: &mut LineCache, out: &mut String) {
-        RecordLine { context, reveal: self.reveal }.write(&self.file_json, cache, out);
+        RecordJson { context, reveal: self.reveal }.write(&self.file_json, cache, out);
         out.push_str("}\n");
     }
 
-    fn fault(&mut self, batch: &Batch<'_>, fault: &RecordError, out: &mut String) {
+    fn record_error(&mut self, batch: &Batch<'_>, fault: &RecordError, out: &mut String) {
         let position = if batch.is_decompressed() { batch.position() } else { fault.position };
         out.push_str(&format!(
             "{{\"kind\":\"fault\",\"file\":{},\"position\":{position},\"batchPosition\":{},\"index\":{},\
@@ -123,7 +123,7 @@ fn add_bool(out: &mut String, key: &str, value: bool) {
 }
 
 /// A record's line, without the closing brace.
-struct RecordLine<'s, 'w, 'l> {
+struct RecordJson<'s, 'w, 'l> {
     context: &'s RecordContext<'w, 'l>,
     reveal: bool,
 }
@@ -132,7 +132,7 @@ fn control_name(parsed: &ParsedControlRecord<'_>) -> Option<&'static str> {
     CONTROL_TYPE_NAMES.get(usize::try_from(parsed.type_id).ok()?).copied()
 }
 
-impl RecordLine<'_, '_, '_> {
+impl RecordJson<'_, '_, '_> {
     fn write(&self, file: &str, cache: &mut LineCache, out: &mut String) {
         let RecordContext { batch, record, content, transaction, offset, .. } = self.context;
         let position = if batch.is_decompressed() { batch.position() } else { record.reference().position() };
@@ -143,18 +143,16 @@ impl RecordLine<'_, '_, '_> {
         let trusted = batch.has_valid_crc();
         let hidden = !self.reveal
             && match content {
-                RecordContent::Data(_) => redaction::hides_value(trusted, key, value),
+                RecordContent::Data(_) => redaction::redacts_value(trusted, key, value),
                 RecordContent::ExternalSchema(external) => {
-                    external.dynamic().is_none_or(|decoded| redaction::hides_external(trusted, decoded))
+                    external.dynamic().is_none_or(|decoded| redaction::redacts_supplied_schema_value(trusted, decoded))
                 }
                 RecordContent::Control(_) => false,
             };
         out.add("{\"kind\":\"record\",\"file\":").add(file).add(",\"position\":").number(position.0);
         out.add(",\"offset\":").number(offset.0).add(",\"offsetInFile\":").number(record.offset().0);
         let cache_key = frame.filter(|_| !is_control).map(|frame| (record.timestamp(), frame.api_key, frame.version));
-        out.push_str(
-            cache.epoch_to_version_json.get_or_write(cache_key, |out| self.write_epoch_to_version(frame, out)),
-        );
+        out.push_str(cache.common_keys_json.get_or_write(cache_key, |out| self.write_common_keys(frame, out)));
         match content.record() {
             _ if hidden => {}
             // A snapshot has the partitions of a topic in a row, and their names differ only in the last digits.
@@ -177,11 +175,12 @@ impl RecordLine<'_, '_, '_> {
         }
         self.write_envelope(out, is_control);
         if let RecordContent::Data(Ok(ParsedRecord { frame, .. })) = content
-            && let Some(plan) = JsonTemplate::for_frame(frame)
+            && let Some(template) = JsonTemplate::for_frame(frame)
         {
             let before = out.len();
-            if let Some(tags) = plan.write(frame.body, out.add(",\"data\":")) {
-                let write = |out: &mut String| write_absent_fields(&plan.schema.layout, plan.version, tags, out);
+            if let Some(tags) = template.write(frame.body, out.add(",\"data\":")) {
+                let write =
+                    |out: &mut String| write_absent_fields(&template.schema.layout, template.version, tags, out);
                 return out.push_str(
                     cache.absent_fields_json.get_or_write(Some((frame.api_key, frame.version, tags)), write),
                 );
@@ -207,7 +206,7 @@ impl RecordLine<'_, '_, '_> {
     }
 
     /// Writes the keys from `epoch` to `version`.
-    fn write_epoch_to_version(&self, frame: Option<Frame<'_>>, out: &mut String) {
+    fn write_common_keys(&self, frame: Option<Frame<'_>>, out: &mut String) {
         let RecordContext { batch, record, content, time, .. } = self.context;
         let (key, is_control) = (frame.map(|frame| frame.api_key), batch.header().is_control());
         let epoch = match batch.file().kind().epoch() {
@@ -243,7 +242,7 @@ impl RecordLine<'_, '_, '_> {
 
     /// Whether to redact bytes outside any known field.
     fn hides_bytes(&self) -> bool {
-        !self.reveal && redaction::hides_bytes(self.context.batch, self.context.record)
+        !self.reveal && redaction::redacts_unparsed_bytes(self.context.batch, self.context.record)
     }
 
     /// Writes the key, attributes, timestamp delta and headers if present. Metadata records normally have none.

@@ -121,7 +121,7 @@ impl TextFormatter {
 }
 
 impl RecordFormatter for TextFormatter {
-    fn fork(&self) -> Box<dyn RecordFormatter> {
+    fn clone_for_thread(&self) -> Box<dyn RecordFormatter> {
         Box::new(Self::new(self.paint, self.reveal, self.shows_noops, self.shows_raw_bytes))
     }
 
@@ -173,15 +173,15 @@ impl RecordFormatter for TextFormatter {
         }
     }
 
-    fn before_lines(&mut self, out: &mut String) {
+    fn flush_folded(&mut self, out: &mut String) {
         self.flush_noops(out);
         if let Some((line, _)) = self.deferred_batch.take() {
             out.add(&line).add("\n");
         }
     }
 
-    fn fault(&mut self, _: &Batch<'_>, fault: &RecordError, out: &mut String) {
-        self.before_lines(out);
+    fn record_error(&mut self, _: &Batch<'_>, fault: &RecordError, out: &mut String) {
+        self.flush_folded(out);
         out.add(&self.paint.text(Tone::Error, format_args!("! {fault}"))).add("\n");
     }
 

@@ -140,7 +140,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
         printer: &'w mut Printer<'o>,
     ) -> Self {
         // While following, a transaction may have begun before the first batch.
-        let is_open = transactions.has_carried_over;
+        let is_open = transactions.starts_in_open_transaction;
         Self {
             names,
             transactions,
@@ -203,7 +203,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
                         self.summary.defects.push(batch.record_error_defect(fault));
                     }
                     if is_batch_printed {
-                        self.printer.emit(|formatter, out| formatter.fault(batch, fault, out))?;
+                        self.printer.emit(|formatter, out| formatter.record_error(batch, fault, out))?;
                     }
                 }
             }
@@ -228,7 +228,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
                 }
                 match part {
                     ChunkPart::Lines(lines) => {
-                        printer.emit(|formatter, out| formatter.before_lines(out))?;
+                        printer.emit(|formatter, out| formatter.flush_folded(out))?;
                         printer.out.write_all(lines.as_bytes())?;
                     }
                     ChunkPart::Folded(offset, time) => printer.formatter.fold(offset, time),
@@ -237,7 +237,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
             Ok(())
         };
         if pending.len() > PARALLEL_THRESHOLD && !batch.header().is_control() {
-            let formatter = self.printer.formatter.fork();
+            let formatter = self.printer.formatter.clone_for_thread();
             let make = |rows| context.format(&*formatter, batch, pending, rows);
             return format_in_order(0..pending.len(), &make, &mut |chunk, _| print(self.printer, chunk));
         }
