@@ -99,7 +99,7 @@ fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u
         Ok(parsed) => parsed,
         Err(error) => return handle_parse_error(error, name, &tokens, console),
     };
-    cli.common.exits_afterwards = true;
+    cli.common.is_one_shot = true;
     console.set_color(cli.common.color);
     let is_at_misplaced = cli.command.is_some() && cli.at.at.is_some();
     let resolved = cli.common.load_schemas().map_err(Failure::from).and_then(|()| cli.resolve_at(first_path(&matches)));
@@ -107,12 +107,8 @@ fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u
     let is_paged = console.is_terminal && !common.no_pager && has_finite_output(&matches);
     let mut pager = Pager::new(&mut *console.out, is_paged);
     common.is_output_discarded.store(common.quiet, Ordering::Relaxed);
-    let outlives_reader = outcome::has_verdict(name) && has_finite_output(&matches) || name == "apply";
-    let mut out = DiscardingWriter {
-        out: &mut pager,
-        is_discarded: &common.is_output_discarded,
-        ignores_broken_pipe: outlives_reader,
-    };
+    let ignores_broken_pipe = outcome::has_verdict(name) && has_finite_output(&matches) || name == "apply";
+    let mut out = DiscardingWriter { out: &mut pager, is_discarded: &common.is_output_discarded, ignores_broken_pipe };
     let mut paged = Console { out: &mut out, err: &mut *console.err, ..*console };
     let answer = match resolved {
         Ok(()) if is_at_misplaced => Err(outcome::usage("--at goes after the command")),

@@ -75,7 +75,7 @@ pub(crate) struct GlobalArgs {
 
     /// Whether the process ends after this command. At a prompt it does not.
     #[arg(skip)]
-    pub(crate) exits_afterwards: bool,
+    pub(crate) is_one_shot: bool,
 
     /// Set by Ctrl-C while a command runs at the prompt.
     #[arg(skip)]
@@ -168,7 +168,7 @@ impl GlobalArgs {
 
     /// Merges in the flags of a shell command.
     pub(crate) fn merge(&self, line: &Self) -> Self {
-        let mut merged = Self { exits_afterwards: false, ..self.clone() };
+        let mut merged = Self { is_one_shot: false, ..self.clone() };
         merged.reveal |= line.reveal;
         merged.strict |= line.strict;
         merged.assume_compatible |= line.assume_compatible;
@@ -184,7 +184,7 @@ impl GlobalArgs {
     }
 
     /// The flags that decide how files are read, whatever the moment and the secrets.
-    pub(crate) fn reading_flags(&self) -> Vec<String> {
+    pub(crate) fn input_flags(&self) -> Vec<String> {
         Self { at: None, reveal: false, ..self.clone() }.inherited_flags(&[])
     }
 
@@ -251,7 +251,7 @@ impl GlobalArgs {
     /// Never frees a value if the process is about to end: freeing millions of partitions is slow.
     pub(crate) fn leak_on_exit<T>(&self, value: T) -> Rc<T> {
         let value = Rc::new(value);
-        if self.exits_afterwards {
+        if self.is_one_shot {
             std::mem::forget(Rc::clone(&value));
         }
         value

@@ -30,7 +30,7 @@ impl SelectionArgs {
 
     /// Fails if `--only` names an object, without a wildcard, that none of the images has.
     pub(crate) fn check_names(&self, images: &[&Image]) -> Result<(), Failure> {
-        self.check_names_or(images, |_| false)
+        self.check_names_ever_existed(images, |_| false)
     }
 
     /// Fails if a comparison with `selection`, which was parsed from these arguments, cannot find what `--only` names.
@@ -43,7 +43,11 @@ impl SelectionArgs {
     }
 
     /// Like `check_names`, but also accepts the objects for which `existed` is true.
-    pub(crate) fn check_names_or(&self, images: &[&Image], existed: impl Fn(&Selector) -> bool) -> Result<(), Failure> {
+    pub(crate) fn check_names_ever_existed(
+        &self,
+        images: &[&Image],
+        existed: impl Fn(&Selector) -> bool,
+    ) -> Result<(), Failure> {
         for text in terms(&self.only) {
             let Ok(SelectionTerm::Objects(selector)) = text.parse() else { continue };
             if !selector.names_exact_objects()

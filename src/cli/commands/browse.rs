@@ -36,7 +36,7 @@ pub(crate) fn run(args: BrowseArgs, common: &GlobalArgs, console: &mut Console<'
         secrets: common.secrets(),
         theme: if console.paint.is_on() { tui::Theme::Color } else { tui::Theme::Monochrome },
         read_options: tui::ReadOptions { log: common.log_options(), server_properties },
-        cli_args: common.reading_flags(),
+        cli_args: common.input_flags(),
     };
     match tui::run(args.path, options) {
         // The browser has already shown the problems.

@@ -47,8 +47,8 @@ pub(super) enum Command {
     Help(help::HelpArgs),
     #[command(hide = true)]
     Complete(completions::CompleteArgs),
-    #[command(hide = true)]
-    Pages(completions::ManPagesArgs),
+    #[command(name = "pages", hide = true)]
+    ManPages(completions::ManPagesArgs),
 }
 
 impl Command {
@@ -91,7 +91,7 @@ impl Command {
             Self::Completions(args) => completions::run(args, console),
             Self::Help(args) => help::run(args, console),
             Self::Complete(args) => completions::complete(args, common, console),
-            Self::Pages(args) => completions::write_man_pages(args),
+            Self::ManPages(args) => completions::write_man_pages(args),
         }
     }
 }

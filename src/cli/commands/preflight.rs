@@ -37,7 +37,7 @@ pub(crate) struct PreflightArgs {
 
     /// Target release, metadata.version or feature levels
     #[arg(required_unless_present_any = ["decommission", "unregister"], value_name = "RELEASE|FEATURE=LEVEL")]
-    wanted: Vec<String>,
+    targets: Vec<String>,
 
     /// First decommission this controller, on patched Kafka (repeatable)
     #[arg(long, value_name = "ID")]
@@ -48,7 +48,7 @@ pub(crate) struct PreflightArgs {
     unregister: Vec<i32>,
 
     /// Ask for a downgrade
-    #[arg(long, requires = "wanted")]
+    #[arg(long, requires = "targets")]
     downgrade: bool,
 
     /// Check a downgrade that may lose metadata
@@ -114,7 +114,7 @@ pub(crate) fn run(args: &PreflightArgs, common: &GlobalArgs, console: &mut Conso
         (true, false) => UpgradeType::SafeDowngrade,
         (true, true) => UpgradeType::UnsafeDowngrade,
     };
-    let mut request = Request::parse(&args.wanted, kind).map_err(|e| usage(e.to_string()))?;
+    let mut request = Request::parse(&args.targets, kind).map_err(|e| usage(e.to_string()))?;
     request.retirements.extend(args.decommission.iter().map(|id| (RetireKind::Decommission, *id)));
     request.retirements.extend(args.unregister.iter().map(|id| (RetireKind::Unregister, *id)));
     let variants: &[KafkaVariant] = match args.kafka {

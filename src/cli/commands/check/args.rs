@@ -1,6 +1,6 @@
 //! The arguments of `info`, `audit`, `verify` and `compare`.
 
-use super::Report;
+use super::CheckReport;
 use crate::base::error::Error;
 use crate::base::ids::Timestamp;
 use crate::base::text::parse_time;
@@ -75,7 +75,7 @@ Examples:
   tar c -C /var/lib/kafka meta.properties __cluster_metadata-0 | kraftlens info -")]
 pub(crate) struct InfoArgs {
     #[command(flatten)]
-    pub(super) shared: CheckArgs,
+    pub(super) check_args: CheckArgs,
 
     #[command(flatten)]
     pub(crate) at: AtArg,
@@ -84,7 +84,7 @@ pub(crate) struct InfoArgs {
 impl InfoArgs {
     /// The default arguments for these paths.
     pub(crate) fn new(paths: Vec<PathBuf>, server_properties: Vec<PathBuf>) -> Self {
-        Self { shared: CheckArgs { paths, server_properties, ..CheckArgs::default() }, at: AtArg::default() }
+        Self { check_args: CheckArgs { paths, server_properties, ..CheckArgs::default() }, at: AtArg::default() }
     }
 }
 
@@ -101,7 +101,7 @@ Examples:
   kraftlens verify 00000000000000004711-0000000003.checkpoint")]
 pub(crate) struct VerifyArgs {
     #[command(flatten)]
-    pub(super) shared: CheckArgs,
+    pub(super) check_args: CheckArgs,
 }
 
 /// Show whether copies of a log agree, and which one to keep
@@ -115,7 +115,7 @@ Examples:
   kraftlens compare copies-of-all-nodes/")]
 pub(crate) struct CompareArgs {
     #[command(flatten)]
-    pub(super) shared: CheckArgs,
+    pub(super) check_args: CheckArgs,
 }
 
 /// Show what is wrong, causes first, and what to do
@@ -130,7 +130,7 @@ Examples:
   kraftlens audit /var/lib/kafka --baseline accepted.json -o junit")]
 pub(crate) struct AuditArgs {
     #[command(flatten)]
-    pub(super) shared: CheckArgs,
+    pub(super) check_args: CheckArgs,
 
     /// Report only these problems, and whatever causes them
     #[arg(long, value_name = "CODE,...", value_delimiter = ',')]
@@ -180,7 +180,7 @@ impl AuditArgs {
         Ok(())
     }
 
-    pub(super) fn save_baseline(&self, report: &Report<'_>) -> Result<(), Failure> {
+    pub(super) fn save_baseline(&self, report: &CheckReport<'_>) -> Result<(), Failure> {
         let Some(path) = &self.write_baseline else { return Ok(()) };
         // Never overwrite anything but a baseline: it could be the log.
         if Files::Disk.size(path).is_some() && (!Files::Disk.is_file(path) || read_baseline(path).is_err()) {

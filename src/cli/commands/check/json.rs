@@ -1,6 +1,6 @@
 //! The one JSON document of `info`, `audit`, `verify` and `compare`, and its problems as rows.
 
-use super::Report;
+use super::CheckReport;
 use crate::base::ids::{NodeId, Offset, Uuid};
 use crate::base::problem::{Problem, Severity};
 use crate::cli::outcome::Failure;
@@ -120,7 +120,7 @@ struct PartitionDirEntry<'a> {
 }
 
 impl<'a> ClusterEntry<'a> {
-    fn new(report: &'a Report<'_>, assessment: &'a Assessment) -> Self {
+    fn new(report: &'a CheckReport<'_>, assessment: &'a Assessment) -> Self {
         let Assessment { cluster, diagnosis, plan } = assessment;
         let causes = report.selected_causes(assessment).map(|(_, cause)| cause);
         let steps = plan.steps.iter().map(|step| StepEntry { text: step.describe(cluster), step }).collect();
@@ -178,7 +178,7 @@ impl<'a> NodeEntry<'a> {
     }
 }
 
-pub(super) fn print(report: &Report<'_>, console: &mut Console<'_>) -> Result<(), Failure> {
+pub(super) fn print(report: &CheckReport<'_>, console: &mut Console<'_>) -> Result<(), Failure> {
     let clusters = report.clusters.iter().map(|assessment| ClusterEntry::new(report, assessment)).collect();
     let unreadable = report.unreadable.iter().map(ToString::to_string).collect();
     Ok(json::print(&Document { clusters, collisions: &report.collisions, unreadable }, console.out)?)
@@ -196,7 +196,7 @@ struct ProblemRow<'a> {
     problem: &'a Problem,
 }
 
-fn rows<'a>(report: &'a Report<'_>) -> impl Iterator<Item = ProblemRow<'a>> {
+fn rows<'a>(report: &'a CheckReport<'_>) -> impl Iterator<Item = ProblemRow<'a>> {
     report.causes().flat_map(|(cluster, cause)| {
         cause.problems().enumerate().map(move |(index, problem)| ProblemRow {
             cluster: cluster.id(),
@@ -207,7 +207,11 @@ fn rows<'a>(report: &'a Report<'_>) -> impl Iterator<Item = ProblemRow<'a>> {
     })
 }
 
-pub(super) fn print_rows(report: &Report<'_>, format: RowFormat, console: &mut Console<'_>) -> Result<(), Failure> {
+pub(super) fn print_rows(
+    report: &CheckReport<'_>,
+    format: RowFormat,
+    console: &mut Console<'_>,
+) -> Result<(), Failure> {
     const CSV_HEADER: &str = "cluster,nodes,severity,code,cause,summary,file,offset";
     let mut writer = RowWriter::begin(format, (&(), ""), CSV_HEADER, console.out)?;
     Ok(rows(report).try_for_each(|row| writer.write(&row, console.out))?)

@@ -1,6 +1,6 @@
 //! `JUnit` XML: one suite per cluster, one test case per rule and per other kind of problem found.
 
-use super::{Report, Request};
+use super::{CheckReport, Request};
 use crate::base::problem::{Code, Problem};
 use crate::diagnosis::audit::RULES;
 use crate::diagnosis::{Cause, Scope};
@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use std::fmt::{self, Write as _};
 use std::io::{self, Write};
 
-pub(super) fn write(report: &Report<'_>, out: &mut dyn Write) -> io::Result<()> {
+pub(super) fn write(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result<()> {
     let Request { filter, fail_on, .. } = report.request;
     let is_wanted = |code: &Code| {
         (filter.only_codes.is_empty() || filter.only_codes.contains(code.as_str()))

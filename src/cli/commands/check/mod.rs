@@ -43,7 +43,7 @@ struct Request<'a> {
 }
 
 /// The answer for all clusters in the paths.
-struct Report<'a> {
+struct CheckReport<'a> {
     request: &'a Request<'a>,
     clusters: Vec<Assessment>,
     collisions: Vec<IdCollision>,
@@ -51,19 +51,19 @@ struct Report<'a> {
 }
 
 impl<'a> Request<'a> {
-    fn new(command: CheckCommand, shared: &'a CheckArgs, scopes: &[Scope]) -> Self {
+    fn new(command: CheckCommand, check_args: &'a CheckArgs, scopes: &[Scope]) -> Self {
         let options =
             DiagnoseOptions { decodes_all_records: command == CheckCommand::Verify, ..DiagnoseOptions::default() };
         let fail_on =
-            shared.fail_on.unwrap_or(if command == CheckCommand::Info { FailOn::Never } else { FailOn::Warning });
+            check_args.fail_on.unwrap_or(if command == CheckCommand::Info { FailOn::Never } else { FailOn::Warning });
         let filter = Filter { scopes: scopes.to_vec(), ..Filter::default() };
-        Self { command, check_args: shared, options, filter, fail_on }
+        Self { command, check_args, options, filter, fail_on }
     }
 
-    fn assess(&self, common: &GlobalArgs) -> Result<Report<'_>, Failure> {
+    fn assess(&self, common: &GlobalArgs) -> Result<CheckReport<'_>, Failure> {
         let AssessedClusters { clusters, collisions, unreadable, .. } =
             assess_paths(&self.check_args.paths, &self.check_args.server_properties, &self.options, common)?;
-        Ok(Report { request: self, clusters, collisions, unreadable })
+        Ok(CheckReport { request: self, clusters, collisions, unreadable })
     }
 
     fn run(&self, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
@@ -121,7 +121,7 @@ fn collect_evidence(paths: &[PathBuf], configs: &[ServerProperties], common: &Gl
     Ok(Evidence::from_log(common.open(&path)?, configs.first().cloned()))
 }
 
-impl Report<'_> {
+impl CheckReport<'_> {
     /// The causes of a cluster that the command shows, each with its index.
     fn selected_causes<'a>(&'a self, assessment: &'a Assessment) -> impl Iterator<Item = (usize, &'a Cause)> + Clone {
         assessment
@@ -221,11 +221,11 @@ pub(crate) fn state_with_problems(
 }
 
 pub(crate) fn info(args: &InfoArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    Request::new(CheckCommand::Info, &args.shared, &[]).run(common, console)
+    Request::new(CheckCommand::Info, &args.check_args, &[]).run(common, console)
 }
 
 pub(crate) fn audit(args: &AuditArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    let mut request = Request::new(CheckCommand::Audit, &args.shared, &[]);
+    let mut request = Request::new(CheckCommand::Audit, &args.check_args, &[]);
     args.apply(&mut request.options.rules, &mut request.filter)?;
     let report = common.leak_on_exit(request.assess(common)?);
     args.save_baseline(&report)?;
@@ -233,11 +233,12 @@ pub(crate) fn audit(args: &AuditArgs, common: &GlobalArgs, console: &mut Console
 }
 
 pub(crate) fn verify(args: &VerifyArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    Request::new(CheckCommand::Verify, &args.shared, &[Scope::Quorum, Scope::Files, Scope::Node]).run(common, console)
+    Request::new(CheckCommand::Verify, &args.check_args, &[Scope::Quorum, Scope::Files, Scope::Node])
+        .run(common, console)
 }
 
 pub(crate) fn compare(args: &CompareArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    let request = Request::new(CheckCommand::Compare, &args.shared, &[Scope::Quorum, Scope::Files, Scope::Node]);
+    let request = Request::new(CheckCommand::Compare, &args.check_args, &[Scope::Quorum, Scope::Files, Scope::Node]);
     let report = common.leak_on_exit(request.assess(common)?);
     if report.unreadable.is_empty()
         && report.clusters.iter().map(|assessment| assessment.cluster.nodes.len()).sum::<usize>() < 2

@@ -1,6 +1,6 @@
 //! The pages of `info`, `audit`, `verify` and `compare`.
 
-use super::{CheckCommand, Report};
+use super::{CheckCommand, CheckReport};
 use crate::base::problem::ConsequenceKind;
 use crate::base::text::{Thousands, counted};
 use crate::cli::args::global::GlobalArgs;
@@ -14,7 +14,7 @@ const MAX_INFO_LINES: usize = 13;
 /// How many causes are shown without `-v`.
 const MAX_CAUSES: usize = 10;
 
-pub(super) fn page(report: &Report<'_>, common: &GlobalArgs) -> Page {
+pub(super) fn page(report: &CheckReport<'_>, common: &GlobalArgs) -> Page {
     let mut page = Page::default();
     if report.request.command == CheckCommand::Info {
         add_info_page(report, common, &mut page);
@@ -37,20 +37,20 @@ pub(super) fn page(report: &Report<'_>, common: &GlobalArgs) -> Page {
 }
 
 /// A command about the same paths, ready to paste.
-fn command_for_paths(report: &Report<'_>, name: &[&str], common: &GlobalArgs) -> String {
+fn command_for_paths(report: &CheckReport<'_>, name: &[&str], common: &GlobalArgs) -> String {
     let mut paths: Vec<_> = report.request.check_args.paths.iter().map(|path| path.to_string_lossy()).collect();
     paths.sort();
     common.command_line(&[name, &paths.iter().map(AsRef::as_ref).collect::<Vec<_>>()].concat())
 }
 
-fn unread_rows(report: &Report<'_>) -> Vec<Row> {
+fn unread_rows(report: &CheckReport<'_>) -> Vec<Row> {
     let errors = report.unreadable.iter().take(super::MAX_ERRORS);
     errors.map(|error| Row::new("not read", error.to_string()).with_tone(Tone::Error)).collect()
 }
 
-fn add_info_page(report: &Report<'_>, common: &GlobalArgs, page: &mut Page) {
-    let shared = report.request.check_args;
-    let mut lines = if shared.verbose { usize::MAX } else { MAX_INFO_LINES };
+fn add_info_page(report: &CheckReport<'_>, common: &GlobalArgs, page: &mut Page) {
+    let check_args = report.request.check_args;
+    let mut lines = if check_args.verbose { usize::MAX } else { MAX_INFO_LINES };
     if let Some((first, rest)) = common.warnings.take().split_first() {
         page.line(first, Tone::Error);
         page.line(rest.join(" "), None);
@@ -60,7 +60,7 @@ fn add_info_page(report: &Report<'_>, common: &GlobalArgs, page: &mut Page) {
         [assessment] => page.summary(assessment, unread_rows(report), lines),
         all => page.multi_cluster_summary(all, &report.collisions, unread_rows(report), lines),
     }
-    if shared.verbose {
+    if check_args.verbose {
         for assessment in &report.clusters {
             page.inventory(assessment);
             for index in 0..assessment.diagnosis.causes.len() {
@@ -69,7 +69,7 @@ fn add_info_page(report: &Report<'_>, common: &GlobalArgs, page: &mut Page) {
             }
         }
     // Stdin cannot be read again.
-    } else if shared.paths.iter().all(|path| path != Path::new("-")) {
+    } else if check_args.paths.iter().all(|path| path != Path::new("-")) {
         page.blank_line();
         let command = |name: &[&str]| command_for_paths(report, name, common);
         // `recover` takes the nodes of one cluster.
@@ -83,7 +83,7 @@ fn add_info_page(report: &Report<'_>, common: &GlobalArgs, page: &mut Page) {
 }
 
 /// The first line of a command that found none of the problems that it looks for.
-fn no_problem_headline(report: &Report<'_>, assessment: &Assessment) -> String {
+fn no_problem_headline(report: &CheckReport<'_>, assessment: &Assessment) -> String {
     let (filter, situation) = (&report.request.filter, assessment.diagnosis.situation.describe());
     let is_empty = matches!(
         assessment.diagnosis.situation,
@@ -106,7 +106,7 @@ fn no_problem_headline(report: &Report<'_>, assessment: &Assessment) -> String {
 }
 
 /// The page of `audit`, `verify` or `compare` for one cluster.
-fn add_check_page(report: &Report<'_>, assessment: &Assessment, common: &GlobalArgs, page: &mut Page) {
+fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, common: &GlobalArgs, page: &mut Page) {
     let (command, verbose) = (report.request.command, report.request.check_args.verbose);
     let (problems, notes): (Vec<_>, Vec<_>) =
         report.selected_causes(assessment).partition(|(_, cause)| cause.needs_action());
@@ -206,7 +206,7 @@ fn add_check_page(report: &Report<'_>, assessment: &Assessment, common: &GlobalA
 }
 
 /// The command that lists all partitions of a cause, if the page names only some.
-fn list_hint(report: &Report<'_>, assessment: &Assessment, cause: &Cause, common: &GlobalArgs) -> Option<String> {
+fn list_hint(report: &CheckReport<'_>, assessment: &Assessment, cause: &Cause, common: &GlobalArgs) -> Option<String> {
     const MAX_LISTED: u64 = 3;
     let problem = &cause.problem;
     let is_many = problem.affected.as_ref().is_some_and(|evidence| evidence.count > MAX_LISTED);

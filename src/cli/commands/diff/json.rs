@@ -13,7 +13,7 @@ use std::io::{self, Write};
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Head<'a> {
+pub(super) struct DocumentHeader<'a> {
     before: Subject,
     after: Subject,
     /// The states are from different clusters, so ids, epochs and addresses are ignored.
@@ -42,7 +42,7 @@ struct Damage<'a> {
     offset: Option<Offset>,
 }
 
-impl<'a> Head<'a> {
+impl<'a> DocumentHeader<'a> {
     pub(super) fn new(inputs: &'a DiffInputs<'_>) -> Self {
         let DiffInputs { before, after, compares_by_name: by_name, coverage_gaps: gaps } = inputs;
         let damage = [("before", before), ("after", after)].into_iter().flat_map(|(state, input)| {
@@ -203,5 +203,5 @@ impl Totals {
 #[cfg(test)]
 #[test]
 fn the_schema_matches_the_types() {
-    crate::cli::json_schemas::check_stream::<Head<'static>, Change<'static>, Totals>("diff", "changes");
+    crate::cli::json_schemas::check_stream::<DocumentHeader<'static>, Change<'static>, Totals>("diff", "changes");
 }

@@ -207,7 +207,7 @@ fn print(
         }
         DiffFormat::Json | DiffFormat::Jsonl => {
             let format = if args.format == DiffFormat::Json { RowFormat::Json } else { RowFormat::Jsonl };
-            let mut rows = RowWriter::begin(format, (&json::Head::new(inputs), "changes"), "", console.out)?;
+            let mut rows = RowWriter::begin(format, (&json::DocumentHeader::new(inputs), "changes"), "", console.out)?;
             let totals =
                 for_each_change(&mut |change| rows.write(&json::Change::new(inputs, &change, reveal), console.out))?;
             rows.end(&json::Totals::new(inputs, &totals), console.out)?;

@@ -56,20 +56,22 @@ struct ExplainDocument {
     #[serde(skip_serializing_if = "Option::is_none")]
     messages: Option<Vec<KnownMessage>>,
     rules: Vec<Explanation>,
-    reading: Vec<Explanation>,
+    #[serde(rename = "reading")]
+    file_problems: Vec<Explanation>,
 }
 
 impl ExplainDocument {
     fn new(is_selected: impl Fn(&Code) -> bool) -> Self {
-        let (rules, reading): (Vec<Code>, Vec<Code>) =
+        let (rules, file_problems): (Vec<Code>, Vec<Code>) =
             codes().filter(is_selected).partition(|code| rule(*code).is_some());
         let explain = |codes: Vec<Code>| codes.into_iter().filter_map(Explanation::new).collect();
-        Self { messages: None, rules: explain(rules), reading: explain(reading) }
+        Self { messages: None, rules: explain(rules), file_problems: explain(file_problems) }
     }
 
     fn list(&self) -> Page {
         let mut page = Page::default();
-        for (heading, all) in [("Problems of the cluster", &self.rules), ("Problems of the files", &self.reading)] {
+        for (heading, all) in [("Problems of the cluster", &self.rules), ("Problems of the files", &self.file_problems)]
+        {
             page.blank_line();
             page.line(heading, Tone::Heading);
             let row = |explanation: &Explanation| {
@@ -133,7 +135,8 @@ pub(crate) fn run(args: &ExplainArgs, console: &mut Console<'_>) -> CommandResul
     } else if is_code {
         check_code(&subject)?;
         let document = ExplainDocument::new(|code| code.as_str() == subject);
-        let page = document.rules.iter().chain(&document.reading).map(Explanation::page).next().unwrap_or_default();
+        let page =
+            document.rules.iter().chain(&document.file_problems).map(Explanation::page).next().unwrap_or_default();
         (document, page)
     } else {
         let messages = find_messages(&subject)?;

@@ -1,6 +1,6 @@
 //! The history of the whole cluster.
 
-use super::rows::{EventRow, IntervalRow, Tail, begin_rows, event_rows};
+use super::rows::{DocumentFooter, EventRow, IntervalRow, begin_rows, event_rows};
 use super::{DayHeadings, HistoryArgs};
 use crate::base::text::{ShortUtc, shell_quote};
 use crate::cli::args::global::GlobalArgs;
@@ -30,7 +30,7 @@ pub(super) fn run(
     pass.read_all();
     let (state, recorder) = pass.finish_with_observer();
     common.warnings.warn_if_incomplete(&state);
-    args.selection.check_names_or(&[state.image()], |selector| is_mentioned(selector, &log))?;
+    args.selection.check_names_ever_existed(&[state.image()], |selector| is_mentioned(selector, &log))?;
     let history = recorder.finish();
     let intervals = || history.intervals.iter().map(|interval| IntervalRow::new(interval, history.cause(interval)));
     match args.format {
@@ -42,7 +42,7 @@ pub(super) fn run(
         RowFormat::Csv | RowFormat::Json | RowFormat::Jsonl => {
             let mut writer = begin_rows(args.format, &log, EventRow::CSV_HEADER, console.out)?;
             event_rows(&history.events, &mut 0).iter().try_for_each(|row| writer.write(row, console.out))?;
-            writer.end(&Tail { intervals: intervals().collect() }, console.out)?;
+            writer.end(&DocumentFooter { intervals: intervals().collect() }, console.out)?;
         }
     }
     if history.range.is_none() {

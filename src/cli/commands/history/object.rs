@@ -1,6 +1,6 @@
 //! The history of an object, record by record.
 
-use super::rows::{ChangeRow, Tail, begin_rows};
+use super::rows::{ChangeRow, DocumentFooter, begin_rows};
 use super::{DayHeadings, HistoryArgs};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{Escaped, ShortUtc, Thousands, counted};
@@ -296,7 +296,7 @@ impl<'a> EventPrinter<'a> {
     fn end(mut self, out: &mut dyn Write) -> io::Result<()> {
         self.flush_partition_run(out)?;
         match self.rows {
-            Some(rows) => rows.end(&Tail::default(), out),
+            Some(rows) => rows.end(&DocumentFooter::default(), out),
             None if self.has_deleted_topic && !self.args.verbose => {
                 writeln!(out, "\n{}", self.paint.text(Tone::Dim, format!("Who deleted it? {UNKNOWN_DELETER_NOTE}")))
             }

@@ -13,7 +13,7 @@ use std::io::{self, Write};
 
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-struct Head {
+struct DocumentHeader {
     path: String,
     /// The snapshot that the history starts from; null if it starts with the log.
     snapshot: Option<Snapshot>,
@@ -33,7 +33,7 @@ struct Snapshot {
 
 #[derive(Default, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub(super) struct Tail {
+pub(super) struct DocumentFooter {
     /// Empty in the history of an OBJECT.
     pub(super) intervals: Vec<IntervalRow>,
 }
@@ -280,7 +280,7 @@ pub(super) fn begin_rows(
         epoch: file.kind().epoch(),
         time: file.last_contained_time(),
     });
-    let head = Head { path: log.path().to_string_lossy().into_owned(), snapshot, from: log.apply_from() };
+    let head = DocumentHeader { path: log.path().to_string_lossy().into_owned(), snapshot, from: log.apply_from() };
     RowWriter::begin(format, (&head, "events"), csv_header, out)
 }
 
@@ -295,5 +295,5 @@ fn the_schema_matches_the_types() {
         Cluster(EventRow<'a>),
         Object(ChangeRow<'a>),
     }
-    crate::cli::json_schemas::check_stream::<Head, Item<'static>, Tail>("history", "events");
+    crate::cli::json_schemas::check_stream::<DocumentHeader, Item<'static>, DocumentFooter>("history", "events");
 }
