@@ -19,12 +19,12 @@ pub(crate) struct FollowSession {
 
 impl FollowSession {
     /// Opens a log without reading it.
-    pub(crate) fn open(path: &Path, common: &GlobalArgs, base: BaseSnapshot) -> Result<Self, Failure> {
-        if common.as_kafka {
+    pub(crate) fn open(path: &Path, global: &GlobalArgs, base: BaseSnapshot) -> Result<Self, Failure> {
+        if global.as_kafka {
             return Err(usage("--as-kafka simulates a restart and cannot be used with --follow"));
         }
-        let options = LogOptions { base, ..common.log_options() };
-        let followed = LiveState::new(&common.resolve_copy(path)?, options)?;
+        let options = LogOptions { base, ..global.log_options() };
+        let followed = LiveState::new(&global.resolve_copy(path)?, options)?;
         let interrupted = Arc::new(AtomicBool::new(false));
         set_on_interrupt(SIGINT, &interrupted)?;
         set_on_interrupt(SIGTERM, &interrupted)?;

@@ -25,12 +25,12 @@ impl InProcessCommand {
         let mut cli = Cli::from_arg_matches(&self.0)?;
         let (mut out, mut err) = (Vec::new(), Vec::new());
         let mut console = Console::new(&mut out, &mut err, true);
-        let common = cli.common.clone();
+        let global = cli.global.clone();
         let answer = cli
             .resolve_at(first_path(&self.0))
             .and_then(|()| run_with_warnings(cli, is_text_format(&self.0), &mut console));
-        common.print_notes(console.err);
-        outcome::finish(answer, self.0.subcommand_name().unwrap_or_default(), common.strict, console.err);
+        global.print_notes(console.err);
+        outcome::finish(answer, self.0.subcommand_name().unwrap_or_default(), global.strict, console.err);
         Ok([out, err])
     }
 }

@@ -56,7 +56,7 @@ struct Cli {
     at: AtArg,
 
     #[command(flatten)]
-    common: GlobalArgs,
+    global: GlobalArgs,
 }
 
 const LONG_VERSION: &str = concat!(
@@ -99,16 +99,16 @@ fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u
         Ok(parsed) => parsed,
         Err(error) => return handle_parse_error(error, name, &tokens, console),
     };
-    cli.common.is_one_shot = true;
-    console.set_color(cli.common.color);
+    cli.global.is_one_shot = true;
+    console.set_color(cli.global.color);
     let is_at_misplaced = cli.command.is_some() && cli.at.at.is_some();
-    let resolved = cli.common.load_schemas().map_err(Failure::from).and_then(|()| cli.resolve_at(first_path(&matches)));
-    let common = cli.common.clone();
-    let is_paged = console.is_terminal && !common.no_pager && has_finite_output(&matches);
+    let resolved = cli.global.load_schemas().map_err(Failure::from).and_then(|()| cli.resolve_at(first_path(&matches)));
+    let global = cli.global.clone();
+    let is_paged = console.is_terminal && !global.no_pager && has_finite_output(&matches);
     let mut pager = Pager::new(&mut *console.out, is_paged);
-    common.is_output_discarded.store(common.quiet, Ordering::Relaxed);
+    global.is_output_discarded.store(global.quiet, Ordering::Relaxed);
     let ignores_broken_pipe = outcome::has_verdict(name) && has_finite_output(&matches) || name == "apply";
-    let mut out = DiscardingWriter { out: &mut pager, is_discarded: &common.is_output_discarded, ignores_broken_pipe };
+    let mut out = DiscardingWriter { out: &mut pager, is_discarded: &global.is_output_discarded, ignores_broken_pipe };
     let mut paged = Console { out: &mut out, err: &mut *console.err, ..*console };
     let answer = match resolved {
         Ok(()) if is_at_misplaced => Err(outcome::usage("--at goes after the command")),
@@ -119,8 +119,8 @@ fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u
     let answer = answer.and_then(|outcome| Ok(ended.map(|()| outcome)?));
     let is_usage_error = |error: &Error| error.is_not_found() || matches!(error.kind(), ErrorKind::Usage(_));
     let is_misplaced = matches!(&answer, Err(Failure::Error(error)) if is_usage_error(error));
-    common.print_notes(console.err);
-    let status = outcome::finish(answer, name, common.strict, console.err);
+    global.print_notes(console.err);
+    let status = outcome::finish(answer, name, global.strict, console.err);
     if is_misplaced {
         hint_misplaced(&tokens, console);
     }
@@ -131,9 +131,9 @@ impl Cli {
     /// Resolves `--at`.
     fn resolve_at(&mut self, path: &Path) -> Result<(), Failure> {
         let when = self.command.as_ref().map_or(self.at.at, Command::at);
-        self.common.at = when.map(|when| when.resolve(path, &self.common)).transpose()?;
-        if let (Some(When::Relative(_)), Some(Moment::Time(time))) = (when, self.common.at) {
-            self.common.note(format!("counted from the end of the log, the requested time is {}", Utc(time)));
+        self.global.at = when.map(|when| when.resolve(path, &self.global)).transpose()?;
+        if let (Some(When::Relative(_)), Some(Moment::Time(time))) = (when, self.global.at) {
+            self.global.note(format!("counted from the end of the log, the requested time is {}", Utc(time)));
         }
         Ok(())
     }
@@ -191,7 +191,7 @@ fn run_with_warnings(cli: Cli, is_text: bool, console: &mut Console<'_>) -> Comm
     if !is_text {
         return dispatch(cli, console);
     }
-    let mut out = WarningWriter { out: &mut *console.out, warnings: cli.common.warnings.clone(), has_started: false };
+    let mut out = WarningWriter { out: &mut *console.out, warnings: cli.global.warnings.clone(), has_started: false };
     let mut inner = Console { out: &mut out, err: &mut *console.err, ..*console };
     let answer = dispatch(cli, &mut inner);
     out.print_warnings()?;
@@ -234,8 +234,8 @@ fn dispatch(cli: Cli, console: &mut Console<'_>) -> CommandResult {
         (Some(_), Some(path)) => {
             Err(outcome::usage(format!("PATH goes after the command, but {} comes before it", path.display())))
         }
-        (Some(command), None) => command.run(&cli.common, console),
-        (None, Some(_)) => commands::browse::run(cli.browse, &cli.common, console),
+        (Some(command), None) => command.run(&cli.global, console),
+        (None, Some(_)) => commands::browse::run(cli.browse, &cli.global, console),
         (None, None) => {
             console.err.write_all(commands::help::program_help().as_bytes())?;
             Ok(Outcome::failed())
@@ -265,7 +265,7 @@ mod tests {
             let mut cli = Cli::try_parse_from(args.chain(["path"])).unwrap();
             assert!(cli.resolve_at(Path::new("path")).is_ok());
             let tokens: Vec<String> = tokens.split(' ').map(str::to_owned).collect();
-            assert_eq!(cli.common.inherited_flags(&tokens).join(" "), flags, "{tokens:?}");
+            assert_eq!(cli.global.inherited_flags(&tokens).join(" "), flags, "{tokens:?}");
         }
     }
 

@@ -99,8 +99,8 @@ impl GlobalArgs {
 }
 
 /// Picks the newest intact copy, provided that all belong to one cluster and have not diverged.
-pub(crate) fn choose_copy(paths: &[PathBuf], common: &GlobalArgs) -> Result<PathBuf> {
-    let Evidence { mut clusters, mut unreadable, .. } = collect(paths, &[], &common.with_moment(None).log_options());
+pub(crate) fn choose_copy(paths: &[PathBuf], global: &GlobalArgs) -> Result<PathBuf> {
+    let Evidence { mut clusters, mut unreadable, .. } = collect(paths, &[], &global.with_moment(None).log_options());
     if clusters.iter().any(|cluster| cluster.best_node().has_records()) {
         clusters.retain(|cluster| cluster.best_node().has_records());
     }
@@ -113,13 +113,13 @@ pub(crate) fn choose_copy(paths: &[PathBuf], common: &GlobalArgs) -> Result<Path
         [cluster] => {
             let (path, count) = (log_path(cluster.best_node()), cluster.nodes.len());
             if count > 1 {
-                common.note(format!(
+                global.note(format!(
                     "reading {}, the newest intact of {count} copies: {}",
                     cluster.node_name(cluster.best_node_ref),
                     path.display()
                 ));
             }
-            unreadable.iter().for_each(|error| common.note(format!("not read: {error}")));
+            unreadable.iter().for_each(|error| global.note(format!("not read: {error}")));
             return Ok(path);
         }
         all => format!("copies of {} are here", counted(all.len(), "cluster", "different clusters")),

@@ -58,8 +58,8 @@ pub(crate) struct BoundsArgs {
 
 impl BoundsArgs {
     /// Resolves them against the log at a path.
-    pub(crate) fn resolve(self, path: &Path, common: &GlobalArgs) -> Result<HistoryBounds, Failure> {
-        let resolve = |when: Option<When>| when.map(|when| when.resolve(path, common)).transpose();
+    pub(crate) fn resolve(self, path: &Path, global: &GlobalArgs) -> Result<HistoryBounds, Failure> {
+        let resolve = |when: Option<When>| when.map(|when| when.resolve(path, global)).transpose();
         // Start after these states, not with the record that led to them.
         let from = match (resolve(self.from)?, self.from) {
             (Some(Moment::Offset(offset)), Some(When::LastHealthy | When::End)) => Some(Moment::Offset(offset.plus(1))),
@@ -71,23 +71,23 @@ impl BoundsArgs {
 
 impl When {
     /// Resolves it against the log at a path.
-    pub(crate) fn resolve(self, path: &Path, common: &GlobalArgs) -> Result<Moment, Failure> {
+    pub(crate) fn resolve(self, path: &Path, global: &GlobalArgs) -> Result<Moment, Failure> {
         match self {
             Self::At(moment) => Ok(moment),
             Self::Relative(time) => {
-                let log = common.with_moment(None).open(path)?;
+                let log = global.with_moment(None).open(path)?;
                 let last = log.batches().rev().find(|batch| batch.is_applicable());
                 let last = last.ok_or_else(|| usage("the log has no record to count a relative time from"))?;
                 let end = last.header().max_timestamp;
                 Ok(Moment::Time(time.resolve(end, end)))
             }
             Self::End => {
-                let log = common.with_moment(None).open(path)?;
+                let log = global.with_moment(None).open(path)?;
                 Ok(Moment::Offset(log.end().map_or(Offset(-1), |end| end.plus(-1))))
             }
             Self::LastHealthy => {
-                let log = common.with_moment(None).open_from(path, BaseSnapshot::EarliestWithDeleted)?;
-                let progress = ReplayProgress::new("looking for last-healthy", &common.interrupted);
+                let log = global.with_moment(None).open_from(path, BaseSnapshot::EarliestWithDeleted)?;
+                let progress = ReplayProgress::new("looking for last-healthy", &global.interrupted);
                 let history = ClusterHistory::replay(&log, &HistoryOptions::default(), &progress)
                     .ok_or_else(interrupted_error)?;
                 let reason = match history.problem_onset() {
@@ -101,7 +101,7 @@ impl When {
                 };
                 let offset = history.last_healthy_offset(&log);
                 let offset = offset.ok_or_else(|| usage(format!("the log has no healthy state; {reason}")))?;
-                common.note(format!("last-healthy is offset {offset}, {reason}"));
+                global.note(format!("last-healthy is offset {offset}, {reason}"));
                 Ok(Moment::Offset(offset))
             }
         }
@@ -113,9 +113,9 @@ impl When {
 fn canceled_search_fails() {
     use crate::image::Progress as _;
     let path = Path::new("tests/cases/brokers/cluster-stopped/one-broker-down");
-    let common = <crate::cli::Cli as clap::Parser>::parse_from(["kraftlens", "info"]).common;
-    assert!(When::LastHealthy.resolve(path, &common).is_ok());
-    common.interrupted.store(true, std::sync::atomic::Ordering::Relaxed);
-    assert!(!ReplayProgress::new("", &common.interrupted).advance(0));
-    assert!(matches!(When::LastHealthy.resolve(path, &common), Err(Failure::Write(_))));
+    let global = <crate::cli::Cli as clap::Parser>::parse_from(["kraftlens", "info"]).global;
+    assert!(When::LastHealthy.resolve(path, &global).is_ok());
+    global.interrupted.store(true, std::sync::atomic::Ordering::Relaxed);
+    assert!(!ReplayProgress::new("", &global.interrupted).advance(0));
+    assert!(matches!(When::LastHealthy.resolve(path, &global), Err(Failure::Write(_))));
 }

@@ -81,8 +81,8 @@ struct PeriodRow {
     bytes: u64,
 }
 
-pub(crate) fn run(args: &GrowthArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    let log = common.open(&args.path)?;
+pub(crate) fn run(args: &GrowthArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    let log = global.open(&args.path)?;
     let activity = LogActivity::from_log(&log);
     let flapping = activity.flapping_nodes();
     let summary = Summary {

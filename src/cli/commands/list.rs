@@ -117,7 +117,7 @@ impl TypedValueParser for KindParser {
     }
 }
 
-pub(crate) fn run(args: &ListArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn run(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     if args.help {
         return help(args, console);
     }
@@ -128,12 +128,12 @@ pub(crate) fn run(args: &ListArgs, common: &GlobalArgs, console: &mut Console<'_
     let request = ListRequest::parse(args, *kind)?;
     let files = read_all_server_properties(&args.server_properties)?;
     let (state, unlisted) = match kind {
-        Kind::Problem => super::check::state_with_problems(&args.path, &files, common)?,
-        _ => (common.read(&args.path)?, 0),
+        Kind::Problem => super::check::state_with_problems(&args.path, &files, global)?,
+        _ => (global.read(&args.path)?, 0),
     };
-    let state = common.leak_on_exit(state);
+    let state = global.leak_on_exit(state);
     let derived = DerivedState::with_files(&state, &files).with_full_replay();
-    let table = Table::from_derived(derived, *kind, common.reveal);
+    let table = Table::from_derived(derived, *kind, global.reveal);
     let rows = print(&table, selector, &request, args, console)?;
     if let (Selector::Acls(resource, name), RowFormat::Text) = (selector, args.format) {
         console.show(&access_page(&Acls::from_image(state.image()), *resource, name))?;

@@ -108,7 +108,7 @@ pub(crate) fn parse_release(text: &str) -> std::result::Result<Release, String> 
     levels::latest_production_level(release).map(|_| release).ok_or(format!("expected a release from 3.0 to {newest}"))
 }
 
-pub(crate) fn run(args: &PreflightArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn run(args: &PreflightArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let kind = match (args.downgrade, args.unsafe_downgrade) {
         (false, _) => UpgradeType::Upgrade,
         (true, false) => UpgradeType::SafeDowngrade,
@@ -123,12 +123,12 @@ pub(crate) fn run(args: &PreflightArgs, common: &GlobalArgs, console: &mut Conso
         Some(VariantArg::Patched) | None => &[KafkaVariant::Patched],
     };
     let files = read_all_server_properties(&args.server_properties)?;
-    let state = common.read(&args.path)?;
+    let state = global.read(&args.path)?;
     let voters = match &args.voters {
         Some(Voters(ids)) => Some((ids.clone(), VoterSource::CommandLine)),
         None => static_voters(state.image(), &files)?,
     };
-    let overrides = Overrides { release: args.release, voters, is_past_state: common.at.is_some() };
+    let overrides = Overrides { release: args.release, voters, is_past_state: global.at.is_some() };
     let preflight = preflight(&state, &request, &overrides, variants, &files);
     match args.format {
         RowFormat::Json => {

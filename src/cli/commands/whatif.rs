@@ -142,10 +142,10 @@ fn serialize_rows<S: Serializer>(outage: &&Outage<'_>, serializer: S) -> Result<
     serializer.collect_seq(rows(outage))
 }
 
-pub(crate) fn run(args: &WhatifArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn run(args: &WhatifArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let properties = args.server_properties.as_deref().map(read_server_properties).transpose()?;
-    let audit = audit::read_without_rules(&common.open(&args.path)?);
-    common.warnings.warn_if_incomplete(&audit.state);
+    let audit = audit::read_without_rules(&global.open(&args.path)?);
+    global.warnings.warn_if_incomplete(&audit.state);
     let state = audit.effective_state();
     let configs = EffectiveConfigs::new(state.image(), properties.as_ref());
     let (outages, mut page, is_harmful) = if let Some(Components(parts)) = &args.parts {
@@ -156,7 +156,7 @@ pub(crate) fn run(args: &WhatifArgs, common: &GlobalArgs, console: &mut Console<
     } else {
         let all = Outage::simulate_each_broker(configs);
         let path = args.path.to_string_lossy();
-        let page = each_broker_page(&all, |id| common.command_line(&["whatif", &path, &id.to_string()]).to_string());
+        let page = each_broker_page(&all, |id| global.command_line(&["whatif", &path, &id.to_string()]).to_string());
         let is_harmful = !all.is_empty() && !all.values().any(Outage::is_safe_to_stop);
         (all.into_values().collect(), page, is_harmful)
     };

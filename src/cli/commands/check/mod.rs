@@ -60,14 +60,14 @@ impl<'a> Request<'a> {
         Self { command, check_args, options, filter, fail_on }
     }
 
-    fn assess(&self, common: &GlobalArgs) -> Result<CheckReport<'_>, Failure> {
+    fn assess(&self, global: &GlobalArgs) -> Result<CheckReport<'_>, Failure> {
         let AssessedClusters { clusters, collisions, unreadable, .. } =
-            assess_paths(&self.check_args.paths, &self.check_args.server_properties, &self.options, common)?;
+            assess_paths(&self.check_args.paths, &self.check_args.server_properties, &self.options, global)?;
         Ok(CheckReport { request: self, clusters, collisions, unreadable })
     }
 
-    fn run(&self, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-        common.leak_on_exit(self.assess(common)?).print(common, console)
+    fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+        global.leak_on_exit(self.assess(global)?).print(global, console)
     }
 }
 
@@ -85,20 +85,20 @@ pub(crate) fn assess_paths(
     paths: &[PathBuf],
     server_properties: &[PathBuf],
     options: &DiagnoseOptions,
-    common: &GlobalArgs,
+    global: &GlobalArgs,
 ) -> Result<AssessedClusters, Failure> {
     let configs = crate::cli::args::node_config::read_all_server_properties(server_properties)?;
-    let Evidence { clusters, collisions, mut unreadable, ignored } = collect_evidence(paths, &configs, common)?;
+    let Evidence { clusters, collisions, mut unreadable, ignored } = collect_evidence(paths, &configs, global)?;
     if clusters.is_empty() && unreadable.len() == 1 {
         return Err(unreadable.remove(0).into());
     }
-    ignored.iter().for_each(|error| common.note(format!("ignored {error}")));
+    ignored.iter().for_each(|error| global.note(format!("ignored {error}")));
     let dirs = clusters.iter().flat_map(|cluster| &cluster.nodes).filter(|node| node.log_dirs.len() > 1);
     let is_given = |dir: &Path| paths.iter().any(|path| dir.starts_with(path) || path.starts_with(dir));
     for dir in dirs.filter_map(|node| node.log_dirs.first()).filter(|dir| !is_given(&dir.path)) {
-        common.note(format!("the metadata of this node is in {}, which was read too", dir.path.display()));
+        global.note(format!("the metadata of this node is in {}, which was read too", dir.path.display()));
     }
-    let progress = ReplayProgress::new("checking", &common.interrupted);
+    let progress = ReplayProgress::new("checking", &global.interrupted);
     let clusters = clusters.into_iter().map(|cluster| assess(cluster, options, &progress));
     let mut clusters: Vec<Assessment> = clusters.collect::<Option<_>>().ok_or_else(interrupted_error)?;
     // What could not be read may contradict an all-clear, so that is no reason to start anything.
@@ -112,13 +112,13 @@ pub(crate) fn assess_paths(
 }
 
 /// Collects the evidence. With `--at` that is one log: the other files say nothing about the past.
-fn collect_evidence(paths: &[PathBuf], configs: &[ServerProperties], common: &GlobalArgs) -> Result<Evidence, Failure> {
+fn collect_evidence(paths: &[PathBuf], configs: &[ServerProperties], global: &GlobalArgs) -> Result<Evidence, Failure> {
     let path = match paths {
-        _ if common.at.is_none() => return Ok(collect(paths, configs, &common.log_options())),
+        _ if global.at.is_none() => return Ok(collect(paths, configs, &global.log_options())),
         [path] => path.clone(),
-        _ => crate::cli::args::choose_copy::choose_copy(paths, common)?,
+        _ => crate::cli::args::choose_copy::choose_copy(paths, global)?,
     };
-    Ok(Evidence::from_log(common.open(&path)?, configs.first().cloned()))
+    Ok(Evidence::from_log(global.open(&path)?, configs.first().cloned()))
 }
 
 impl CheckReport<'_> {
@@ -157,21 +157,21 @@ impl CheckReport<'_> {
         assessment.diagnosis.baselined_count + causes.count() as u64
     }
 
-    fn print(&self, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    fn print(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
         self.unreadable.iter().take(MAX_ERRORS).for_each(|error| print_error(error, console.err));
         if let more @ 1.. = self.unreadable.len().saturating_sub(MAX_ERRORS) {
             writeln!(console.err, "kraftlens: {more} more paths could not be read")?;
         }
         let mut outcome = self.outcome();
         for node in self.clusters.iter().flat_map(|assessment| &assessment.cluster.nodes) {
-            common.warnings.warn_if_incomplete(node.state());
-            if common.strict {
+            global.warnings.warn_if_incomplete(node.state());
+            if global.strict {
                 outcome.defects.extend(node.defects().clone());
             }
         }
         match self.request.check_args.format {
             CheckFormat::Text if self.clusters.is_empty() => {}
-            CheckFormat::Text => console.show(&text::page(self, common))?,
+            CheckFormat::Text => console.show(&text::page(self, global))?,
             CheckFormat::Json => json::print(self, console)?,
             CheckFormat::Jsonl => json::print_rows(self, RowFormat::Jsonl, console)?,
             CheckFormat::Csv => json::print_rows(self, RowFormat::Csv, console)?,
@@ -204,46 +204,46 @@ impl CheckReport<'_> {
 pub(crate) fn state_with_problems(
     path: &Path,
     configs: &[ServerProperties],
-    common: &GlobalArgs,
+    global: &GlobalArgs,
 ) -> Result<(State, u64), Failure> {
-    let Evidence { clusters, unreadable, .. } = collect_evidence(&[path.to_owned()], configs, common)?;
+    let Evidence { clusters, unreadable, .. } = collect_evidence(&[path.to_owned()], configs, global)?;
     if let Some(error) = unreadable.into_iter().next() {
         return Err(error.into());
     }
-    let progress = ReplayProgress::new("checking", &common.interrupted);
+    let progress = ReplayProgress::new("checking", &global.interrupted);
     let diagnoses = clusters.iter().map(|cluster| diagnose(cluster, &DiagnoseOptions::default(), &progress));
     let diagnoses: Vec<_> = diagnoses.collect::<Option<_>>().ok_or_else(interrupted_error)?;
     let causes = diagnoses.iter().flat_map(|diagnosis| &diagnosis.causes);
     let state = clusters.first().ok_or_else(|| usage("there is no metadata here"))?.best_node().state();
-    common.warnings.warn_if_incomplete(state);
+    global.warnings.warn_if_incomplete(state);
     let problems = causes.clone().flat_map(Cause::problems).cloned().collect();
     Ok((state.with_problems(&problems), causes.map(|cause| cause.omitted).sum()))
 }
 
-pub(crate) fn info(args: &InfoArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    Request::new(CheckCommand::Info, &args.check_args, &[]).run(common, console)
+pub(crate) fn info(args: &InfoArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    Request::new(CheckCommand::Info, &args.check_args, &[]).run(global, console)
 }
 
-pub(crate) fn audit(args: &AuditArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn audit(args: &AuditArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let mut request = Request::new(CheckCommand::Audit, &args.check_args, &[]);
     args.apply(&mut request.options.rules, &mut request.filter)?;
-    let report = common.leak_on_exit(request.assess(common)?);
+    let report = global.leak_on_exit(request.assess(global)?);
     args.save_baseline(&report)?;
-    report.print(common, console)
+    report.print(global, console)
 }
 
-pub(crate) fn verify(args: &VerifyArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn verify(args: &VerifyArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     Request::new(CheckCommand::Verify, &args.check_args, &[Scope::Quorum, Scope::Files, Scope::Node])
-        .run(common, console)
+        .run(global, console)
 }
 
-pub(crate) fn compare(args: &CompareArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn compare(args: &CompareArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let request = Request::new(CheckCommand::Compare, &args.check_args, &[Scope::Quorum, Scope::Files, Scope::Node]);
-    let report = common.leak_on_exit(request.assess(common)?);
+    let report = global.leak_on_exit(request.assess(global)?);
     if report.unreadable.is_empty()
         && report.clusters.iter().map(|assessment| assessment.cluster.nodes.len()).sum::<usize>() < 2
     {
         return Err(usage("there is only one copy here; compare needs at least two"));
     }
-    report.print(common, console)
+    report.print(global, console)
 }

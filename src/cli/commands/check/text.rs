@@ -14,10 +14,10 @@ const MAX_INFO_LINES: usize = 13;
 /// How many causes are shown without `-v`.
 const MAX_CAUSES: usize = 10;
 
-pub(super) fn page(report: &CheckReport<'_>, common: &GlobalArgs) -> Page {
+pub(super) fn page(report: &CheckReport<'_>, global: &GlobalArgs) -> Page {
     let mut page = Page::default();
     if report.request.command == CheckCommand::Info {
-        add_info_page(report, common, &mut page);
+        add_info_page(report, global, &mut page);
         return page;
     }
     if report.clusters.len() > 1 {
@@ -31,16 +31,16 @@ pub(super) fn page(report: &CheckReport<'_>, common: &GlobalArgs) -> Page {
             page.blank_line();
             page.line(render::cluster_label(assessment, &report.clusters), Tone::Dim);
         }
-        add_check_page(report, assessment, common, &mut page);
+        add_check_page(report, assessment, global, &mut page);
     }
     page
 }
 
 /// A command about the same paths, ready to paste.
-fn command_for_paths(report: &CheckReport<'_>, name: &[&str], common: &GlobalArgs) -> String {
+fn command_for_paths(report: &CheckReport<'_>, name: &[&str], global: &GlobalArgs) -> String {
     let mut paths: Vec<_> = report.request.check_args.paths.iter().map(|path| path.to_string_lossy()).collect();
     paths.sort();
-    common.command_line(&[name, &paths.iter().map(AsRef::as_ref).collect::<Vec<_>>()].concat())
+    global.command_line(&[name, &paths.iter().map(AsRef::as_ref).collect::<Vec<_>>()].concat())
 }
 
 fn unread_rows(report: &CheckReport<'_>) -> Vec<Row> {
@@ -48,10 +48,10 @@ fn unread_rows(report: &CheckReport<'_>) -> Vec<Row> {
     errors.map(|error| Row::new("not read", error.to_string()).with_tone(Tone::Error)).collect()
 }
 
-fn add_info_page(report: &CheckReport<'_>, common: &GlobalArgs, page: &mut Page) {
+fn add_info_page(report: &CheckReport<'_>, global: &GlobalArgs, page: &mut Page) {
     let check_args = report.request.check_args;
     let mut lines = if check_args.verbose { usize::MAX } else { MAX_INFO_LINES };
-    if let Some((first, rest)) = common.warnings.take().split_first() {
+    if let Some((first, rest)) = global.warnings.take().split_first() {
         page.line(first, Tone::Error);
         page.line(rest.join(" "), None);
         lines -= 2;
@@ -71,9 +71,9 @@ fn add_info_page(report: &CheckReport<'_>, common: &GlobalArgs, page: &mut Page)
     // Stdin cannot be read again.
     } else if check_args.paths.iter().all(|path| path != Path::new("-")) {
         page.blank_line();
-        let command = |name: &[&str]| command_for_paths(report, name, common);
+        let command = |name: &[&str]| command_for_paths(report, name, global);
         // `recover` takes the nodes of one cluster.
-        let next = if matches!(report.clusters.as_slice(), [only] if only.needs_recovery()) && common.at.is_none() {
+        let next = if matches!(report.clusters.as_slice(), [only] if only.needs_recovery()) && global.at.is_none() {
             format!("plan a repair with `{}`", command(&["recover"]))
         } else {
             format!("browse with `{}`", command(&[]))
@@ -106,7 +106,7 @@ fn no_problem_headline(report: &CheckReport<'_>, assessment: &Assessment) -> Str
 }
 
 /// The page of `audit`, `verify` or `compare` for one cluster.
-fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, common: &GlobalArgs, page: &mut Page) {
+fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, global: &GlobalArgs, page: &mut Page) {
     let (command, verbose) = (report.request.command, report.request.check_args.verbose);
     let (problems, notes): (Vec<_>, Vec<_>) =
         report.selected_causes(assessment).partition(|(_, cause)| cause.needs_action());
@@ -132,7 +132,7 @@ fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, common: &Gl
         let count = counted(hidden.len(), "other problem", "other problems");
         let text = format!(
             "`{}` finds {count}: {}",
-            command_for_paths(report, &["audit"], common),
+            command_for_paths(report, &["audit"], global),
             worst.describe(&assessment.cluster, offline)
         );
         page.line(text, Tone::from_severity(worst.problem.severity));
@@ -151,7 +151,7 @@ fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, common: &Gl
         if verbose {
             page.verbose_cause(assessment, index)
         } else {
-            page.cause(assessment, index, list_hint(report, assessment, cause, common))
+            page.cause(assessment, index, list_hint(report, assessment, cause, global))
         }
     }
     let is_wanted = !problems.is_empty() || !hidden.is_empty() || command == CheckCommand::Compare;
@@ -163,9 +163,9 @@ fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, common: &Gl
         page.optional_line(assessment.plan.summary(&assessment.cluster).filter(|_| is_wanted), Some(Tone::Heading));
         page.rows(plan);
     }
-    if assessment.needs_recovery() && common.at.is_none() {
+    if assessment.needs_recovery() && global.at.is_none() {
         page.blank_line();
-        let recover = command_for_paths(report, &["recover"], common);
+        let recover = command_for_paths(report, &["recover"], global);
         page.line(
             format!(
                 "`{recover}` plans a repair that keeps the data on the disks. It needs the directories of all nodes."
@@ -206,7 +206,7 @@ fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, common: &Gl
 }
 
 /// The command that lists all partitions of a cause, if the page names only some.
-fn list_hint(report: &CheckReport<'_>, assessment: &Assessment, cause: &Cause, common: &GlobalArgs) -> Option<String> {
+fn list_hint(report: &CheckReport<'_>, assessment: &Assessment, cause: &Cause, global: &GlobalArgs) -> Option<String> {
     const MAX_LISTED: u64 = 3;
     let problem = &cause.problem;
     let is_many = problem.affected.as_ref().is_some_and(|evidence| evidence.count > MAX_LISTED);
@@ -227,5 +227,5 @@ fn list_hint(report: &CheckReport<'_>, assessment: &Assessment, cause: &Cause, c
     if matches!(assessment.diagnosis.situation, Situation::Stopped { .. } | Situation::Starting { .. }) {
         arguments.extend(["--at", &before]);
     }
-    Some(common.command_line(&arguments))
+    Some(global.command_line(&arguments))
 }

@@ -66,7 +66,7 @@ pub(super) struct DiffInputs<'a> {
 
 impl<'a> DiffInputs<'a> {
     /// Reads both states, each on a thread of its own. With `is_exact`, two clusters are compared like one.
-    pub(super) fn load(args: &'a DiffArgs, is_exact: bool, common: &GlobalArgs) -> Result<Self, Failure> {
+    pub(super) fn load(args: &'a DiffArgs, is_exact: bool, global: &GlobalArgs) -> Result<Self, Failure> {
         let (first, second) = match args.paths.as_slice() {
             [one] if args.from.is_none() => {
                 return Err(usage(format!("nothing to compare {} with: add a second PATH or --from", one.display())));
@@ -74,7 +74,7 @@ impl<'a> DiffInputs<'a> {
             paths => (&paths[0], &paths[paths.len() - 1]),
         };
         let resolve = |when: Option<When>, path| {
-            Ok::<_, Failure>(common.with_moment(when.map(|when| when.resolve(path, common)).transpose()?))
+            Ok::<_, Failure>(global.with_moment(when.map(|when| when.resolve(path, global)).transpose()?))
         };
         let (from, to) = (resolve(args.from, first)?, resolve(args.to, second)?);
         let (before, after) = std::thread::scope(|scope| {
@@ -85,18 +85,18 @@ impl<'a> DiffInputs<'a> {
         let mut gaps = Vec::new();
         let before = match (before, from.at) {
             (Err(error), Some(Moment::Time(time))) if matches!(error.kind(), ErrorKind::MomentUnavailable(_)) => {
-                let start = common.open(first)?.available_offsets().first().ok_or(error)?.first;
+                let start = global.open(first)?.available_offsets().first().ok_or(error)?.first;
                 if start.0 > 0 {
                     gaps.push(format!("the log begins after {}: changes up to offset {start} are unknown", Utc(time)));
                 }
-                common.with_moment(Some(Moment::Offset(start))).read(first)?
+                global.with_moment(Some(Moment::Offset(start))).read(first)?
             }
             (before, _) => before?,
         };
         let (before, after) = (DiffInput { path: first, state: before }, DiffInput { path: second, state: after? });
         gaps.extend(before.describe_uncovered_end("--from", from.at, 0));
         gaps.extend(after.describe_uncovered_end("--to", to.at, MAX_LAG_MS));
-        gaps.iter().for_each(|gap| common.note(gap.clone()));
+        gaps.iter().for_each(|gap| global.note(gap.clone()));
         let by_name = args.by_name
             || (args.paths.len() == 2
                 && !is_exact

@@ -125,26 +125,26 @@ impl FailOn {
     }
 }
 
-pub(crate) fn run(args: &DiffArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn run(args: &DiffArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let selection = args.selection.parse()?;
     let is_exact = args.exact || selection.only.contains(&SelectionTerm::KafkaImage);
-    let inputs = common.leak_on_exit(DiffInputs::load(args, is_exact, common)?);
+    let inputs = global.leak_on_exit(DiffInputs::load(args, is_exact, global)?);
     let (before, after) = (&inputs.before.state, &inputs.after.state);
     let selection = Selection { include_volatile: args.exact, is_cross_cluster: inputs.compares_by_name, ..selection };
-    common.print_notes(console.err);
+    global.print_notes(console.err);
     // Damage may be why an object is absent, and is the more important thing to report.
     if !inputs.is_damaged() {
         args.selection.check_comparable(&selection, [before.image(), after.image()])?;
     }
     let comparison = Comparison::new(before, after, &selection);
-    let comparison = if common.untrusted { comparison.include_damage_artifacts() } else { comparison };
-    let totals = print(args, &inputs, &comparison, common, console)?;
+    let comparison = if global.untrusted { comparison.include_damage_artifacts() } else { comparison };
+    let totals = print(args, &inputs, &comparison, global, console)?;
     console.out.flush()?;
 
     let mut outcome = Outcome::new(before.defects());
     outcome.defects.extend(after.defects().clone().without(before.defects()));
     // A running node is often in the middle of a batch. Mentioning that would make cron send mail.
-    outcome.defects.retain(|d| common.strict || (d.code, d.severity) != (Code::TruncatedBatch, Severity::Warning));
+    outcome.defects.retain(|d| global.strict || (d.code, d.severity) != (Code::TruncatedBatch, Severity::Warning));
     outcome.is_negative_verdict = args.fail_on.is_met(&totals);
     // A gate must not pass if the cluster was replaced, or if swapped states make a deletion look like a creation.
     let is_doubtful = !outcome.is_negative_verdict
@@ -156,21 +156,21 @@ pub(crate) fn run(args: &DiffArgs, common: &GlobalArgs, console: &mut Console<'_
     outcome.failed = inputs.is_damaged() || is_doubtful || (!inputs.is_complete() && !outcome.is_negative_verdict);
 
     let is_listed = args.format == DiffFormat::Text && totals.changes > 0;
-    if let Some(caveat) = inputs.caveat().filter(|_| is_doubtful || !(is_listed || common.quiet || args.by_name)) {
-        common.note(caveat);
+    if let Some(caveat) = inputs.caveat().filter(|_| is_doubtful || !(is_listed || global.quiet || args.by_name)) {
+        global.note(caveat);
     }
     if is_doubtful && inputs.compares_by_name {
-        common.note("add --by-name if these are meant to be two clusters; if not, the cluster was replaced".to_owned());
+        global.note("add --by-name if these are meant to be two clusters; if not, the cluster was replaced".to_owned());
     }
     if inputs.is_damaged() {
-        common.note("the comparison is incomplete: an input is damaged, or partly unreadable".to_owned());
+        global.note("the comparison is incomplete: an input is damaged, or partly unreadable".to_owned());
     }
-    if inputs.is_masked() && !common.quiet {
-        common.note("secrets were not compared: an input is masked".to_owned());
+    if inputs.is_masked() && !global.quiet {
+        global.note("secrets were not compared: an input is masked".to_owned());
     }
     if totals.hidden_by_damage > 0 {
         let count = counted(Thousands(totals.hidden_by_damage), "difference", "differences");
-        common.note(format!("left out {count} that may be due to this; --untrusted shows all"));
+        global.note(format!("left out {count} that may be due to this; --untrusted shows all"));
     }
     Ok(outcome)
 }
@@ -179,17 +179,17 @@ fn print(
     args: &DiffArgs,
     inputs: &DiffInputs<'_>,
     comparison: &Comparison<'_>,
-    common: &GlobalArgs,
+    global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> io::Result<Totals> {
-    let reveal = common.reveal;
+    let reveal = global.reveal;
     let for_each_change = |show: &mut dyn FnMut(Change) -> io::Result<()>| {
         // The exit status needs the totals, even if nobody reads on.
         comparison
-            .run(&mut |change| if common.is_output_discarded.load(Ordering::Relaxed) { Ok(()) } else { show(change) })
+            .run(&mut |change| if global.is_output_discarded.load(Ordering::Relaxed) { Ok(()) } else { show(change) })
     };
     match args.format {
-        _ if common.quiet => comparison.run(&mut |_| Ok(())),
+        _ if global.quiet => comparison.run(&mut |_| Ok(())),
         DiffFormat::Text => {
             let mut table = text::ChangeTable::new(inputs, args, reveal, console.width());
             let totals = if args.verbose > 0 {
@@ -217,6 +217,6 @@ fn print(
             let csv = CsvWriter::new(json::CSV_HEADER, console.out)?;
             for_each_change(&mut |change| json::write_csv(&change, reveal, &csv, console.out))
         }
-        DiffFormat::Commands => script::write_script(inputs, comparison, common, console.out),
+        DiffFormat::Commands => script::write_script(inputs, comparison, global, console.out),
     }
 }

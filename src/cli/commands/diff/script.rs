@@ -47,10 +47,10 @@ destroy() {
 pub(super) fn write_script(
     inputs: &DiffInputs<'_>,
     comparison: &Comparison<'_>,
-    common: &GlobalArgs,
+    global: &GlobalArgs,
     out: &mut dyn Write,
 ) -> io::Result<Totals> {
-    let mut restore = RestorePlanner::new(&inputs.before.state, &inputs.after.state, common.reveal);
+    let mut restore = RestorePlanner::new(&inputs.before.state, &inputs.after.state, global.reveal);
     // What a damaged first state lacks, or has with another value, may be right as it is in the cluster.
     let only_creates = inputs.before.is_damaged();
     let totals = comparison.run(&mut |Change { difference, .. }| {

@@ -79,19 +79,19 @@ pub(crate) struct CompleteArgs {
     tokens: Vec<String>,
 }
 
-pub(crate) fn complete(args: &CompleteArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn complete(args: &CompleteArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let (last, before) = match args.tokens.split_last() {
         Some((last, before)) => (last.as_str(), before),
         None => ("", [].as_slice()),
     };
-    for (_, candidate) in candidates(before, last, common).list {
+    for (_, candidate) in candidates(before, last, global).list {
         writeln!(console.out, "{}", candidate.trim_end())?;
     }
     Ok(Outcome::default())
 }
 
 /// Empty for file arguments, which the shell completes itself.
-fn candidates(before: &[String], last: &str, common: &GlobalArgs) -> Candidates {
+fn candidates(before: &[String], last: &str, global: &GlobalArgs) -> Candidates {
     let program = crate::cli::command();
     let Some(name) = before.first() else {
         let visible = program.get_subcommands().filter(|command| !command.is_hide_set());
@@ -101,8 +101,8 @@ fn candidates(before: &[String], last: &str, common: &GlobalArgs) -> Candidates 
     let path = operand_indexes.first().and_then(|index| before.get(*index));
     match path {
         Some(path) if ENTRY_COMMANDS.contains(&name.as_str()) && !last.starts_with('-') => {
-            match common.read(Path::new(path)) {
-                Ok(state) => complete::entries(WorkingDir::root(Tree::new(&state, common.secrets())), last, 0),
+            match global.read(Path::new(path)) {
+                Ok(state) => complete::entries(WorkingDir::root(Tree::new(&state, global.secrets())), last, 0),
                 Err(_) => Candidates::default(),
             }
         }

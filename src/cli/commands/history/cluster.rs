@@ -22,14 +22,14 @@ use std::sync::Arc;
 pub(super) fn run(
     args: &HistoryArgs,
     options: HistoryOptions,
-    common: &GlobalArgs,
+    global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let log = common.open_from(&args.path, BaseSnapshot::EarliestWithDeleted)?;
+    let log = global.open_from(&args.path, BaseSnapshot::EarliestWithDeleted)?;
     let mut pass = ReplayPass::new(&log, HistoryRecorder::new(&log, options));
     pass.read_all();
     let (state, recorder) = pass.finish_with_observer();
-    common.warnings.warn_if_incomplete(&state);
+    global.warnings.warn_if_incomplete(&state);
     args.selection.check_names_ever_existed(&[state.image()], |selector| is_mentioned(selector, &log))?;
     let history = recorder.finish();
     let intervals = || history.intervals.iter().map(|interval| IntervalRow::new(interval, history.cause(interval)));
@@ -52,7 +52,7 @@ pub(super) fn run(
         writeln!(console.err, "kraftlens: no events; name an object to see all of its changes")?;
     }
     let mut outcome = Outcome::new(state.defects());
-    outcome.defects.extend(common.newest_snapshot_damage(&log)?.without(state.defects()));
+    outcome.defects.extend(global.newest_snapshot_damage(&log)?.without(state.defects()));
     Ok(outcome)
 }
 
@@ -67,10 +67,10 @@ fn is_mentioned(selector: &Selector, log: &Arc<Log>) -> bool {
 pub(super) fn follow(
     args: &HistoryArgs,
     mut options: HistoryOptions,
-    common: &GlobalArgs,
+    global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let mut following = FollowSession::open(&args.path, common, BaseSnapshot::EarliestWithDeleted)?;
+    let mut following = FollowSession::open(&args.path, global, BaseSnapshot::EarliestWithDeleted)?;
     let mut writer = begin_rows(args.format, following.live_state.log(), EventRow::CSV_HEADER, console.out)?;
     let mut recorder = HistoryRecorder::new(following.live_state.log(), options.clone());
     let (mut days, mut next_id) = (DayHeadings::default(), 0);

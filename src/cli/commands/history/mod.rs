@@ -61,24 +61,24 @@ pub(crate) struct HistoryArgs {
 }
 
 impl HistoryArgs {
-    fn options(&self, common: &GlobalArgs) -> Result<HistoryOptions, Failure> {
+    fn options(&self, global: &GlobalArgs) -> Result<HistoryOptions, Failure> {
         let selection = self.selection.parse()?;
-        let bounds = self.bounds.resolve(&self.path, common)?;
-        Ok(HistoryOptions { bounds, selection, reveals_secrets: common.reveal })
+        let bounds = self.bounds.resolve(&self.path, global)?;
+        Ok(HistoryOptions { bounds, selection, reveals_secrets: global.reveal })
     }
 }
 
-pub(crate) fn run(args: &HistoryArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn run(args: &HistoryArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     if args.follow && args.format == RowFormat::Json {
         return Err(usage("--follow needs a streaming format: use -o jsonl"));
     }
-    let options = args.options(common)?;
-    common.print_notes(console.err);
+    let options = args.options(global)?;
+    global.print_notes(console.err);
     match (&args.object, args.follow) {
-        (None, false) => cluster::run(args, options, common, console),
-        (None, true) => cluster::follow(args, options, common, console),
-        (Some(object), false) => object::run(args, object, &options, common, console),
-        (Some(object), true) => object::follow(args, object, &options, common, console),
+        (None, false) => cluster::run(args, options, global, console),
+        (None, true) => cluster::follow(args, options, global, console),
+        (Some(object), false) => object::run(args, object, &options, global, console),
+        (Some(object), true) => object::follow(args, object, &options, global, console),
     }
 }
 

@@ -23,10 +23,10 @@ pub(super) fn run(
     args: &HistoryArgs,
     object: &Selector,
     options: &HistoryOptions,
-    common: &GlobalArgs,
+    global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let log = common.open_from(&args.path, BaseSnapshot::EarliestWithDeleted)?;
+    let log = global.open_from(&args.path, BaseSnapshot::EarliestWithDeleted)?;
     let mut printer = EventPrinter::new(args, object, options, console);
     // Text is held back until the log has been read, so that warnings about it come first. Very long text is not.
     let is_text = args.format == RowFormat::Text;
@@ -47,7 +47,7 @@ pub(super) fn run(
     let hints = if is_unknown { suggestions(object, state.image(), history.names()) } else { Vec::new() };
     drop(history);
     failed.into_inner().map_or(Ok(()), Err)?;
-    common.warnings.warn_if_incomplete(&state);
+    global.warnings.warn_if_incomplete(&state);
     // `history PATH orders-1`: the name is not a topic, but it matches another object.
     let is_name = |hint: &str| match (object, hint.split_once(':')) {
         (Selector::Named(Kind::Topic, name), Some((kind, intended))) => kind != "topic" && intended == &**name,
@@ -60,14 +60,14 @@ pub(super) fn run(
     {
         drop(out.into_parts());
         writeln!(console.err, "kraftlens: no topic has this name; showing {}", Escaped(hint))?;
-        return run(args, &intended, options, common, console);
+        return run(args, &intended, options, global, console);
     }
     let is_empty = printer.selected_count == 0;
     printer.end(&mut out)?;
     out.flush()?;
     drop(out);
     let mut outcome = Outcome::new(state.defects());
-    outcome.defects.extend(common.newest_snapshot_damage(&log)?.without(state.defects()));
+    outcome.defects.extend(global.newest_snapshot_damage(&log)?.without(state.defects()));
     if is_unknown {
         writeln!(console.err, "kraftlens: no record mentions this object")?;
         for hint in hints {
@@ -77,7 +77,7 @@ pub(super) fn run(
         let first = log.segments().first().map(LogFile::kind);
         if is_topic && !matches!(first, Some(FileKind::Segment { base_offset: Offset(0) })) {
             let command =
-                common.command_line(&["records", &args.path.to_string_lossy(), "--type", "REMOVE_TOPIC_RECORD"]);
+                global.command_line(&["records", &args.path.to_string_lossy(), "--type", "REMOVE_TOPIC_RECORD"]);
             writeln!(console.err, "hint: a deletion records only the topic id; see `{command}`")?;
         }
         outcome.failed = true;
@@ -92,10 +92,10 @@ pub(super) fn follow(
     args: &HistoryArgs,
     object: &Selector,
     options: &HistoryOptions,
-    common: &GlobalArgs,
+    global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let mut following = FollowSession::open(&args.path, common, BaseSnapshot::EarliestWithDeleted)?;
+    let mut following = FollowSession::open(&args.path, global, BaseSnapshot::EarliestWithDeleted)?;
     let mut printer = EventPrinter::new(args, object, options, console);
     printer.begin(following.live_state.log(), console.out)?;
     let (mut update, mut event_count) = (None, 0);

@@ -82,22 +82,22 @@ enum RecordsFormat {
     DumpLog,
 }
 
-pub(crate) fn run(args: &RecordsArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn run(args: &RecordsArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     if args.from == Some(When::End) && !args.follow {
         return Err(usage("--from end needs --follow"));
     }
     // Validate the arguments before reading anything.
     let parse =
-        |text: &String| parse_type(text, common.schemas()).map_err(|why| usage(format!("--type {text}: {why}")));
+        |text: &String| parse_type(text, global.schemas()).map_err(|why| usage(format!("--type {text}: {why}")));
     let types = args.types.iter().map(parse).collect::<Result<_, _>>()?;
-    let follow = || FollowSession::open(&args.path, common, BaseSnapshot::Earliest);
+    let follow = || FollowSession::open(&args.path, global, BaseSnapshot::Earliest);
     let mut session = args.follow.then(follow).transpose()?;
     let log = match &session {
         Some(session) => Arc::clone(session.live_state.log()),
         // An older snapshot precedes the log and has the names of topics deleted since.
-        None => common.open_from(&args.path, BaseSnapshot::Earliest)?,
+        None => global.open_from(&args.path, BaseSnapshot::Earliest)?,
     };
-    let resolve = |when: Option<When>| when.map(|when| when.resolve(&args.path, common)).transpose();
+    let resolve = |when: Option<When>| when.map(|when| when.resolve(&args.path, global)).transpose();
     let from = match args.from {
         Some(When::End) => log.log_end().map(Moment::Offset),
         when => resolve(when)?,
@@ -109,7 +109,7 @@ pub(crate) fn run(args: &RecordsArgs, common: &GlobalArgs, console: &mut Console
         RecordsFormat::DumpLog => Transactions::default(),
         RecordsFormat::Text | RecordsFormat::Jsonl | RecordsFormat::Csv => Transactions::scan(&log),
     };
-    let (paint, terminal, reveal) = (console.paint, console.is_terminal, common.reveal);
+    let (paint, terminal, reveal) = (console.paint, console.is_terminal, global.reveal);
     let formatter: Box<dyn RecordFormatter> = match args.format {
         RecordsFormat::Text => Box::new(text::TextFormatter::new(paint, reveal, args.noops || args.raw, args.raw)),
         _ if args.raw => return Err(usage("--raw works only with -o text")),

@@ -43,7 +43,7 @@ pub(crate) struct ApplyArgs {
     yes: bool,
 }
 
-pub(crate) fn run(args: &ApplyArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn run(args: &ApplyArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let bytes = crate::source::Files::Disk.head(&args.plan, u64::MAX);
     let plan = RecoveryPlan::parse(&bytes.map_err(|error| crate::Error::io(error, &args.plan))?.0)?;
     let progress = spinner("checking");
@@ -54,7 +54,7 @@ pub(crate) fn run(args: &ApplyArgs, common: &GlobalArgs, console: &mut Console<'
         console.show(&apply_page(&plan, args.node, &repair, args.undo))?;
         console.out.flush()?;
         if !args.yes {
-            if common.quiet || !std::io::stdin().is_terminal() {
+            if global.quiet || !std::io::stdin().is_terminal() {
                 return Err(usage("nothing was changed: without a terminal to ask on, add --yes"));
             }
             write!(console.err, "\nType yes to continue: ")?;

@@ -104,8 +104,8 @@ struct Document<'a> {
     notes: &'a [Note],
 }
 
-pub(crate) fn run(args: &RecoverArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    if common.untrusted || common.as_kafka || common.assume_compatible || common.schema.is_some() {
+pub(crate) fn run(args: &RecoverArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    if global.untrusted || global.as_kafka || global.assume_compatible || global.schema.is_some() {
         return Err(usage(
             "recover only writes intact records that it knows: leave out the options that change how files are read",
         ));
@@ -121,10 +121,10 @@ pub(crate) fn run(args: &RecoverArgs, common: &GlobalArgs, console: &mut Console
     };
     let configs = read_all_server_properties(&args.server_properties)?;
     let progress = spinner("planning");
-    let evidence = common.leak_on_exit(collect(&args.paths, &configs, &common.log_options()));
-    let mut backups = collect(&args.backup, &[], &common.log_options());
+    let evidence = global.leak_on_exit(collect(&args.paths, &configs, &global.log_options()));
+    let mut backups = collect(&args.backup, &[], &global.log_options());
     backups.unreadable.append(&mut backups.ignored);
-    evidence.ignored.iter().for_each(|error| common.note(format!("ignored {error}")));
+    evidence.ignored.iter().for_each(|error| global.note(format!("ignored {error}")));
     let create = |out: &PathBuf| -> Result<OutputFile, Failure> {
         let nodes = evidence.clusters.iter().chain(&backups.clusters).flat_map(|cluster| &cluster.nodes);
         let dirs = nodes.flat_map(|node| node.log_dirs.iter().map(|dir| &*dir.path).chain([node.log.path()]));
@@ -149,7 +149,7 @@ pub(crate) fn run(args: &RecoverArgs, common: &GlobalArgs, console: &mut Console
         DocumentFormat::Text => {
             let paths = args.paths.iter().map(|path| path.to_string_lossy()).collect::<Vec<_>>();
             let audit =
-                common.command_line(&["audit"].into_iter().chain(paths.iter().map(AsRef::as_ref)).collect::<Vec<_>>());
+                global.command_line(&["audit"].into_iter().chain(paths.iter().map(AsRef::as_ref)).collect::<Vec<_>>());
             let saved = args.out.as_ref().map(|path| shell_quote(&path.to_string_lossy()).into_owned());
             console.show(&recovery_page(&recovery, alternative, &audit, saved.as_deref(), args.verbose))?;
         }

@@ -52,25 +52,25 @@ pub(crate) struct BundleArgs {
     server_properties: Vec<PathBuf>,
 }
 
-pub(crate) fn run(args: &BundleArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn run(args: &BundleArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let is_stream = args.out == Path::new(STDIN);
-    if is_stream && (console.is_terminal || common.quiet) {
+    if is_stream && (console.is_terminal || global.quiet) {
         return Err(usage("--out - writes an archive: redirect it to a file or a pipe, without -t and --quiet"));
     }
     let configs = read_all_server_properties(&args.server_properties)?;
-    let contents = Contents::find(&args.paths, &configs, &common.log_options())?;
-    contents.ignored.iter().for_each(|error| common.note(format!("ignored {error}")));
+    let contents = Contents::find(&args.paths, &configs, &global.log_options())?;
+    contents.ignored.iter().for_each(|error| global.note(format!("ignored {error}")));
     if !is_stream {
         let archives = args.paths.iter().map(PathBuf::as_path).filter(|path| Files::Disk.is_file(path));
         super::check_outside(&args.out, contents.inputs().chain(archives))?;
     }
-    let output = OutputOptions { replace: args.force, has_secrets: common.reveal };
+    let output = OutputOptions { replace: args.force, has_secrets: global.reveal };
     let file = (!is_stream).then(|| OutputFile::create(&args.out, output)).transpose()?;
 
     let time = Timestamp(jiff::Timestamp::now().as_millisecond());
     let options =
-        BundleOptions { reveal: common.reveal, name: top_dir_name(args, &contents), time, log: common.log_options() };
-    let progress = ReplayProgress::new("packing", &common.interrupted);
+        BundleOptions { reveal: global.reveal, name: top_dir_name(args, &contents), time, log: global.log_options() };
+    let progress = ReplayProgress::new("packing", &global.interrupted);
     let written = match file {
         None => write_bundle(&contents, &options, console.out, &progress),
         Some(mut file) => match write_bundle(&contents, &options, &mut file, &progress) {
@@ -85,12 +85,12 @@ pub(crate) fn run(args: &BundleArgs, common: &GlobalArgs, console: &mut Console<
         BundleError::Write(error) => Failure::Write(error),
     })?;
 
-    packed.warnings.iter().take(MAX_WARNINGS).for_each(|error| common.note(format!("not packed: {error}")));
+    packed.warnings.iter().take(MAX_WARNINGS).for_each(|error| global.note(format!("not packed: {error}")));
     if let more @ 1.. = packed.warnings.len().saturating_sub(MAX_WARNINGS) {
-        common.note(format!("not packed: {} more", Thousands(more as u64)));
+        global.note(format!("not packed: {} more", Thousands(more as u64)));
     }
     let out = if is_stream { &mut *console.err as &mut dyn std::io::Write } else { &mut *console.out };
-    for line in describe(args, &contents, &packed, common.reveal) {
+    for line in describe(args, &contents, &packed, global.reveal) {
         writeln!(out, "{}", Escaped(&line))?;
     }
     Ok(Outcome::default())

@@ -72,12 +72,12 @@ enum ExportFormat {
     Jsonl,
 }
 
-pub(crate) fn run(args: &ExportArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn run(args: &ExportArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     if args.out == Path::new("-") {
         return Err(usage("export writes many files, so --out must be a directory; `kraftlens list` prints one table"));
     }
     let options = DiagnoseOptions::default();
-    let assessed = common.leak_on_exit(assess_paths(&args.paths, &args.server_properties, &options, common)?);
+    let assessed = global.leak_on_exit(assess_paths(&args.paths, &args.server_properties, &options, global)?);
     check_outside_inputs(&args.out, &assessed)?;
     if assessed.clusters.len() > 1 && (args.cluster_id.is_some() || !args.server_properties.is_empty()) {
         return Err(usage("these are several clusters, but --cluster-id and --server-properties apply to one"));
@@ -86,10 +86,10 @@ pub(crate) fn run(args: &ExportArgs, common: &GlobalArgs, console: &mut Console<
     let mut outcome = Outcome { failed: !assessed.unreadable.is_empty(), ..Outcome::default() };
     for assessment in &assessed.clusters {
         let state = assessment.cluster.best_node().state();
-        common.warnings.warn_if_incomplete(state);
+        global.warnings.warn_if_incomplete(state);
         outcome.defects.extend(state.defects().clone());
         // One cluster that fails must not cost the others their export.
-        match export_cluster(args, &assessed, assessment, common) {
+        match export_cluster(args, &assessed, assessment, global) {
             Ok(summary) => writeln!(console.out, "{}", Escaped(&summary))?,
             Err(Failure::Error(error)) => {
                 print_error(&error, console.err);
@@ -117,7 +117,7 @@ fn export_cluster(
     args: &ExportArgs,
     all: &AssessedClusters,
     assessment: &Assessment,
-    common: &GlobalArgs,
+    global: &GlobalArgs,
 ) -> Result<String, Failure> {
     let (id, node) = (cluster_id(args, all, assessment)?, assessment.cluster.best_node());
     let offset = node.state().image().provenance().offset;
@@ -129,14 +129,14 @@ fn export_cluster(
     let create = |table: &str| {
         let dir = args.out.join(table_dir(table, id, offset));
         std::fs::create_dir_all(&dir).map_err(|error| Error::new(ErrorKind::Io(error), Location::file(&*dir)))?;
-        OutputFile::create(&dir.join(file_name), OutputOptions { replace: args.force, has_secrets: common.reveal })
+        OutputFile::create(&dir.join(file_name), OutputOptions { replace: args.force, has_secrets: global.reveal })
     };
     // This fails at once if the export exists.
     let marker = create("clusters")?;
     let (mut files, mut rows) = (Vec::new(), 0);
     let mut write = |name: &'static str, mut file: OutputFile, table: ExportTable<'_>| {
-        let progress = ReplayProgress::for_table_rows(name, &common.interrupted);
-        write_table(&table, args.format, common.reveal, &mut file, &progress).map_err(|error| file.error(error))?;
+        let progress = ReplayProgress::for_table_rows(name, &global.interrupted);
+        write_table(&table, args.format, global.reveal, &mut file, &progress).map_err(|error| file.error(error))?;
         rows += table.row_count as u64;
         files.push(file);
         Ok::<_, Error>(())
@@ -145,13 +145,13 @@ fn export_cluster(
     let problems = assessment.diagnosis.causes.iter().flat_map(Cause::problems).cloned().collect();
     let state = node.state().with_problems(&problems);
     let configs = assessment.cluster.server_properties(&all.server_properties);
-    let configs = if common.reveal { configs } else { configs.iter().map(masked_config).collect() };
+    let configs = if global.reveal { configs } else { configs.iter().map(masked_config).collect() };
     for &kind in Kind::ALL {
         let derived = DerivedState::with_files(&state, &configs).with_full_replay();
         write(kind.plural(), create(kind.plural())?, ExportTable::from_objects(derived, kind))?;
     }
-    let options = HistoryOptions { reveals_secrets: common.reveal, ..HistoryOptions::default() };
-    let progress = ReplayProgress::new("reading the history", &common.interrupted);
+    let options = HistoryOptions { reveals_secrets: global.reveal, ..HistoryOptions::default() };
+    let progress = ReplayProgress::new("reading the history", &global.interrupted);
     let history = ClusterHistory::replay_longest(&node.log, &options, &progress).ok_or_else(interrupted_error)?;
     drop(progress);
     write("events", create("events")?, ExportTable::from_rows(event_rows(&history.events, &mut 0), EventRow::FIELDS))?;

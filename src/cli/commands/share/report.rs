@@ -56,16 +56,16 @@ pub(crate) struct ReportArgs {
     force: bool,
 }
 
-pub(crate) fn run(args: &ReportArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn run(args: &ReportArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let options = DiagnoseOptions::default();
-    let assessed = common.leak_on_exit(assess_paths(&args.paths, &args.server_properties, &options, common)?);
+    let assessed = global.leak_on_exit(assess_paths(&args.paths, &args.server_properties, &options, global)?);
     assessed.unreadable.iter().for_each(|error| print_error(error, console.err));
     let Some(first) = assessed.clusters.first() else { return Ok(Outcome::failed()) };
     let mut outcome = Outcome { failed: !assessed.unreadable.is_empty(), ..Outcome::default() };
     let mut clusters = Vec::new();
     for assessment in &assessed.clusters {
         let (cluster, log) = (&assessment.cluster, &assessment.cluster.best_node().log);
-        let bounds = args.bounds.resolve(log.dir().unwrap_or(log.path()), common)?;
+        let bounds = args.bounds.resolve(log.dir().unwrap_or(log.path()), global)?;
         let options = HistoryOptions { bounds, ..HistoryOptions::default() };
         let server_properties =
             cluster.server_properties(&assessed.server_properties).iter().map(masked_config).collect();
@@ -73,7 +73,7 @@ pub(crate) fn run(args: &ReportArgs, common: &GlobalArgs, console: &mut Console<
             assessment,
             server_properties,
             bounds,
-            histories: histories(cluster, &options, common)?,
+            histories: histories(cluster, &options, global)?,
         });
         outcome.defects.extend(cluster.best_node().state().defects().clone());
     }
@@ -104,12 +104,12 @@ pub(crate) fn run(args: &ReportArgs, common: &GlobalArgs, console: &mut Console<
 fn histories(
     cluster: &Cluster,
     options: &HistoryOptions,
-    common: &GlobalArgs,
+    global: &GlobalArgs,
 ) -> Result<Vec<(Vec<NodeRef>, ClusterHistory)>, Failure> {
     let mut groups: Vec<Vec<NodeRef>> = cluster.histories.iter().map(|history| history.nodes.clone()).collect();
     groups.iter_mut().for_each(|nodes| nodes.sort_by_key(|node| *node != cluster.best_node_ref));
     groups.sort_by_key(|nodes| !nodes.contains(&cluster.best_node_ref));
-    let progress = ReplayProgress::new("reading the history", &common.interrupted);
+    let progress = ReplayProgress::new("reading the history", &global.interrupted);
     let replay = |nodes: Vec<NodeRef>| {
         let history = ClusterHistory::replay_longest(&cluster.nodes[nodes[0]].log, options, &progress);
         Ok((nodes, history.ok_or_else(interrupted_error)?))

@@ -51,7 +51,7 @@ pub(crate) struct ShellArgs {
     pub(crate) at: AtArg,
 }
 
-pub(crate) fn run(args: &ShellArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn run(args: &ShellArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     // With --snapshot every word belongs to the command.
     let (path, first) = match (&args.snapshot, &args.path) {
         (Some(file), first) => (file.as_path(), first.as_ref()),
@@ -64,10 +64,10 @@ pub(crate) fn run(args: &ShellArgs, common: &GlobalArgs, console: &mut Console<'
         return Err(usage("stdin is used for the metadata, so there is no prompt: add a COMMAND"));
     }
     if !args.compat {
-        let state = common.read(path)?;
-        return run_shell(&mut NativeShell::new(path.to_owned(), common, &state), &tokens, &state, common, console);
+        let state = global.read(path)?;
+        return run_shell(&mut NativeShell::new(path.to_owned(), global, &state), &tokens, &state, global, console);
     }
-    let log = common.open(path)?;
+    let log = global.open(path)?;
     if log.dir().is_some() {
         return Err(usage(format!(
             "--compat reads one file, as Kafka's shell does; {} is a directory",
@@ -75,12 +75,12 @@ pub(crate) fn run(args: &ShellArgs, common: &GlobalArgs, console: &mut Console<'
         )));
     }
     let state = read_as_shell(log);
-    let mut shell = KafkaShell::new(ShellTree::new(Tree::new(&state, common.secrets())), tokens.is_empty());
+    let mut shell = KafkaShell::new(ShellTree::new(Tree::new(&state, global.secrets())), tokens.is_empty());
     console.paint = Paint::new(false);
     if tokens.is_empty() {
         writeln!(console.out, "Loading...\nStarting...\n[ Kafka Metadata Shell ]")?;
     }
-    run_shell(&mut shell, &tokens, &state, common, console)
+    run_shell(&mut shell, &tokens, &state, global, console)
 }
 
 /// Runs one command, or the prompt if there are no `tokens`.
@@ -88,7 +88,7 @@ fn run_shell(
     shell: &mut dyn Interpreter,
     tokens: &[String],
     state: &State,
-    common: &GlobalArgs,
+    global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
     if !tokens.is_empty() {
@@ -96,10 +96,10 @@ fn run_shell(
         return Ok(Outcome { failed, ..Outcome::new(state.defects()) });
     }
     // Damage is reported before the first prompt, so leaving the shell is a success.
-    common.print_notes(console.err);
+    global.print_notes(console.err);
     report_damage(state.defects(), console.err);
     console.out.flush()?;
-    Ok(Outcome { failed: prompt::run(shell, &common.interrupted, console)?, ..Outcome::default() })
+    Ok(Outcome { failed: prompt::run(shell, &global.interrupted, console)?, ..Outcome::default() })
 }
 
 /// The result of a line.

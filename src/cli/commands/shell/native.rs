@@ -32,19 +32,19 @@ const UNAVAILABLE_COMMANDS: [&str; 7] = ["recover", "apply", "shell", "help", "c
 /// Our shell over one state.
 pub(super) struct NativeShell<'a> {
     path: PathBuf,
-    common: &'a GlobalArgs,
+    global: &'a GlobalArgs,
     state: &'a State,
     cwd: String,
     command: clap::Command,
 }
 
 impl<'a> NativeShell<'a> {
-    pub(super) fn new(path: PathBuf, common: &'a GlobalArgs, state: &'a State) -> Self {
-        Self { path, common, state, cwd: "/".to_owned(), command: cli::prompt_command() }
+    pub(super) fn new(path: PathBuf, global: &'a GlobalArgs, state: &'a State) -> Self {
+        Self { path, global, state, cwd: "/".to_owned(), command: cli::prompt_command() }
     }
 
     fn tree(&self) -> Tree<'a> {
-        Tree::new(self.state, self.common.secrets())
+        Tree::new(self.state, self.global.secrets())
     }
 
     fn command_names(&self) -> Vec<&str> {
@@ -124,23 +124,23 @@ impl<'a> NativeShell<'a> {
                 return Ok(LineStatus::Failed);
             }
         };
-        if line.common.schema.is_some() {
+        if line.global.schema.is_some() {
             return Err(usage("--schema can only be given when the shell starts"));
         }
-        let mut common = self.common.merge(&line.common);
+        let mut global = self.global.merge(&line.global);
         let at = line.command.as_ref().and_then(Command::at);
-        let at = at.map(|when| when.resolve(&self.path, &common)).transpose()?;
-        common.at = at.or(self.common.at).filter(|_| cli::takes_at(name));
+        let at = at.map(|when| when.resolve(&self.path, &global)).transpose()?;
+        global.at = at.or(self.global.at).filter(|_| cli::takes_at(name));
         let failed = match line.command {
             Some(Command::Tree(command)) => {
-                let reread = (!common.reads_same_state(self.common)).then(|| common.read(&self.path)).transpose()?;
-                let tree = Tree::new(reread.as_ref().unwrap_or(self.state), common.secrets());
+                let reread = (!global.reads_same_state(self.global)).then(|| global.read(&self.path)).transpose()?;
+                let tree = Tree::new(reread.as_ref().unwrap_or(self.state), global.secrets());
                 command.show(WorkingDir { tree, path: &self.cwd }, console)?
             }
-            Some(command) => command.run(&common, console)?.failed,
+            Some(command) => command.run(&global, console)?.failed,
             None => false,
         };
-        common.print_notes(console.err);
+        global.print_notes(console.err);
         Ok(LineStatus::from_failed(failed))
     }
 }

@@ -45,9 +45,9 @@ impl TreeCommand {
         }
     }
 
-    pub(super) fn run(&self, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-        let state = common.leak_on_exit(common.read(&self.entry_args().path)?);
-        let failed = self.show(WorkingDir::root(Tree::new(&state, common.secrets())), console)?;
+    pub(super) fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+        let state = global.leak_on_exit(global.read(&self.entry_args().path)?);
+        let failed = self.show(WorkingDir::root(Tree::new(&state, global.secrets())), console)?;
         Ok(Outcome { failed, ..Outcome::new(state.defects()) })
     }
 
