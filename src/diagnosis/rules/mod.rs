@@ -223,13 +223,19 @@ mod tests {
     }
 
     #[test]
+    fn summary_has_singular_and_plural() {
+        let summary = Summary::Counted("ACL(s) {has a host|have hosts} that never {matches|match}");
+        assert_eq!(summary.phrase(true), "ACL has a host that never matches");
+        assert_eq!(summary.phrase(false), "ACLs have hosts that never match");
+    }
+
+    #[test]
     fn rule_texts_are_well_formed() {
         for rule in RULES {
             let id = rule.code.id;
             assert!(!rule.title.ends_with('.'), "{id}");
             assert!(rule.title.starts_with(char::is_uppercase), "{id}");
-            let (Summary::Counted(phrases) | Summary::Named(_, phrases)) = rule.summary;
-            for text in phrases {
+            for text in [rule.summary.phrase(true), rule.summary.phrase(false)] {
                 // The text follows a count, so only a name such as ACL may be capitalized.
                 let word = text.split(' ').next().unwrap_or_default();
                 let is_name = word.chars().filter(|c| c.is_uppercase()).count() > 1;

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "broker-down", severity: Severity::Warning },
     title: "Brokers that are down",
-    summary: Summary::Named("broker", ["is down", "are down"]),
+    summary: Summary::Named("broker", "{is|are} down"),
     meaning: "The controllers fenced the broker: it has stopped, or it cannot reach them. Partitions are offline when \
               all their complete replicas are on brokers that are down. The others continue with fewer copies, and \
               refuse producers with acks=all when fewer than min.insync.replicas are left.",
@@ -67,8 +67,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     violations.add_consequence(ConsequenceKind::LeaderDown, starting.map(|(_, own, _)| own.leaderships).sum(), None);
     if all.offline > 0 && !is_expected && brokers.clone().all(|broker| broker.fenced && !broker.in_controlled_shutdown)
     {
-        let after_crash = "are down, and none of them by a controlled shutdown";
-        violations.set_summary(Summary::Named("broker", ["is down", after_crash]));
+        violations
+            .set_summary(Summary::Named("broker", "{is down|are down, and none of them by a controlled shutdown}"));
     }
     // A snapshot in which all brokers are fenced could show either an outage or a start.
     let is_only_in_snapshot = |broker: &Broker| {

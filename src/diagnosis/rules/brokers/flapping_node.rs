@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "flapping-node", severity: Severity::Warning },
     title: "Brokers and controllers that keep re-registering",
-    summary: Summary::Named("node", ["keeps re-registering", "keep re-registering"]),
+    summary: Summary::Named("node", "{keeps|keep} re-registering"),
     meaning: "Each process registers under a new incarnation id, which invalidates the epoch of the previous one. If processes \
               alternate, several of them share one node.id. Reported after five restarts at most ten minutes \
               apart, or when an earlier process comes back. After a quick restart, DUPLICATE_BROKER_REGISTRATION is \

@@ -5,7 +5,7 @@ pub(crate) const RULE: Rule = Rule {
     title: "Brokers with an epoch from the future",
     summary: Summary::Named(
         "broker",
-        ["has an epoch above the offset of its registration", "have epochs above the offsets of their registrations"],
+        "{has an epoch|have epochs} above the offset(s) of {its registration|their registrations}",
     ),
     meaning: "A broker's epoch is the offset at which the controller answered its registration, so it never exceeds \
               the record's offset. This one was damaged, or comes from another log.",

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "shared-endpoint", severity: Severity::Warning },
     title: "Nodes that share an address",
-    summary: Summary::Named("node", ["has the same address as another node", "have the same address as another node"]),
+    summary: Summary::Named("node", "{has|have} the same address as another node"),
     meaning: "Only one process can listen on a host and port. Either one of the brokers was replaced under a new id, \
               or clients reach the wrong one. Voters that all use localhost or one load balancer cannot reach each \
               other, and elect no leader.",

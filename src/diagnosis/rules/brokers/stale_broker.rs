@@ -6,7 +6,7 @@ use crate::image::Broker;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "stale-broker", severity: Severity::Warning },
     title: "Brokers that are registered but seem to be gone",
-    summary: Summary::Named("broker", ["is registered but seems to be gone", "are registered but seem to be gone"]),
+    summary: Summary::Named("broker", "{is|are} registered but {seems|seem} to be gone"),
     meaning: "The broker has been down for a day or longer while the cluster kept running, and no partition depends \
               on it. Its registration stays, and still decides which upgrades are accepted.",
     advice: "If the broker will not come back, move its replicas elsewhere with kafka-reassign-partitions.sh, then \

@@ -5,7 +5,7 @@ use crate::image::Broker;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "stopping-broker", severity: Severity::Info },
     title: "Brokers in controlled shutdown",
-    summary: Summary::Named("broker", ["is in controlled shutdown", "are in controlled shutdown"]),
+    summary: Summary::Named("broker", "{is|are} in controlled shutdown"),
     meaning: "The broker asked to shut down, and the controller is moving its leaderships away. It is fenced when \
               that is done. A shutdown of ten minutes or more is reported as stuck-shutdown.",
     advice: "Nothing, if it is being restarted. Partitions that it still leads have no other replica in sync: they go \

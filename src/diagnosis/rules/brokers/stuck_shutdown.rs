@@ -5,13 +5,7 @@ use crate::diagnosis::rules::framework::*;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "stuck-shutdown", severity: Severity::Warning },
     title: "Brokers stuck in controlled shutdown",
-    summary: Summary::Named(
-        "broker",
-        [
-            "has been in controlled shutdown for ten minutes or more",
-            "have been in controlled shutdown for ten minutes or more",
-        ],
-    ),
+    summary: Summary::Named("broker", "{has|have} been in controlled shutdown for ten minutes or more"),
     meaning: "A controlled shutdown takes seconds, or minutes if many leaders have to move. Then the broker stops and \
               is fenced. This one was never fenced: either it hangs but still sends heartbeats, or it stopped and \
               cannot register again.",

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "unregistered-broker", severity: Severity::Error },
     title: "Replicas on brokers that are not registered",
-    summary: Summary::Named("broker", ["has replicas, but is not registered", "have replicas, but are not registered"]),
+    summary: Summary::Named("broker", "{has|have} replicas, but {is|are} not registered"),
     meaning: "The broker was unregistered, or never registered, but partitions still list it as a replica, a member \
               of the ISR, or even the leader. Kafka does not take an unregistered broker out of partitions.",
     advice: "Start the broker with its disk: it registers again. If it is gone, move its replicas to other brokers \

@@ -6,10 +6,7 @@ use std::collections::BTreeSet;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "connection-limit", severity: Severity::Error },
     title: "Connection limits that lock the cluster's own nodes out",
-    summary: Summary::Counted([
-        "connection limit is too low for the cluster's own nodes",
-        "connection limits are too low for the cluster's own nodes",
-    ]),
+    summary: Summary::Counted("connection limit(s) {is|are} too low for the cluster's own nodes"),
     meaning: "Controllers obey these dynamic broker configs, too. Every node needs one connection to the active \
               controller for the metadata log, and another for its heartbeats. Existing connections may keep the \
               cluster going. After a restart no broker registers, and Kafka's tools cannot connect to undo the change.",

@@ -10,10 +10,7 @@ use crate::model::analysis::MIN_ISR;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "elr-min-isr", severity: Severity::Error },
     title: "Settings of min.insync.replicas that conflict with eligible leader replicas",
-    summary: Summary::Counted([
-        "setting of min.insync.replicas breaks eligible leader replicas",
-        "settings of min.insync.replicas break eligible leader replicas",
-    ]),
+    summary: Summary::Counted("setting(s) of min.insync.replicas {breaks|break} eligible leader replicas"),
     meaning: "With eligible.leader.replicas.version 1 the controller uses min.insync.replicas to decide which \
               replicas can lead without loss. This needs a cluster-wide default and no per-broker values. Otherwise a \
               broker acknowledges writes with a different number of copies than the controller assumes. Kafka refuses \

@@ -5,10 +5,9 @@ use crate::kafka::codes::ConfigResourceType;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "orphan-broker-config", severity: Severity::Info },
     title: "Configs of nodes that are not registered",
-    summary: Summary::Counted([
-        "config belongs to a node that is not registered",
-        "configs belong to nodes that are not registered",
-    ]),
+    summary: Summary::Counted(
+        "{config belongs to a node that is not registered|configs belong to nodes that are not registered}",
+    ),
     meaning: "Unregistering a broker does not remove its dynamic configs. A new broker with the same id inherits \
               them, passwords and throttles included.",
     advice: "If the id will not be used again, delete them.",

@@ -5,10 +5,9 @@ use crate::kafka::codes::ConfigResourceType;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "orphan-topic-config", severity: Severity::Warning },
     title: "Configs of topics that do not exist",
-    summary: Summary::Counted([
-        "config belongs to a topic that does not exist",
-        "configs belong to topics that do not exist",
-    ]),
+    summary: Summary::Counted(
+        "{config belongs to a topic that does not exist|configs belong to topics that do not exist}",
+    ),
     meaning: "Kafka deletes a topic's configs with the topic, unless it was created, configured and deleted in one \
               batch. A later topic with the same name inherits these configs.",
     advice: "Create a topic of that name and delete it again, or create it and delete the configs.",

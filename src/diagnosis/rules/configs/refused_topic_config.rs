@@ -8,10 +8,7 @@ use std::collections::BTreeMap;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "refused-topic-config", severity: Severity::Error },
     title: "Topic configs that keep brokers from starting",
-    summary: Summary::Counted([
-        "topic config has a value that keeps every broker from starting",
-        "topic configs have values that keep every broker from starting",
-    ]),
+    summary: Summary::Counted("topic config(s) {has a value|have values} that {keeps|keep} every broker from starting"),
     meaning: "A broker reads the configs of all topics when it starts, even those it has no replicas of, and stops \
               with \"Error starting LogManager\" at an invalid value. Running brokers keep working until their next \
               restart. Checked against Kafka 4.4. A value that was valid when it was set can break an upgrade if the \

@@ -4,7 +4,7 @@ use crate::kafka::levels::CONTROLLER_UNREGISTRATION;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-controller", severity: Severity::Info },
     title: "Controllers that are decommissioned",
-    summary: Summary::Named("controller", ["is decommissioned", "are decommissioned"]),
+    summary: Summary::Named("controller", "{is|are} decommissioned"),
     meaning: "Its registration lists the feature __decommissioned_controller, which a patched Kafka writes because \
               nothing removes a registration below metadata.version 4.4-IV2 (33). Patched Kafka ignores the \
               controller when it decides on an upgrade; stock Kafka still checks what it supports.",

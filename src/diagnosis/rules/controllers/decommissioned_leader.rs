@@ -6,10 +6,7 @@ use std::collections::BTreeMap;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-leader", severity: Severity::Error },
     title: "Decommissioned controllers that led the quorum",
-    summary: Summary::Named(
-        "controller",
-        ["led the quorum although it was decommissioned", "led the quorum although they were decommissioned"],
-    ),
+    summary: Summary::Named("controller", "led the quorum although {it was|they were} decommissioned"),
     meaning: "A controller that leads is a voter and in use, but patched Kafka ignores it when it decides on an \
               upgrade: a level may be finalized that this voter cannot read.",
     advice: "Do not raise any feature. Restart the controller: it then registers again and counts again. To retire \

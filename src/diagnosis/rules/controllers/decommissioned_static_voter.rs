@@ -4,10 +4,7 @@ use std::collections::BTreeSet;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-static-voter", severity: Severity::Error },
     title: "Decommissioned controllers among the static voters",
-    summary: Summary::Counted([
-        "decommissioned controller is a static voter",
-        "decommissioned controllers are static voters",
-    ]),
+    summary: Summary::Counted("decommissioned controller(s) {is a|are} static voter(s)"),
     meaning: "Each id in controller.quorum.voters of the active controller must have a valid registration. Patched \
               Kafka ignores a decommissioned one, and refuses every upgrade with \"has not registered\", even where \
               stock Kafka accepts it.",

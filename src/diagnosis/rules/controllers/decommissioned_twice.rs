@@ -3,13 +3,7 @@ use crate::diagnosis::rules::framework::*;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-twice", severity: Severity::Warning },
     title: "Controllers that were decommissioned twice",
-    summary: Summary::Named(
-        "controller",
-        [
-            "was decommissioned twice without registering in between",
-            "were decommissioned twice without registering in between",
-        ],
-    ),
+    summary: Summary::Named("controller", "{was|were} decommissioned twice without registering in between"),
     meaning: "A patched Kafka writes nothing for a controller that is decommissioned already. A second record means \
               that something else wrote one, or that the leader did not know of the first.",
     advice: "Compare both records: the later one wins, and its feature ranges may differ.",

@@ -4,10 +4,7 @@ use std::collections::BTreeMap;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-while-leading", severity: Severity::Error },
     title: "Controllers that were decommissioned while they led",
-    summary: Summary::Named(
-        "controller",
-        ["was decommissioned while it led the quorum", "were decommissioned while they led the quorum"],
-    ),
+    summary: Summary::Named("controller", "{was|were} decommissioned while {it|they} led the quorum"),
     meaning: "The active controller writes this record, and must never write one about itself. A patched Kafka \
               refuses to, so something else wrote it.",
     advice: "Do not raise any feature before you have restarted the controller: it then registers again and counts \

@@ -4,13 +4,7 @@ use crate::diagnosis::rules::framework::*;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "open-ranges", severity: Severity::Warning },
     title: "Controllers that claim to support every level",
-    summary: Summary::Named(
-        "controller",
-        [
-            "claims to support every level, but is not decommissioned",
-            "claim to support every level, but are not decommissioned",
-        ],
-    ),
+    summary: Summary::Named("controller", "{claims|claim} to support every level, but {is|are} not decommissioned"),
     meaning: "No software registers ranges up to 32767. Somebody opened them so that a controller that has left no \
               longer blocks upgrades, but nothing records why. A controller that is still in use would accept a \
               level that it cannot read.",

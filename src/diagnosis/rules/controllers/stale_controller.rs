@@ -7,7 +7,7 @@ use crate::kafka::levels::METADATA_VERSION;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "stale-controller", severity: Severity::Warning },
     title: "Controllers that are registered but not voters",
-    summary: Summary::Named("controller", ["is registered but not a voter", "are registered but not voters"]),
+    summary: Summary::Named("controller", "{is|are} registered but not {a voter|voters}"),
     meaning: "It left the quorum, or has not been added yet. Controllers are never fenced, so its registration stays, \
               and its supported feature ranges can still block an upgrade.",
     advice: "If it will not come back, unregister it, which needs metadata.version 4.4-IV2. Below that level, stock \
@@ -46,7 +46,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     } else if blocking == gone.len() {
         violations.set_summary(Summary::Named(
             "controller",
-            ["blocks upgrades, although it is not a voter", "block upgrades, although they are not voters"],
+            "{blocks upgrades, although it is not a voter|block upgrades, although they are not voters}",
         ));
     }
 }

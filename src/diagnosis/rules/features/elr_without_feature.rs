@@ -6,13 +6,7 @@ use crate::kafka::tools::{AdminCommand, UpgradeType};
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "elr-without-feature", severity: Severity::Warning },
     title: "Eligible leader replicas while the feature is off",
-    summary: Summary::Named(
-        "partition",
-        [
-            "has eligible leader replicas, but the feature is off",
-            "have eligible leader replicas, but the feature is off",
-        ],
-    ),
+    summary: Summary::Named("partition", "{has|have} eligible leader replicas, but the feature is off"),
     meaning: "With eligible.leader.replicas.version 0 the next snapshot leaves these lists out: nodes that start \
               from it do not know who may lead without loss, others still do.",
     advice: "Bring the partitions back into their ISR before a controller restarts, or turn the feature on again.",

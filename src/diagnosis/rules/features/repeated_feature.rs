@@ -3,10 +3,7 @@ use crate::diagnosis::rules::framework::*;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "repeated-feature", severity: Severity::Warning },
     title: "Registrations that list a feature twice",
-    summary: Summary::Counted([
-        "registration lists a feature more than once",
-        "registrations list a feature more than once",
-    ]),
+    summary: Summary::Counted("registration(s) {lists|list} a feature more than once"),
     meaning: "Kafka makes a map of the list, in which the last entry of a name counts; a reader that takes \
               the first sees another range. No release writes such a list by itself.",
     advice: "Restart the node: it registers again. If a controller has left, find out whether its registration was \

@@ -14,14 +14,25 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// How a rule's problem is summarized, with a singular and a plural phrase.
+/// How a rule's problem is summarized. In the phrase, `(s)` is a plural ending and `{is|are}` a singular and a plural.
 #[derive(Clone, Copy, Debug)]
 pub enum Summary {
-    /// The count, then the phrase: "ACL duplicates an older one".
-    Counted([&'static str; 2]),
-    /// A few objects by name or many as a count of the noun, then the phrase. With "broker" and "are down", that is
+    /// The count, then the phrase: "ACL(s) {is|are} shadowed".
+    Counted(&'static str),
+    /// A few objects by name or many as a count of the noun, then the phrase. With "broker" and "{is|are} down", that is
     /// "brokers 1 and 2 are down" or "12 brokers are down".
-    Named(&'static str, [&'static str; 2]),
+    Named(&'static str, &'static str),
+}
+
+impl Summary {
+    /// The phrase in the singular or the plural.
+    pub(crate) fn phrase(self, is_one: bool) -> String {
+        let (Self::Counted(template) | Self::Named(_, template)) = self;
+        let (is_used, ending) = if is_one { ([true, true, false], "") } else { ([true, false, true], "s") };
+        // The parts are, in turn, common text, a singular and a plural.
+        let parts = template.split(['{', '|', '}']).zip(is_used.into_iter().cycle());
+        parts.filter_map(|(part, is_used)| is_used.then_some(part)).collect::<String>().replace("(s)", ending)
+    }
 }
 
 /// What a baseline accepts for one code.
@@ -303,8 +314,7 @@ impl<'a> Violations<'a> {
     /// `orders-0 has no leader`, `brokers 1 and 2 are down`, `17 of 19 partitions have no leader`.
     fn summary(&self) -> String {
         let (count, is_one) = (Thousands(self.affected.count), self.affected.count == 1);
-        let (Summary::Counted([one, many]) | Summary::Named(_, [one, many])) = self.summary_template;
-        let (phrase, s) = if is_one { (one, "") } else { (many, "s") };
+        let (phrase, s) = (self.summary_template.phrase(is_one), if is_one { "" } else { "s" });
         let Summary::Named(noun, _) = self.summary_template else { return format!("{count} {phrase}") };
         // Brokers and controllers are only named if they are not mixed.
         let kind =

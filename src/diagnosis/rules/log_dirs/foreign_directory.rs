@@ -5,7 +5,7 @@ pub(crate) const RULE: Rule = Rule {
     title: "Replicas in a log directory of another broker",
     summary: Summary::Named(
         "partition",
-        ["has a replica in a log directory of another broker", "have replicas in log directories of other brokers"],
+        "{has a replica|have replicas} {in a|in} log {directory|directories} of {another broker|other brokers}",
     ),
     meaning: "The replica's directory id is registered by a different broker. A disk was moved or copied between \
               nodes.",

@@ -6,10 +6,8 @@ pub(crate) const RULE: Rule = Rule {
     title: "Replicas in a log directory that their broker does not have",
     summary: Summary::Named(
         "partition",
-        [
-            "has a replica in a log directory that its broker does not have",
-            "have replicas in log directories that their brokers do not have",
-        ],
+        "{has a replica|have replicas} {in a|in} log {directory|directories} that {its broker does|their brokers do} \
+         not have",
     ),
     meaning: "The broker registered without the directory that the replica is assigned to: the disk failed, \
               or was taken out of log.dirs. For brokers the replica is offline.",

@@ -5,7 +5,7 @@ use crate::image::TransactionEnd;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "aborted-transaction", severity: Severity::Info },
     title: "Metadata transactions that were aborted",
-    summary: Summary::Counted(["metadata transaction was aborted", "metadata transactions were aborted"]),
+    summary: Summary::Counted("metadata transaction(s) {was|were} aborted"),
     meaning: "A metadata transaction groups records that must apply together. These were aborted, usually by a \
               controller failover, and have no effect.",
     advice: "Nothing: the new controller redoes what is needed. The objects in these transactions never existed.",

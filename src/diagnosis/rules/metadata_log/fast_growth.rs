@@ -5,7 +5,7 @@ use crate::history::activity::RecordType;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "fast-growth", severity: Severity::Warning },
     title: "Logs that grow by more than 1 GiB a day",
-    summary: Summary::Counted(["log grows by more than 1 GiB a day", "logs grow by more than 1 GiB a day"]),
+    summary: Summary::Counted("log(s) {grows|grow} by more than 1 GiB a day"),
     meaning: "An idle cluster writes about 12 MiB a day, a busy one a few hundred. More than that means constant \
               churn: flapping brokers, automated topic creation and deletion, or configs that an operator writes in a \
               loop. Only logs of an hour or more are checked.",

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "missing-snapshot", severity: Severity::Warning },
     title: "Logs with an overdue snapshot",
-    summary: Summary::Counted(["log is long overdue for a snapshot", "logs are long overdue for a snapshot"]),
+    summary: Summary::Counted("log(s) {is|are} long overdue for a snapshot"),
     meaning: "Every node writes a snapshot after metadata.log.max.record.bytes.between.snapshots (20 MiB) and, from \
               3.4 on, after metadata.log.max.snapshot.interval.ms (an hour). Without one old segments are never \
               deleted: the disk fills, and starts take longer and longer. Only complete directories are checked; a copy \

@@ -5,7 +5,7 @@ use crate::source::RecordRef;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "producer-ids", severity: Severity::Warning },
     title: "Producer ID blocks out of sequence",
-    summary: Summary::Counted(["producer ID block is out of sequence", "producer ID blocks are out of sequence"]),
+    summary: Summary::Counted("producer ID block(s) {is|are} out of sequence"),
     meaning: "Brokers get consecutive blocks of 1000 producer ids. A step that is not a multiple of 1000 was not \
               written by Kafka.",
     advice: "Find out where the log was restored or written by hand.",

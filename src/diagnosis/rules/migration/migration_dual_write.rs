@@ -6,10 +6,7 @@ use crate::kafka::codes::ZkMigrationState;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "migration-dual-write", severity: Severity::Info },
     title: "A migration from ZooKeeper that is still in dual-write mode",
-    summary: Summary::Counted([
-        "migration from ZooKeeper has copied the metadata, but is not finalized",
-        "migrations from ZooKeeper have copied the metadata, but are not finalized",
-    ]),
+    summary: Summary::Counted("migration(s) from ZooKeeper {has|have} copied the metadata, but {is|are} not finalized"),
     meaning: "The metadata is here, and every change is written to ZooKeeper, too, so you can still roll back. Kafka \
               4.0 cannot finish a migration, and brokers in ZooKeeper mode cannot join it. In a log written by 3.4 \
               this state means that nothing was copied yet.",

@@ -6,10 +6,7 @@ use crate::kafka::codes::ZkMigrationState;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "migration-pending", severity: Severity::Warning },
     title: "A migration from ZooKeeper that has not copied anything yet",
-    summary: Summary::Counted([
-        "migration from ZooKeeper is not finished",
-        "migrations from ZooKeeper are not finished",
-    ]),
+    summary: Summary::Counted("migration(s) from ZooKeeper {is|are} not finished"),
     meaning: "The controllers wait until every one of them is ready and all brokers of the ZooKeeper cluster have \
               registered. Then the active one copies the metadata in one transaction. Until then, topics, configs and \
               ACLs exist only in ZooKeeper. Kafka 3.4 swapped the codes of this state and the next.",

@@ -6,10 +6,7 @@ use crate::source::RecordRef;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "skipped-migration", severity: Severity::Warning },
     title: "A migration from ZooKeeper that skipped its steps",
-    summary: Summary::Counted([
-        "migration from ZooKeeper skipped its steps",
-        "migrations from ZooKeeper skipped their steps",
-    ]),
+    summary: Summary::Counted("migration(s) from ZooKeeper skipped {its|their} steps"),
     meaning: "A migration goes from PRE_MIGRATION through MIGRATION, in which the metadata is copied, to \
               POST_MIGRATION. Here one of these steps is missing.",
     advice: "Do not finish this migration: if ZooKeeper still has topics, they would be lost to the cluster. Check what \

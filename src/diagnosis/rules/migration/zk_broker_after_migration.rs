@@ -8,13 +8,7 @@ use crate::kafka::codes::ZkMigrationState;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "zk-broker-after-migration", severity: Severity::Error },
     title: "Brokers that a migration from ZooKeeper left behind",
-    summary: Summary::Named(
-        "broker",
-        [
-            "is still in ZooKeeper mode, but the migration is over",
-            "are still in ZooKeeper mode, but the migration is over",
-        ],
-    ),
+    summary: Summary::Named("broker", "{is|are} still in ZooKeeper mode, but the migration is over"),
     meaning: "The migration was finished before the broker had restarted in KRaft mode. It gets no more updates: it \
               serves stale metadata, and its replicas fall behind.",
     advice: "Restart the broker in KRaft mode: with process.roles=broker, and without \

@@ -6,7 +6,7 @@ use crate::image::Partition;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "decreasing-epoch", severity: Severity::Error },
     title: "Partitions whose epochs went backwards",
-    summary: Summary::Named("partition", ["has an epoch that went backwards", "have epochs that went backwards"]),
+    summary: Summary::Named("partition", "{has an epoch|have epochs} that went backwards"),
     meaning: "Partition epochs only increase. Brokers that saw the higher leader epoch treat the new leader as stale \
               and do not follow it. No controller writes this: the log may contain records from another cluster or an \
               older copy.",

@@ -4,7 +4,7 @@ use crate::model::analysis::{ReplicaSet, has_duplicates};
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "invalid-partition", severity: Severity::Error },
     title: "Partitions in an invalid state",
-    summary: Summary::Named("partition", ["is in an invalid state", "are in an invalid state"]),
+    summary: Summary::Named("partition", "{is|are} in an invalid state"),
     meaning: "The replica lists contradict each other, for example a leader outside the ISR or a duplicate replica. \
               No controller writes this. Brokers do not validate it, so their behavior is undefined.",
     advice: "Find out from the partition's history what wrote the record. A reassignment with \

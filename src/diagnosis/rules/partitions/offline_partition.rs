@@ -5,7 +5,7 @@ use crate::model::analysis::LeaderCandidates;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "offline-partition", severity: Severity::Error },
     title: "Partitions that are offline though brokers are up",
-    summary: Summary::Named("partition", ["has no leader", "have no leader"]),
+    summary: Summary::Named("partition", "{has|have} no leader"),
     meaning: "Clients cannot read or write them, and starting a broker is not enough. Partitions that only need a \
               broker to come back are reported under broker-down.",
     advice: "Start a broker that is in the ISR or the ELR of the partition. Only when none of them comes back, elect \

@@ -4,10 +4,7 @@ use crate::image::{Partition, Topic};
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "recovering-partition", severity: Severity::Warning },
     title: "Partitions that are recovering from an unclean election",
-    summary: Summary::Named(
-        "partition",
-        ["is recovering from an unclean election", "are recovering from an unclean election"],
-    ),
+    summary: Summary::Named("partition", "{is|are} recovering from an unclean election"),
     meaning: "Its leader was elected although it lacked records, and has not yet reported that it has recovered. \
               Records that only other replicas had are lost.",
     advice: "Inform the topic owners: consumers may see the same offsets again with different records.",

@@ -3,10 +3,7 @@ use crate::diagnosis::rules::framework::*;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "unavailable-partition", severity: Severity::Error },
     title: "Partitions whose leader is down",
-    summary: Summary::Named(
-        "partition",
-        ["is led by a broker that is fenced or not registered", "are led by brokers that are fenced or not registered"],
-    ),
+    summary: Summary::Named("partition", "{is|are} led by {a broker|brokers} that {is|are} fenced or not registered"),
     meaning: "Clients are sent to a broker that does not answer. A running controller elects another leader as soon \
               as it fences a broker, so this is either transient, or no controller has been active since. \
               kafka-topics --unavailable-partitions counts these together with partitions without a leader; \

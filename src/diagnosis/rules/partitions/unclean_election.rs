@@ -5,7 +5,7 @@ use crate::image::Partition;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "unclean-election", severity: Severity::Warning },
     title: "Past unclean elections",
-    summary: Summary::Named("partition", ["had an unclean election", "had unclean elections"]),
+    summary: Summary::Named("partition", "{had an|had} unclean election(s)"),
     meaning: "An out-of-sync replica was elected, and the records it lacked are lost. Reported for elections that are \
               still in the log, if the partition has recovered since.",
     advice: "Inform the topic owners, with the time. Topics that must not lose data need \

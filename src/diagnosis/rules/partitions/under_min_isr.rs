@@ -7,10 +7,7 @@ pub(crate) const RULE: Rule = Rule {
     title: "Partitions with fewer in-sync replicas than min.insync.replicas",
     summary: Summary::Named(
         "partition",
-        [
-            "is below min.insync.replicas and refuses writes with acks=all",
-            "are below min.insync.replicas and refuse writes with acks=all",
-        ],
+        "{is|are} below min.insync.replicas and {refuses|refuse} writes with acks=all",
     ),
     meaning: "Producers with acks=all get NOT_ENOUGH_REPLICAS. Brokers on 3.7 and later cap the minimum at the \
               replication factor. If brokers are down, see broker-down.",

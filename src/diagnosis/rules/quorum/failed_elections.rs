@@ -6,10 +6,7 @@ use crate::model::SideFile;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "failed-elections", severity: Severity::Warning },
     title: "Controllers that repeatedly failed to elect a leader",
-    summary: Summary::Counted([
-        "controller repeatedly failed to elect a leader",
-        "controllers repeatedly failed to elect a leader",
-    ]),
+    summary: Summary::Counted("controller(s) repeatedly failed to elect a leader"),
     meaning: "Every election raises the epoch in quorum-state, and every leader writes a record to the log. Many \
               epochs without such a record mean that this controller could not reach a majority, or their leader, \
               for a long time.",

@@ -7,10 +7,7 @@ use std::collections::BTreeSet;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "frequent-elections", severity: Severity::Warning },
     title: "Frequent controller elections",
-    summary: Summary::Counted([
-        "period in which the active controller kept changing",
-        "periods in which the active controller kept changing",
-    ]),
+    summary: Summary::Counted("period(s) in which the active controller kept changing"),
     meaning: "A healthy quorum keeps its leader for weeks. Without a leader nothing can change: no partition gets a \
               leader, no topic is created. Reported after six elections at most 15 minutes apart. Elections around a \
               controller restart do not count.",

@@ -7,10 +7,7 @@ use std::collections::BTreeSet;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "leader-without-followers", severity: Severity::Error },
     title: "A leader that wins every election, but that no voter follows",
-    summary: Summary::Counted([
-        "leader is elected, but no voter fetches from it",
-        "leaders are elected, but no voter fetches from them",
-    ]),
+    summary: Summary::Counted("leader(s) {is|are} elected, but no voter fetches from {it|them}"),
     meaning: "A candidate connects to the voters for their votes, but they must connect to the leader to fetch. If \
               only the first works, the leader resigns after a few seconds and is elected again. It never becomes the \
               active controller, and nothing is committed.",

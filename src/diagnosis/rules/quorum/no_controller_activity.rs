@@ -4,7 +4,7 @@ use crate::diagnosis::rules::framework::*;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "no-controller-activity", severity: Severity::Info },
     title: "Periods without an active controller",
-    summary: Summary::Counted(["period without an active controller", "periods without an active controller"]),
+    summary: Summary::Counted("period(s) without an active controller"),
     meaning: "An active controller writes a record twice a second even when idle (metadata.max.idle.interval.ms). A \
               minute or more without a record means that the controllers were stopped, or could not elect a leader.",
     advice: "If the controllers were not stopped on purpose, check their logs for that period.",

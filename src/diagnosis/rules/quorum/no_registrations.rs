@@ -6,10 +6,7 @@ use crate::kafka::levels;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "no-registrations", severity: Severity::Warning },
     title: "A leader with which no node has registered",
-    summary: Summary::Counted([
-        "leader has received no registration at all",
-        "leaders have received no registration at all",
-    ]),
+    summary: Summary::Counted("leader(s) {has|have} received no registration at all"),
     meaning: "A majority of the controllers fetches from the leader, but neither a controller nor a broker has ever \
               registered. So all of them fail to reach the address that the leader advertises, often because a host \
               name did not resolve when they started. The disks are intact.",

@@ -4,10 +4,7 @@ use crate::kafka::codes::{AclPatternType, AclResourceType};
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "dangling-acl", severity: Severity::Info },
     title: "ACLs on topics and tokens that do not exist",
-    summary: Summary::Counted([
-        "ACL refers to a topic or token that does not exist",
-        "ACLs refer to topics or tokens that do not exist",
-    ]),
+    summary: Summary::Counted("ACL(s) {refers|refer} to {a topic|topics} or token(s) that {does|do} not exist"),
     meaning: "ACLs survive the deletion of a topic, and apply to any later topic with the same name. They may also \
               have been created ahead of the topic.",
     advice: "If the topic will not be created, remove its ACLs with kafka-acls.sh.",

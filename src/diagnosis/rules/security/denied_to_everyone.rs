@@ -4,10 +4,7 @@ use crate::kafka::codes::{AclOperation, AclPermissionType};
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "denied-to-everyone", severity: Severity::Warning },
     title: "ACLs that shut everyone out",
-    summary: Summary::Counted([
-        "ACL denies everyone every operation on a whole resource type",
-        "ACLs deny everyone every operation on a whole resource type",
-    ]),
+    summary: Summary::Counted("ACL(s) {denies|deny} everyone every operation on a whole resource type"),
     meaning: "DENY overrides ALLOW. With this ACL only super users can access resources of this type, and ALLOW ACLs \
               on them have no effect.",
     advice: "Unless this is intended, remove it with kafka-acls.sh. Access is denied by default as long as \

@@ -3,7 +3,7 @@ use crate::diagnosis::rules::framework::*;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "duplicate-acl", severity: Severity::Info },
     title: "Duplicate ACLs",
-    summary: Summary::Counted(["ACL duplicates an older one", "ACLs duplicate older ones"]),
+    summary: Summary::Counted("ACL(s) {duplicates an|duplicate} older one(s)"),
     meaning: "They differ only in their ids. Kafka never adds an ACL that already exists, so something else wrote \
               them. They slow down startup and have no effect.",
     advice: "kafka-acls.sh removes all duplicates at once, so remove the ACL and add it again. Clients that need it \

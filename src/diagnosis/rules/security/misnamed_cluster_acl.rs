@@ -4,10 +4,9 @@ use crate::kafka::codes::AclResourceType;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "misnamed-cluster-acl", severity: Severity::Warning },
     title: "Cluster ACLs with the wrong resource name",
-    summary: Summary::Counted([
-        "cluster ACL never matches, because its resource name is wrong",
-        "cluster ACLs never match, because their resource names are wrong",
-    ]),
+    summary: Summary::Counted(
+        "cluster ACL(s) never {matches,|match,} because {its|their} resource name(s) {is|are} wrong",
+    ),
     meaning: "For cluster operations the authorizer always uses the name kafka-cluster, whatever the cluster is \
               called or what its id is. An ACL with another name neither allows nor denies anything.",
     advice: "Add it again for the name kafka-cluster, which the option --cluster of kafka-acls.sh does, and remove \

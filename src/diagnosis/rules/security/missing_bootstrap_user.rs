@@ -7,10 +7,7 @@ use std::sync::Arc;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "missing-bootstrap-user", severity: Severity::Warning },
     title: "SCRAM users that formatting asked for, but that do not exist",
-    summary: Summary::Counted([
-        "SCRAM user that formatting asked for does not exist",
-        "SCRAM users that formatting asked for do not exist",
-    ]),
+    summary: Summary::Counted("SCRAM user(s) that formatting asked for {does|do} not exist"),
     meaning: "Only the first leader of a cluster writes its bootstrap.checkpoint to the log. A user given to \
               --add-scram on another node, or at a later time, is silently ignored. If the beginning of the log is gone, \
               the user may also have been deleted, and this is only a note.",

@@ -4,10 +4,7 @@ use crate::kafka::codes::{AclOperation, AclPermissionType};
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "permissive-acl", severity: Severity::Warning },
     title: "ACLs that let everyone in everywhere",
-    summary: Summary::Counted([
-        "ACL grants everyone more than DESCRIBE on a whole resource type",
-        "ACLs grant everyone more than DESCRIBE on a whole resource type",
-    ]),
+    summary: Summary::Counted("ACL(s) {grants|grant} everyone more than DESCRIBE on a whole resource type"),
     meaning: "User:* matches every user, including unauthenticated ones (User:ANONYMOUS). Reported when it grants \
               more than DESCRIBE on the cluster or on all resources of a type. Anyone with ALTER on the cluster can \
               grant themselves any permission.",

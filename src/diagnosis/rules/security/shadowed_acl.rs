@@ -4,7 +4,7 @@ use crate::kafka::codes::AclPermissionType;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "shadowed-acl", severity: Severity::Info },
     title: "ACLs that are shadowed by a broader one",
-    summary: Summary::Counted(["ACL is shadowed by another one", "ACLs are shadowed by other ones"]),
+    summary: Summary::Counted("ACL(s) {is|are} shadowed by {another one|other ones}"),
     meaning: "A broader ACL covers the same principal and resource. It either grants the same or denies what this one \
               allows, and DENY always wins. A shadowed ALLOW may still imply DESCRIBE.",
     advice: "If the broader ACL is intended, remove the narrow one with kafka-acls.sh. If access is denied by \

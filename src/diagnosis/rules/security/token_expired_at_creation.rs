@@ -6,10 +6,7 @@ use crate::record::MetadataRecord;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "token-expired-at-creation", severity: Severity::Warning },
     title: "Delegation tokens that expired before they were issued",
-    summary: Summary::Counted([
-        "delegation token expired before it was issued",
-        "delegation tokens expired before they were issued",
-    ]),
+    summary: Summary::Counted("delegation token(s) expired before {it was|they were} issued"),
     meaning: "Nobody could ever log in with them: the requested lifetime was too short or negative, or the clocks of \
               the controllers differ.",
     advice: "Compare the clocks of the controllers, and delegation.token.expiry.time.ms with \

@@ -4,10 +4,7 @@ use crate::kafka::codes::ScramMechanism;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "unknown-scram-mechanism", severity: Severity::Warning },
     title: "SCRAM credentials with an unknown mechanism",
-    summary: Summary::Counted([
-        "SCRAM credential has an unknown mechanism",
-        "SCRAM credentials have unknown mechanisms",
-    ]),
+    summary: Summary::Counted("SCRAM credential(s) {has an|have} unknown mechanism(s)"),
     meaning: "Nobody can log in with them, and no tool lists them. A broker that starts stops reading credentials at \
               the first of them, so other users cannot log in there either. The next snapshot writes the mechanism as \
               0, which merges a user's unknown credentials.",

@@ -3,10 +3,9 @@ use crate::diagnosis::rules::framework::*;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "untyped-principal", severity: Severity::Error },
     title: "ACLs whose principal has no type",
-    summary: Summary::Counted([
-        "ACL has a principal without a type, so requests for its resource fail",
-        "ACLs have principals without a type, so requests for their resources fail",
-    ]),
+    summary: Summary::Counted(
+        "ACL(s) {has a principal|have principals} without a type, so requests for {its resource|their resources} fail",
+    ),
     meaning: "A principal is a type and a name, as in User:alice. Without the colon the authorizer throws an \
               exception, so every request for the resource fails, except for super users. Kafka's own tools refuse \
               such an ACL: something else wrote it.",

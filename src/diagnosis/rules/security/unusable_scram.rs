@@ -5,7 +5,7 @@ use crate::record::MetadataRecord;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "unusable-scram", severity: Severity::Warning },
     title: "SCRAM credentials that no password fits",
-    summary: Summary::Counted(["SCRAM credential fits no password", "SCRAM credentials fit no password"]),
+    summary: Summary::Counted("SCRAM credential(s) {fits|fit} no password"),
     meaning: "The stored key and the server key are hashes: 32 bytes with SHA-256, and 64 with SHA-512. With keys of \
               another length the user cannot log in.",
     advice: "Set the password again with kafka-configs.sh.",

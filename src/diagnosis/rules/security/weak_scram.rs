@@ -4,10 +4,7 @@ use crate::record::MetadataRecord;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "weak-scram", severity: Severity::Warning },
     title: "SCRAM credentials with few iterations",
-    summary: Summary::Counted([
-        "SCRAM credential has fewer than 4096 iterations",
-        "SCRAM credentials have fewer than 4096 iterations",
-    ]),
+    summary: Summary::Counted("SCRAM credential(s) {has|have} fewer than 4096 iterations"),
     meaning: "The fewer iterations, the faster passwords are guessed from a copy of this log. Kafka accepts none \
               below 4096, so something else wrote them.",
     advice: "Set the password again with kafka-configs.sh, with 4096 iterations or more.",

@@ -4,13 +4,7 @@ use std::collections::BTreeMap;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "client-push-policy", severity: Severity::Warning },
     title: "Brokers with a different client config policy",
-    summary: Summary::Named(
-        "broker",
-        [
-            "has a different client config policy than the others",
-            "have a different client config policy than the others",
-        ],
-    ),
+    summary: Summary::Named("broker", "{has|have} a different client config policy than the others"),
     meaning: "Clients can push their configs to brokers that set client.configs.policy.class.name (a draft). If \
               brokers differ in this setting, the result depends on which broker a client connects to.",
     advice: "Set client.configs.policy.class.name to the same value on every broker.",

@@ -4,13 +4,7 @@ use crate::kafka::levels::LevelText;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "no-static-configs", severity: Severity::Info },
     title: "Brokers that do not report their configuration files while others do",
-    summary: Summary::Named(
-        "broker",
-        [
-            "does not report its configuration file while others do",
-            "do not report their configuration files while others do",
-        ],
-    ),
+    summary: Summary::Named("broker", "{does|do} not report {its|their} configuration file(s) while others do"),
     meaning: "They registered below version 5 of RegisterBrokerRecord (a draft), because their software does not \
               know it or because they have not registered since metadata.version allowed it. Only their files say \
               what they run with.",

@@ -9,10 +9,7 @@ use std::collections::BTreeSet;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "shadowed-static-config", severity: Severity::Info },
     title: "Static configs that a dynamic config overrides",
-    summary: Summary::Counted([
-        "static config is overridden by a dynamic config",
-        "static configs are overridden by dynamic configs",
-    ]),
+    summary: Summary::Counted("static config(s) {is|are} overridden {by a|by} dynamic config(s)"),
     meaning: "A dynamic config overrides server.properties, even after a restart, so editing the file has no effect. \
               Reported when the file's value is neither Kafka's default nor what most other brokers use.",
     advice: "Keep one of the two. To make the file apply again, delete the dynamic config with kafka-configs.sh.",

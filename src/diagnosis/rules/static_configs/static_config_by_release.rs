@@ -6,10 +6,7 @@ use crate::model::analysis::ConfigValue;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "static-config-by-release", severity: Severity::Info },
     title: "Static configs that differ between Kafka releases",
-    summary: Summary::Counted([
-        "config differs only between brokers on different releases",
-        "configs differ only between brokers on different releases",
-    ]),
+    summary: Summary::Counted("config(s) {differs|differ} only between brokers on different releases"),
     meaning: "Brokers on the same release agree, so the difference comes from the software, usually a new default. A \
               broker's release is inferred from the highest metadata.version it supports.",
     advice: "Nothing, if you are in the middle of an upgrade. If a value must not change, set it in server.properties.",

@@ -9,10 +9,7 @@ use std::sync::Arc;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "static-config-drift", severity: Severity::Warning },
     title: "Brokers whose configuration files differ from the others",
-    summary: Summary::Counted([
-        "static config differs from most other brokers",
-        "static configs differ from most other brokers",
-    ]),
+    summary: Summary::Counted("static config(s) {differs|differ} from most other brokers"),
     meaning: "Each broker reports its configuration file when it registers (RegisterBrokerRecord version 5, a draft). \
               Only brokers on the same release are compared. Per-node configs (node.id, listeners, log.dirs, ...) and \
               dynamically overridden ones are ignored, and secrets are not compared.",

@@ -8,7 +8,7 @@ pub(crate) const RULE: Rule = Rule {
     title: "Topics whose names collide in metrics",
     summary: Summary::Named(
         "topic",
-        ["has a name that collides with another topic's", "have names that collide with other topics"],
+        "{has a name that collides with another topic's|have names that collide with other topics}",
     ),
     meaning: "Metric names do not distinguish a period from an underscore, so both topics report under one name. \
               Kafka refuses to create the second topic, so these were created some other way.",

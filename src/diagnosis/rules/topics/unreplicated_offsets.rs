@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "unreplicated-offsets", severity: Severity::Warning },
     title: "Internal topics with a single replica",
-    summary: Summary::Named("topic", ["has only one replica", "have only one replica"]),
+    summary: Summary::Named("topic", "{has|have} only one replica"),
     meaning: "Consumer groups and transactions stop while the broker with their partition is down, however well the other \
               topics are replicated. This is a warning if other topics are replicated and one broker holds all \
               partitions. Clusters with a single broker are not checked.",

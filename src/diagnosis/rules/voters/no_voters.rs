@@ -5,10 +5,7 @@ use crate::image::KRAFT_VERSION;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "no-voters", severity: Severity::Error },
     title: "A quorum without voters",
-    summary: Summary::Counted([
-        "quorum has no voters, and never elects a leader",
-        "quorums have no voters, and never elect a leader",
-    ]),
+    summary: Summary::Counted("quorum(s) {has|have} no voters, and never {elects|elect} a leader"),
     meaning: "With kraft.version 1 the voters come only from the log, and it lists none, so the node waits forever. \
               Setting controller.quorum.voters does not help, because it is ignored.",
     advice: "Use the metadata of another controller. If none has voters, the last set is in an older copy or \

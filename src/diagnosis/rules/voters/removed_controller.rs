@@ -4,7 +4,7 @@ use crate::kafka::tools::AdminCommand;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "removed-controller", severity: Severity::Warning },
     title: "The disk of a controller that is no longer a voter",
-    summary: Summary::Counted(["controller is no longer a voter", "controllers are no longer voters"]),
+    summary: Summary::Counted("controller(s) {is|are} no longer {a voter|voters}"),
     meaning: "The node was removed from the voters, and its own log records this. In a dynamic quorum it only follows \
               the leader when it starts, and registers again: upgrades are then refused until it supports them. In a \
               static quorum it asks for votes, as long as its own file has it in controller.quorum.voters.",

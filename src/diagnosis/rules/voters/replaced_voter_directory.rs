@@ -5,10 +5,9 @@ use crate::kafka::tools::AdminCommand;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "replaced-voter-directory", severity: Severity::Error },
     title: "A metadata directory that is not the voter's",
-    summary: Summary::Counted([
-        "metadata directory does not have the directory.id of its voter",
-        "metadata directories do not have the directory.ids of their voters",
-    ]),
+    summary: Summary::Counted(
+        "metadata {directory does|directories do} not have the directory.id(s) of {its voter|their voters}",
+    ),
     meaning: "In a dynamic quorum a voter is identified by its node id and directory id. On another disk the node is \
               only an observer, and the quorum has one vote less than it seems. The disk was replaced, formatted \
               again, or put into the wrong machine.",

@@ -7,10 +7,7 @@ use std::collections::BTreeSet;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "static-voters", severity: Severity::Warning },
     title: "Static voters that are not the voters of the quorum",
-    summary: Summary::Counted([
-        "mismatch between controller.quorum.voters and the log",
-        "mismatches between controller.quorum.voters and the log",
-    ]),
+    summary: Summary::Counted("{mismatch|mismatches} between controller.quorum.voters and the log"),
     meaning: "With kraft.version 1 the voters are in the log, and Raft ignores controller.quorum.voters. The \
               controller still requires a registration for each id in it when it decides on an upgrade: one that is \
               gone blocks every upgrade. In a static quorum nodes with different voter lists can elect two leaders. \
@@ -46,11 +43,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let voters: BTreeSet<i32> = voters.into_iter().collect();
     if quorum.voters().is_none() && in_list != voters {
         violations.set_severity(Severity::Error);
-        violations.set_summary(Summary::Counted([
-            "voter differs between controller.quorum.voters and the log: older releases refuse to start",
-            "voters differ between controller.quorum.voters and the log: older releases refuse to start, and newer \
-             ones can elect two leaders",
-        ]));
+        violations.set_summary(Summary::Counted(
+            "voter(s) {differs|differ} between controller.quorum.voters and the log: older releases refuse to \
+             {start|start, and newer ones can elect two leaders}",
+        ));
         let old: Vec<i32> = voters.iter().copied().collect();
         violations.add_fix_when(
             "to go back",

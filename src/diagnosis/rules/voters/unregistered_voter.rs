@@ -5,7 +5,7 @@ use crate::kafka::levels;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "unregistered-voter", severity: Severity::Warning },
     title: "Voters that did not register",
-    summary: Summary::Counted(["voter is not registered as a controller", "voters are not registered as controllers"]),
+    summary: Summary::Counted("voter(s) {is|are} not registered as {a controller|controllers}"),
     meaning: "From metadata.version 3.7-IV0 on every controller registers when it starts. One that has not has been \
               down since, or cannot reach the active controller. The quorum may have lost a member without anybody \
               noticing, and in a static quorum upgrades are refused.",

@@ -4,10 +4,7 @@ use crate::diagnosis::rules::framework::*;
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "voter-kraft-version", severity: Severity::Error },
     title: "Voters that do not support the finalized kraft.version",
-    summary: Summary::Counted([
-        "voter does not support the finalized kraft.version",
-        "voters do not support the finalized kraft.version",
-    ]),
+    summary: Summary::Counted("voter(s) {does|do} not support the finalized kraft.version"),
     meaning: "The voter set lists which levels of kraft.version each voter supports. One that does not support the \
               current level cannot read the voter set that it is part of: it stops, and the quorum loses a member.",
     advice: "Upgrade the controller; when it starts it brings its entry up to date. If it will not come back, remove \
