@@ -102,7 +102,7 @@ pub(crate) fn check_config(state: &State, options: &AuditOptions) -> Option<Prob
 }
 
 /// Runs a rule, if it needs only the final state.
-fn run_state_rule<'a>(rule: &Rule, context: &Context<'a>, options: &'a AuditOptions) -> Option<Violations<'a>> {
+fn run_state_rule<'a>(rule: &'static Rule, context: &Context<'a>, options: &'a AuditOptions) -> Option<Violations<'a>> {
     let Check::State(check) = rule.check else { return None };
     let mut violations = options.new_violations(rule, context.image());
     check(context, &mut violations);

@@ -64,8 +64,8 @@ impl AuditOptions {
         Context::new(state, &self.overrides, self.server_properties.as_ref(), self.now.unwrap_or(last_time))
     }
 
-    pub(super) fn new_violations<'a>(&'a self, rule: &Rule, image: &'a Image) -> Violations<'a> {
+    pub(super) fn new_violations<'a>(&'a self, rule: &'static Rule, image: &'a Image) -> Violations<'a> {
         let baseline = self.baseline.accepted_for(rule.code.id);
-        Violations::new(rule.code, rule.summary, rule.advice, image, self.max_objects, baseline)
+        Violations::new(rule, image, self.max_objects, baseline)
     }
 }

@@ -1,9 +1,7 @@
 //! Collects the objects that violate a rule: counts all of them and keeps the first few.
 
-use super::PartitionImpact;
-use crate::base::problem::{
-    AffectedObject, AffectedObjects, Code, Consequence, ConsequenceKind, Fix, Problem, RuleCode, Severity,
-};
+use super::{PartitionImpact, Rule};
+use crate::base::problem::{AffectedObject, AffectedObjects, Consequence, ConsequenceKind, Fix, Problem, Severity};
 use crate::base::text::{Thousands, join_and};
 use crate::image::{Image, record_location};
 use crate::kafka::tools::AdminCommand;
@@ -55,8 +53,7 @@ impl<T: Into<String>> From<T> for Fix {
 /// The objects that violate one rule.
 #[derive(Debug)]
 pub struct Violations<'a> {
-    code: RuleCode,
-    advice: &'static str,
+    rule: &'static Rule,
     image: &'a Image,
     max_listed: usize,
     baseline: Option<&'a AcceptedObjects>,
@@ -77,27 +74,23 @@ impl<'a> Violations<'a> {
     const MAX_NAMED: usize = 3;
 
     pub(crate) fn new(
-        code: RuleCode,
-        template: Summary,
-        advice: &'static str,
+        rule: &'static Rule,
         image: &'a Image,
-        limit: usize,
+        max_listed: usize,
         baseline: Option<&'a AcceptedObjects>,
     ) -> Self {
         Self {
-            code,
-            advice,
+            rule,
             image,
-            max_listed: limit,
+            max_listed,
             baseline,
             baselined: 0,
             affected: AffectedObjects::default(),
             consequences: Vec::new(),
             fixes: Vec::new(),
-
-            severity: code.severity,
+            severity: rule.code.severity,
             headline: None,
-            summary_template: template,
+            summary_template: rule.summary,
             kafka_behavior: None,
             first_ids: Vec::new(),
         }
@@ -130,7 +123,11 @@ impl<'a> Violations<'a> {
         is_counted
     }
 
-    fn add_named(&mut self, describe: impl FnOnce() -> ((String, String), Option<RecordRef>, String)) -> bool {
+    /// Like `add_lazy`, with a name and a tree path in place of an id. For what is not a state object.
+    pub(crate) fn add_named(
+        &mut self,
+        describe: impl FnOnce() -> ((String, String), Option<RecordRef>, String),
+    ) -> bool {
         let room = self.affected.objects.len() < self.max_listed;
         if room || self.baseline.is_some() || self.affected.count < Self::MAX_NAMED as u64 {
             let ((object, path), record, detail) = describe();
@@ -151,22 +148,12 @@ impl<'a> Violations<'a> {
         true
     }
 
-    /// Adds something that is not a state object, by name and tree path.
-    pub(crate) fn add_non_state_object(
-        &mut self,
-        name_and_path: (String, String),
-        record: Option<RecordRef>,
-        detail: String,
-    ) {
-        self.add_named(|| (name_and_path, record, detail));
-    }
-
     /// Adds a file of the log.
     pub(crate) fn add_file(&mut self, path: &Path, record: Option<RecordRef>, detail: String) {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let mut node = "/files".to_owned();
         crate::base::text::path::push(&mut node, &name);
-        self.add_non_state_object((format!("file {name}"), node), record, detail);
+        self.add_named(|| ((format!("file {name}"), node), record, detail));
     }
 
     /// Counts objects whose details were not kept.
@@ -218,7 +205,7 @@ impl<'a> Violations<'a> {
 
     /// Adds the rule's general advice as a fix.
     pub(crate) fn add_general_advice(&mut self) {
-        self.add_fix(Fix::new(self.advice));
+        self.add_fix(Fix::new(self.rule.advice));
     }
 
     /// Adds a fix for each of the first few objects for which `fix` returns an action and its command.
@@ -306,7 +293,7 @@ impl<'a> Violations<'a> {
         }
         let location = self.affected.objects.first().map(|first| first.location.clone()).unwrap_or_default();
         let mut problem =
-            Problem::new(Code::Rule(self.code), location, summary).severity(self.severity).affected(self.affected);
+            Problem::new(self.rule.code(), location, summary).severity(self.severity).affected(self.affected);
         problem.kafka_behavior = self.kafka_behavior.map(str::to_owned);
         Some(Problem { consequences: self.consequences, fixes: self.fixes, ..problem })
     }

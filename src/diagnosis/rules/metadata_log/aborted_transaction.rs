@@ -26,6 +26,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             detail.push_str(&format!("; {reason}"));
         }
         let object = (format!("transaction {name}"), format!("/transactions/{n}"));
-        violations.add_non_state_object(object, Some(transaction.begin_record), detail);
+        violations.add_named(|| (object, Some(transaction.begin_record), detail));
     }
 }
