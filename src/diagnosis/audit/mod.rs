@@ -29,7 +29,7 @@ use crate::log::{BaseSnapshot, Log};
 use crate::source::RecordRef;
 use std::sync::Arc;
 
-/// A state and its problems. Both lists are filtered by code, and that of the rules also by the baseline.
+/// A state and its problems. Those of the rules are filtered by the baseline.
 #[derive(Debug)]
 pub struct Audit {
     /// The state at the end of the log.
@@ -50,14 +50,6 @@ impl Audit {
     pub fn effective_state(&self) -> &State {
         self.shutdown.as_ref().map_or(&self.state, |(_, before)| before)
     }
-
-    /// All retained problems, most severe first. Within a severity, read problems come first because they may cause the
-    /// others.
-    pub fn problems(&self) -> Vec<&Problem> {
-        let mut all: Vec<_> = self.read_problems.stored().iter().chain(&self.rule_problems).collect();
-        all.sort_by_key(|problem| std::cmp::Reverse(problem.severity));
-        all
-    }
 }
 
 /// Whether a rule is about one node, its disks or its configuration, rather than about the cluster.
@@ -72,11 +64,10 @@ pub(crate) fn codes() -> impl Iterator<Item = Code> {
 
 /// Reads a log and detects a final shutdown, without running any rules.
 pub(crate) fn read_without_rules(log: &Arc<Log>) -> Audit {
-    let none = AuditOptions { only_codes: [String::new()].into(), ..AuditOptions::default() };
-    audit(log, &none)
+    audit(log, &AuditOptions { runs_rules: false, ..AuditOptions::default() })
 }
 
-/// Reads a log and runs the selected rules.
+/// Reads a log and runs the rules.
 pub fn audit(log: &Arc<Log>, options: &AuditOptions) -> Audit {
     audit_before_shutdown(audit_to_end(log, options), options)
 }
@@ -167,10 +158,6 @@ fn find_brokers_down_before(log: &Log, shutdown: &Shutdown, options: &AuditOptio
     is_separate.then_some((down, state))
 }
 
-fn selected_rules(options: &AuditOptions) -> impl Iterator<Item = &'static Rule> {
-    RULES.iter().copied().filter(|rule| options.is_selected(rule.code()))
-}
-
 /// Replays a log, setting aside the state before a final shutdown, and runs the rules. `None` if `progress` cancels.
 fn replay_and_check(log: &Arc<Log>, options: &AuditOptions, progress: &dyn Progress) -> Option<Audit> {
     let mut pass = ReplayPass::new(log, Watchers::new(options));
@@ -190,10 +177,10 @@ fn replay_and_check(log: &Arc<Log>, options: &AuditOptions, progress: &dyn Progr
         Some((shutdown, before)) => (before, shutdown.last_event_time),
         None => (&state, state.image().provenance().time),
     };
-    let (rule_problems, accepted_count) = run_rules(effective_state, last_time, watchers, options);
-    let mut defects = state.defects().clone();
-    defects.retain_codes(|code| options.is_selected(code));
-    Some(Audit { state, shutdown, read_problems: defects.convert(), rule_problems, baselined_count: accepted_count })
+    let (rule_problems, baselined_count) =
+        if options.runs_rules { run_rules(effective_state, last_time, watchers, options) } else { (Vec::new(), 0) };
+    let read_problems = state.defects().clone().convert();
+    Some(Audit { state, shutdown, read_problems, rule_problems, baselined_count })
 }
 
 /// Runs the rules on a state. Returns the problems and the number of objects the baseline accepted.
@@ -205,9 +192,7 @@ fn run_rules(state: &State, last_time: Timestamp, watchers: Watchers, options: &
     context.shared_address_impact = scan.shared_address_impact;
     context.unexplained_offline = scan.unexplained_offline;
     context.decommissions = watchers.decommissions;
-    if selected_rules(options).next().is_some() {
-        context.acls = Acls::from_image(state.image());
-    }
+    context.acls = Acls::from_image(state.image());
     let mut all = Vec::new();
     for (rule, mut violations) in scan.violations {
         if let Check::Partitions { fixes: Some(fixes), .. } = rule.check {
@@ -215,7 +200,7 @@ fn run_rules(state: &State, last_time: Timestamp, watchers: Watchers, options: &
         }
         all.push(violations);
     }
-    all.extend(selected_rules(options).filter_map(|rule| run_state_rule(rule, &context, options)));
+    all.extend(RULES.iter().filter_map(|rule| run_state_rule(rule, &context, options)));
     for (rule, watcher) in watchers.by_rule {
         let mut violations = options.new_violations(rule, state.image());
         watcher.finish(&context, &mut violations);
@@ -256,7 +241,7 @@ struct Watchers {
 
 impl Watchers {
     fn new(options: &AuditOptions) -> Self {
-        let by_rule = selected_rules(options).filter_map(|rule| match rule.check {
+        let by_rule = RULES.iter().filter(|_| options.runs_rules).filter_map(|&rule| match rule.check {
             Check::Log(watcher) => Some((rule, watcher())),
             _ => None,
         });

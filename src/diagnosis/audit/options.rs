@@ -1,13 +1,11 @@
-//! Which rules run, and what they are given besides the log.
+//! What the rules are given besides the log.
 
 use super::Baseline;
 use crate::base::ids::Timestamp;
-use crate::base::problem::Code;
 use crate::diagnosis::rules::framework::{Context, Rule, Violations};
 use crate::image::{Image, State};
 use crate::log::ServerProperties;
 use crate::predict::upgrade::{Overrides, VoterSource};
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// Audit options, and input that the log does not contain.
@@ -19,10 +17,8 @@ pub struct AuditOptions {
     pub server_properties: Option<ServerProperties>,
     /// The current time; `None` uses the time of the last record.
     pub now: Option<Timestamp>,
-    /// The codes to report; empty means all.
-    pub only_codes: BTreeSet<String>,
-    /// The codes to leave out.
-    pub ignored_codes: BTreeSet<String>,
+    /// Whether to run the rules. Without them, an audit only reads the log and detects a final shutdown.
+    pub runs_rules: bool,
     /// Previously accepted problems.
     pub baseline: Baseline,
     /// The maximum number of objects listed per problem.
@@ -35,8 +31,7 @@ impl Default for AuditOptions {
             overrides: Overrides::default(),
             server_properties: None,
             now: None,
-            only_codes: BTreeSet::new(),
-            ignored_codes: BTreeSet::new(),
+            runs_rules: true,
             baseline: Baseline::default(),
             max_objects: 100,
         }
@@ -44,12 +39,6 @@ impl Default for AuditOptions {
 }
 
 impl AuditOptions {
-    /// Whether problems with this code should be reported.
-    pub(crate) fn is_selected(&self, code: Code) -> bool {
-        let id = code.as_str();
-        (self.only_codes.is_empty() || self.only_codes.contains(id)) && !self.ignored_codes.contains(id)
-    }
-
     /// Sets the node's own configuration, and takes the static voters from it unless they were given.
     pub(crate) fn set_server_properties(&mut self, config: Option<ServerProperties>) {
         if let Some(config) = config.as_ref().filter(|_| self.overrides.voters.is_none()) {

@@ -31,8 +31,7 @@ pub(super) fn scan<'a>(context: &Context<'a>, options: &'a AuditOptions) -> Part
 
 fn scan_topics<'a>(context: &Context<'a>, options: &'a AuditOptions, topics: &[&'a Arc<Topic>]) -> PartitionScan<'a> {
     let image = context.image();
-    let mut violations =
-        PARTITION_RULES.map(|(rule, _)| options.is_selected(rule.code()).then(|| options.new_violations(rule, image)));
+    let mut violations = PARTITION_RULES.map(|(rule, _)| options.new_violations(rule, image));
     let (mut scan, mut counter) = (PartitionScan::default(), PlacementCounter::default());
     let prefetch = |some: &&[&Arc<Topic>]| image.records().prefetch_partitions(some.iter().map(|t| &***t));
     for &topic in topics.chunks(16).inspect(prefetch).flatten() {
@@ -72,7 +71,7 @@ fn scan_topics<'a>(context: &Context<'a>, options: &'a AuditOptions, topics: &[&
             }
         }
     }
-    let violations = PARTITION_RULES.iter().zip(violations).filter_map(|((rule, _), found)| Some((*rule, found?)));
+    let violations = PARTITION_RULES.iter().zip(violations).map(|((rule, _), found)| (*rule, found));
     PartitionScan { placements: counter.0.into_iter().collect(), violations: violations.collect(), ..scan }
 }
 
@@ -118,12 +117,9 @@ const fn partition_rules<const N: usize>() -> ([(&'static Rule, Predicate); N], 
     (found, count)
 }
 
-/// Adds a violation, if the rule is selected.
 #[inline(never)]
-fn report_violation(rule: &Rule, partition: &PartitionContext<'_>, violations: &mut Option<Violations<'_>>) {
-    let (Check::Partitions { describe, categories, .. }, Some(violations)) = (rule.check, violations) else {
-        return;
-    };
+fn report_violation(rule: &Rule, partition: &PartitionContext<'_>, violations: &mut Violations<'_>) {
+    let Check::Partitions { describe, categories, .. } = rule.check else { return };
     let is_new = violations.add_lazy(|| {
         let (record, detail) = describe(partition);
         (Id::Partition(partition.topic.id(), partition.state.id()), Some(record), detail)

@@ -83,9 +83,16 @@ fn audit_case(name: &str) -> Audit {
     audit(&open(&case(name)), &AuditOptions::default())
 }
 
+/// All problems, worst first. Within a severity, read problems come first.
+fn problems(audit: &Audit) -> Vec<&Problem> {
+    let mut all: Vec<_> = audit.read_problems.stored().iter().chain(&audit.rule_problems).collect();
+    all.sort_by_key(|problem| std::cmp::Reverse(problem.severity));
+    all
+}
+
 /// The errors and warnings, worst first.
 fn alarms(audit: &Audit) -> Vec<(Severity, &'static str)> {
-    let all = audit.problems().into_iter().filter(|problem| problem.severity > Severity::Info);
+    let all = problems(audit).into_iter().filter(|problem| problem.severity > Severity::Info);
     all.map(|problem| (problem.severity, problem.code.as_str())).collect()
 }
 
@@ -97,7 +104,7 @@ fn assert_alarms(cases: &[(&str, &[(Severity, &str)])]) {
 }
 
 fn problem<'a>(audit: &'a Audit, code: &str) -> &'a Problem {
-    audit.problems().into_iter().find(|problem| problem.code.as_str() == code).unwrap_or_else(|| panic!("no {code}"))
+    problems(audit).into_iter().find(|problem| problem.code.as_str() == code).unwrap_or_else(|| panic!("no {code}"))
 }
 
 /// All fixes of a problem as one text.
