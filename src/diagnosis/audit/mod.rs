@@ -18,7 +18,7 @@ pub use options::AuditOptions;
 pub(crate) use server_log::KnownMessage;
 pub use server_log::find_known_messages;
 
-use super::rules::framework::{Check, Context, DecommissionHistory, Rule, Violations, Watcher};
+use super::rules::framework::{Check, Context, DecommissionHistory, KeptChanges, Rule, Violations};
 use super::rules::{LOG_DIR_RULES, MISSING_OBJECT_RULES, SERVER_PROPERTIES_RULE};
 use crate::base::ids::{NodeId, Timestamp, Uuid};
 use crate::base::problem::{Code, ConsequenceKind, Defect, Fix, Problem, Problems, Severity};
@@ -201,9 +201,10 @@ fn run_rules(state: &State, last_time: Timestamp, watchers: Watchers, options: &
         all.push(violations);
     }
     all.extend(RULES.iter().filter_map(|rule| run_state_rule(rule, &context, options)));
-    for (rule, watcher) in watchers.by_rule {
+    for (rule, kept) in &watchers.by_rule {
+        let Check::Log { check, .. } = rule.check else { continue };
         let mut violations = options.new_violations(rule, state.image());
-        watcher.finish(&context, &mut violations);
+        check(&context, kept, &mut violations);
         all.push(violations);
     }
     let accepted = all.iter().map(Violations::baselined_count).sum();
@@ -235,17 +236,15 @@ fn downgrade_absence(problem: &mut Problem, missing: &Defect) {
 
 /// The observers of a replay.
 struct Watchers {
-    by_rule: Vec<(&'static Rule, Box<dyn Watcher>)>,
+    by_rule: Vec<(&'static Rule, KeptChanges)>,
     decommissions: DecommissionHistory,
 }
 
 impl Watchers {
     fn new(options: &AuditOptions) -> Self {
-        let by_rule = RULES.iter().filter(|_| options.runs_rules).filter_map(|&rule| match rule.check {
-            Check::Log(watcher) => Some((rule, watcher())),
-            _ => None,
-        });
-        Self { by_rule: by_rule.collect(), decommissions: DecommissionHistory::default() }
+        let rules = RULES.iter().filter(|rule| options.runs_rules && matches!(rule.check, Check::Log { .. }));
+        let by_rule = rules.map(|&rule| (rule, KeptChanges::default())).collect();
+        Self { by_rule, decommissions: DecommissionHistory::default() }
     }
 }
 
@@ -256,8 +255,12 @@ impl Observer for Watchers {
 
     fn change(&mut self, record: RecordRef, change: &Change) {
         self.decommissions.on_change(record, change);
-        for (_, watcher) in &mut self.by_rule {
-            watcher.change(record, change);
+        for (rule, kept) in &mut self.by_rule {
+            match rule.check {
+                Check::Log { keep, .. } if !keep(change) => {}
+                Check::Log { limit, .. } if kept.changes.len() < limit => kept.changes.push((record, change.clone())),
+                _ => kept.omitted += 1,
+            }
         }
     }
 }

@@ -16,42 +16,38 @@ pub(crate) const RULE: Rule = Rule {
              with kafka-reassign-partitions.sh.",
     kafka_references: "ClusterControlManager, UnregisterBrokerRecord",
     server_log_messages: &[],
-    check: Check::Log(|| Box::new(UnregistrationWatcher::default())),
+    check: Check::Log { keep: |change| unregistration(change).is_some(), limit: usize::MAX, check },
 };
 
-/// The last registration of each broker that was unregistered.
-#[derive(Default)]
-struct UnregistrationWatcher(BTreeMap<i32, RecordRef>);
+/// The broker that a change unregisters, and its registration.
+fn unregistration(change: &Change) -> Option<(i32, RecordRef)> {
+    let Change::Broker { id, before: Some(before), after: None } = change else { return None };
+    Some((*id, before.registration))
+}
 
-impl Watcher for UnregistrationWatcher {
-    fn change(&mut self, _: RecordRef, change: &Change) {
-        if let Change::Broker { id, before: Some(before), after: None } = change {
-            self.0.insert(*id, before.registration);
-        }
-    }
-
-    fn finish(self: Box<Self>, context: &Context<'_>, violations: &mut Violations<'_>) {
-        // Kafka: ClusterControlManager.registerBroker refuses a broker that does not support a finalized level.
-        let level = context.metadata_version();
-        let is_outdated = |record: RecordRef| {
-            let mut features = context.image().records().broker(record).into_iter().flat_map(|r| r.features.iter());
-            features.any(|feature| feature.name == *METADATA_VERSION && feature.max_supported_version < level)
-        };
-        let needed = self.0.iter().filter(|(id, _)| context.placements.contains_key(id));
-        let away = needed.filter(|(id, _)| context.brokers.state(**id) == BrokerState::Unregistered);
-        let outdated: Vec<i32> = away.filter(|(_, record)| is_outdated(**record)).map(|(id, _)| *id).collect();
-        if let Some(release) = levels::first_production_release(level).filter(|_| !outdated.is_empty()) {
-            violations.add_fix(format!(
-                "first install Kafka {release} or later on broker {}: the release that it last ran cannot register at \
-                 this metadata.version",
-                join_and(&outdated)
-            ));
-        }
-        check(context, violations);
+/// Advises upgrading the brokers whose last registration does not support the current metadata.version.
+fn add_upgrade_fix(context: &Context<'_>, kept: &KeptChanges, violations: &mut Violations<'_>) {
+    let last: BTreeMap<_, _> = kept.changes.iter().filter_map(|(_, change)| unregistration(change)).collect();
+    // Kafka: ClusterControlManager.registerBroker refuses a broker that does not support a finalized level.
+    let level = context.metadata_version();
+    let is_outdated = |record: RecordRef| {
+        let mut features = context.image().records().broker(record).into_iter().flat_map(|r| r.features.iter());
+        features.any(|feature| feature.name == *METADATA_VERSION && feature.max_supported_version < level)
+    };
+    let needed = last.iter().filter(|(id, _)| context.placements.contains_key(id));
+    let away = needed.filter(|(id, _)| context.brokers.state(**id) == BrokerState::Unregistered);
+    let outdated: Vec<i32> = away.filter(|(_, record)| is_outdated(**record)).map(|(id, _)| *id).collect();
+    if let Some(release) = levels::first_production_release(level).filter(|_| !outdated.is_empty()) {
+        violations.add_fix(format!(
+            "first install Kafka {release} or later on broker {}: the release that it last ran cannot register at \
+             this metadata.version",
+            join_and(&outdated)
+        ));
     }
 }
 
-fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+fn check(context: &Context<'_>, kept: &KeptChanges, violations: &mut Violations<'_>) {
+    add_upgrade_fix(context, kept, violations);
     let (mut ids, mut offline, mut led, mut first) = (Vec::new(), 0u64, 0, None);
     for (&id, placement) in &context.placements {
         if id >= 0 && context.brokers.state(id) == BrokerState::Unregistered {

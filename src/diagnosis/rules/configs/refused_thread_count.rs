@@ -3,9 +3,6 @@ use crate::image::{Change, Resource};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::levels;
 use crate::model::analysis::ConfigSource;
-use crate::source::RecordRef;
-use std::collections::BTreeMap;
-use std::sync::Arc;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "refused-thread-count", severity: Severity::Warning },
@@ -17,7 +14,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Put the value into server.properties.",
     kafka_references: "DynamicThreadPool.validateReconfiguration, DynamicBrokerConfig.readDynamicBrokerConfigsFromSnapshot",
     server_log_messages: &["Dynamic thread count update validation failed"],
-    check: Check::Log(|| Box::new(ThreadCountWatcher::default())),
+    check: Check::Log { keep: sets_thread_count, limit: usize::MAX, check },
 };
 
 const THREAD_KEYS: [&str; 6] = [
@@ -29,63 +26,49 @@ const THREAD_KEYS: [&str; 6] = [
     "num.replica.fetchers",
 ];
 
-/// The records that set each thread count, oldest first.
-#[derive(Default)]
-struct ThreadCountWatcher(BTreeMap<(Resource, Arc<str>), Vec<RecordRef>>);
+fn sets_thread_count(change: &Change) -> bool {
+    matches!(change, Change::Config { key, .. } if THREAD_KEYS.contains(&&**key))
+}
 
-impl Watcher for ThreadCountWatcher {
-    fn change(&mut self, record_ref: RecordRef, change: &Change) {
-        if let Change::Config { resource, key, .. } = change
-            && THREAD_KEYS.contains(&&**key)
-        {
-            self.0.entry((resource.clone(), key.clone())).or_default().push(record_ref);
+fn check(context: &Context<'_>, kept: &KeptChanges, violations: &mut Violations<'_>) {
+    for (key, &broker) in
+        THREAD_KEYS.iter().flat_map(|key| context.image().cluster().brokers().keys().map(move |id| (*key, id)))
+    {
+        let settings = context.configs.broker_settings(broker, key);
+        let Some(setting) = settings.first() else { continue };
+        let name = match setting.source {
+            ConfigSource::Broker => broker.to_string(),
+            ConfigSource::ClusterDefault => String::new(),
+            _ => continue,
+        };
+        let resource = Resource { kind: ConfigResourceType::BROKER.0, name: name.into() };
+        let saved = value_in_snapshot(context, kept, &resource, key)
+            .filter(|_| context.brokers.max_metadata_version(broker) >= levels::HIGHEST_OF_4_1);
+        let is_known = saved.is_some() || context.configs.knows_static_configs(broker);
+        let file = settings.iter().find(|other| other.source >= ConfigSource::BrokerStatic);
+        let number = |value: &str| value.trim().parse::<u32>().ok();
+        let start = saved.or_else(|| file?.value.clone()).as_deref().and_then(number);
+        let Some((start, requested)) = start.zip(setting.value.as_deref().and_then(number)) else { continue };
+        let id = Id::Config(resource, key.into());
+        if (start / 2..=start.saturating_mul(2)).contains(&requested) || violations.first_ids().contains(&id) {
+            continue;
         }
-    }
-
-    fn finish(self: Box<Self>, context: &Context<'_>, violations: &mut Violations<'_>) {
-        for (key, &broker) in
-            THREAD_KEYS.iter().flat_map(|key| context.image().cluster().brokers().keys().map(move |id| (*key, id)))
-        {
-            let settings = context.configs.broker_settings(broker, key);
-            let Some(setting) = settings.first() else { continue };
-            let name = match setting.source {
-                ConfigSource::Broker => broker.to_string(),
-                ConfigSource::ClusterDefault => String::new(),
-                _ => continue,
-            };
-            let config = (Resource { kind: ConfigResourceType::BROKER.0, name: name.into() }, Arc::from(key));
-            let saved = self
-                .value_in_snapshot(context, &config)
-                .filter(|_| context.brokers.max_metadata_version(broker) >= levels::HIGHEST_OF_4_1);
-            let is_known = saved.is_some() || context.configs.knows_static_configs(broker);
-            let file = settings.iter().find(|other| other.source >= ConfigSource::BrokerStatic);
-            let number = |value: &str| value.trim().parse::<u32>().ok();
-            let start = saved.or_else(|| file?.value.clone()).as_deref().and_then(number);
-            let Some((start, requested)) = start.zip(setting.value.as_deref().and_then(number)) else { continue };
-            let id = Id::Config(config.0, config.1);
-            if (start / 2..=start.saturating_mul(2)).contains(&requested) || violations.first_ids().contains(&id) {
-                continue;
-            }
-            let (low, high) = (requested.div_ceil(2), requested.saturating_mul(2));
-            let unless = if is_known { String::new() } else { format!(", unless its file sets {low} to {high}") };
-            violations
-                .set_single_summary(format!("broker {broker} refuses {key}={requested} at its next start{unless}"));
-            let detail =
-                format!("{requested}, but broker {broker} starts with {start}; it drops the configs beside it, too");
-            violations.add(id, setting.record, detail);
-            violations.add_fix(format!("put {key}={requested} into server.properties before the next restart"));
-        }
+        let (low, high) = (requested.div_ceil(2), requested.saturating_mul(2));
+        let unless = if is_known { String::new() } else { format!(", unless its file sets {low} to {high}") };
+        violations.set_single_summary(format!("broker {broker} refuses {key}={requested} at its next start{unless}"));
+        let detail =
+            format!("{requested}, but broker {broker} starts with {start}; it drops the configs beside it, too");
+        violations.add(id, setting.record, detail);
+        violations.add_fix(format!("put {key}={requested} into server.properties before the next restart"));
     }
 }
 
-impl ThreadCountWatcher {
-    /// The value in the newest snapshot.
-    fn value_in_snapshot(&self, context: &Context<'_>, config: &(Resource, Arc<str>)) -> Option<String> {
-        let end = context.activity().snapshots.last().map(|snapshot| snapshot.end);
-        let is_saved = |record_ref: &&RecordRef| {
-            context.log().origin(**record_ref).is_some_and(|o| o.in_snapshot || Some(o.offset) < end)
-        };
-        let record = self.0.get(config)?.iter().rfind(is_saved)?;
-        context.image().config_value(*record).map(|value| value.to_string())
-    }
+/// The value of a config in the newest snapshot.
+fn value_in_snapshot(context: &Context<'_>, kept: &KeptChanges, owner: &Resource, name: &str) -> Option<String> {
+    let end = context.activity().snapshots.last().map(|snapshot| snapshot.end);
+    let (record, _) = kept.changes.iter().rfind(|(record, change)| {
+        matches!(change, Change::Config { resource, key, .. } if resource == owner && **key == *name)
+            && context.log().origin(*record).is_some_and(|o| o.in_snapshot || Some(o.offset) < end)
+    })?;
+    context.image().config_value(*record).map(|value| value.to_string())
 }

@@ -21,5 +21,5 @@ pub(crate) use context::Context;
 pub(crate) use decommissions::DecommissionHistory;
 pub(crate) use partition::{MissingReplicaCause, PartitionContext};
 pub(crate) use placement::{PartitionImpact, PartitionName, Placement, Placements};
-pub(crate) use rule::{Check, Rule, Watcher};
+pub(crate) use rule::{Check, KeptChanges, Rule};
 pub(crate) use violations::{AcceptedObjects, Summary, Violations};

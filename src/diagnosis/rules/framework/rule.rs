@@ -50,19 +50,26 @@ pub enum Check {
     },
     /// Runs once, after the partition pass.
     State(fn(&Context<'_>, &mut Violations<'_>)),
-    /// Observes changes during replay and reports at the end.
-    Log(fn() -> Box<dyn Watcher>),
+    /// Keeps some changes during the replay and reports at the end, for what the final state no longer shows.
+    Log {
+        /// Whether the rule needs a change. Must be cheap. Not called for new partitions and routine changes: see
+        /// `EventFilter::SkipRoutineChanges`.
+        keep: fn(&Change) -> bool,
+        /// How many changes to keep. Later ones are only counted.
+        limit: usize,
+        /// Runs after the partition pass.
+        check: fn(&Context<'_>, &KeptChanges, &mut Violations<'_>),
+    },
 }
 
 /// A category of partitions: its kind and its predicate.
 pub(crate) type Category = (ConsequenceKind, fn(&PartitionContext<'_>) -> bool);
 
-/// A rule that needs the history as well as the final state. It must do little work per change, and its memory use must
-/// not grow with the log.
-pub trait Watcher {
-    /// Called when a record takes effect, except for new partitions and routine changes: see `EventFilter::SkipRoutineChanges`.
-    fn change(&mut self, record: RecordRef, change: &Change);
-
-    /// Called at the end of the replay.
-    fn finish(self: Box<Self>, context: &Context<'_>, violations: &mut Violations<'_>);
+/// The changes that a [`Check::Log`] asked for.
+#[derive(Debug, Default)]
+pub struct KeptChanges {
+    /// The first ones with their records, oldest first.
+    pub changes: Vec<(RecordRef, Change)>,
+    /// How many more there were.
+    pub omitted: u64,
 }

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 use crate::image::Change;
 use crate::kafka::codes::ZkMigrationState;
-use crate::source::RecordRef;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "skipped-migration", severity: Severity::Warning },
@@ -13,45 +12,35 @@ pub(crate) const RULE: Rule = Rule {
              ZooKeeper has, and start the migration again with controllers that are formatted for it.",
     kafka_references: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
     server_log_messages: &[],
-    check: Check::Log(|| Box::new(FirstStateWatcher::default())),
+    check: Check::Log { keep: |change| matches!(change, Change::ZkMigration { before: None, .. }), limit: 1, check },
 };
 
-/// The first migration state in the log.
-#[derive(Debug, Default)]
-struct FirstStateWatcher(Option<(i8, RecordRef)>);
-
-impl Watcher for FirstStateWatcher {
-    fn change(&mut self, record: RecordRef, change: &Change) {
-        if let Change::ZkMigration { before: None, after } = change {
-            self.0.get_or_insert((after.0, record));
-        }
+/// `kept` has the first migration state in the log.
+fn check(context: &Context<'_>, kept: &KeptChanges, violations: &mut Violations<'_>) {
+    let image = context.image();
+    let in_log = |record| context.log().origin(record).is_some_and(|origin| !origin.in_snapshot);
+    if context.missing_records.is_some() {
+        return;
     }
-
-    fn finish(self: Box<Self>, context: &Context<'_>, violations: &mut Violations<'_>) {
-        let image = context.image();
-        let in_log = |record| context.log().origin(record).is_some_and(|origin| !origin.in_snapshot);
-        if context.missing_records.is_some() {
-            return;
-        }
-        if let Some((state, record)) = self.0.filter(|(_, record)| in_log(*record))
-            && ZkMigrationState(state) == ZkMigrationState::POST_MIGRATION
-        {
-            let detail = format!("finished {}, without the earlier steps", context.format_time(record));
-            violations.set_single_summary("the migration from ZooKeeper skipped some of its steps");
-            violations.add(Id::ZkMigration, record, detail);
-            let fix = "keep ZooKeeper until you have compared its topics with those here: this cluster lacks what was not \
-                       copied";
-            violations.add_fix(fix);
-        } else if let Some((state, record)) = image.zk_migration()
-            && ZkMigrationState(state) == ZkMigrationState::MIGRATION
-            && has_no_migrated_data(context)
-        {
-            let detail = format!("MIGRATION {}, but no topic, config or ACL was copied", context.format_since(record));
-            violations.set_single_summary("the migration is in dual-write mode, but nothing came from ZooKeeper");
-            violations.add(Id::ZkMigration, record, detail);
-            violations.add_fix("unless the cluster really has no topics, stop the controllers, and do not finish it");
-            violations.add_general_advice();
-        }
+    if let Some(&(record, Change::ZkMigration { after: (state, _), .. })) = kept.changes.first()
+        && in_log(record)
+        && ZkMigrationState(state) == ZkMigrationState::POST_MIGRATION
+    {
+        let detail = format!("finished {}, without the earlier steps", context.format_time(record));
+        violations.set_single_summary("the migration from ZooKeeper skipped some of its steps");
+        violations.add(Id::ZkMigration, record, detail);
+        let fix = "keep ZooKeeper until you have compared its topics with those here: this cluster lacks what was not \
+                   copied";
+        violations.add_fix(fix);
+    } else if let Some((state, record)) = image.zk_migration()
+        && ZkMigrationState(state) == ZkMigrationState::MIGRATION
+        && has_no_migrated_data(context)
+    {
+        let detail = format!("MIGRATION {}, but no topic, config or ACL was copied", context.format_since(record));
+        violations.set_single_summary("the migration is in dual-write mode, but nothing came from ZooKeeper");
+        violations.add(Id::ZkMigration, record, detail);
+        violations.add_fix("unless the cluster really has no topics, stop the controllers, and do not finish it");
+        violations.add_general_advice();
     }
 }
 

@@ -1,7 +1,7 @@
-use super::events::PartitionEventWatcher;
+use super::events::{MAX_EVENTS, PartitionEvent, report_events};
 use crate::base::ids::Epoch;
 use crate::diagnosis::rules::framework::*;
-use crate::image::Partition;
+use crate::image::Change;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "decreasing-epoch", severity: Severity::Error },
@@ -14,10 +14,18 @@ pub(crate) const RULE: Rule = Rule {
              hold the partition, so that they load its current state.",
     kafka_references: "PartitionRegistration.merge, Partition.makeLeader",
     server_log_messages: &[],
-    check: Check::Log(|| Box::new(PartitionEventWatcher::new(describe_decrease, |_, _| false))),
+    check: Check::Log { keep: is_decrease, limit: MAX_EVENTS, check },
 };
 
-fn describe_decrease(before: &Partition, after: &Partition) -> Option<String> {
+fn is_decrease(change: &Change) -> bool {
+    PartitionEvent::from_change(change).is_some_and(|event| describe_decrease(&event).is_some())
+}
+
+fn check(context: &Context<'_>, kept: &KeptChanges, violations: &mut Violations<'_>) {
+    report_events(context, kept, violations, describe_decrease);
+}
+
+fn describe_decrease(PartitionEvent { before, after, .. }: &PartitionEvent<'_>) -> Option<String> {
     let describe = |name: &str, before: Epoch, after: Epoch| {
         (after < before).then(|| format!("{name} epoch {after} after {before}"))
     };

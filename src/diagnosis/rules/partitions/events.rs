@@ -1,94 +1,42 @@
-//! Collects partition events during replay.
+//! Reports the partition changes that a rule kept during the replay.
 
 use crate::base::ids::Uuid;
 use crate::diagnosis::rules::framework::*;
 use crate::image::{Change, Partition};
-use crate::source::RecordRef;
 
-/// Called on partition changes that are not routine (see `EventFilter::SkipRoutineChanges`). Returns a description of the event, to which
-/// the time is appended.
-type DetectEvent = fn(&Partition, &Partition) -> Option<String>;
+/// How many events a rule keeps. A log may have millions.
+pub(super) const MAX_EVENTS: usize = 10_000;
 
-/// Called after the replay: whether the event turned out to be harmless.
-type IsHarmless = fn(&Context<'_>, &PartitionEvent) -> bool;
-
-/// Returns a fix step to add to the rule's general advice.
-type EventFix = fn(&Context<'_>, &PartitionEvent) -> Option<String>;
-
-/// An event on a partition.
-#[derive(Debug)]
-pub(super) struct PartitionEvent {
+/// A change to an existing partition.
+pub(super) struct PartitionEvent<'a> {
     pub topic: Uuid,
-    pub before: Partition,
-    /// The partition right after the event.
-    pub after: Partition,
-    record: RecordRef,
-    detail: String,
+    pub before: &'a Partition,
+    pub after: &'a Partition,
 }
 
-/// Partition events and their records. Keeps only the first ones, since a log may have millions.
-#[derive(Debug)]
-pub(super) struct PartitionEventWatcher {
-    detect: DetectEvent,
-    is_harmless: IsHarmless,
-    fix: EventFix,
-    events: Vec<PartitionEvent>,
-    unlisted_events: u64,
+impl<'a> PartitionEvent<'a> {
+    pub(super) fn from_change(change: &'a Change) -> Option<Self> {
+        let Change::Partition { topic, before: Some(before), after } = change else { return None };
+        Some(Self { topic: *topic, before, after })
+    }
 }
 
-impl PartitionEventWatcher {
-    /// `detect` receives the partition before and after each change.
-    pub(super) fn new(detect: DetectEvent, is_harmless: IsHarmless) -> Self {
-        Self { detect, is_harmless, fix: |_, _| None, events: Vec::new(), unlisted_events: 0 }
-    }
-
-    /// Adds a fix step, taken from the first event for which `fix` returns one.
-    pub(super) fn with_fix(self, fix: EventFix) -> Self {
-        Self { fix, ..self }
-    }
-
-    const MAX_EVENTS: usize = 10_000;
-}
-
-impl Watcher for PartitionEventWatcher {
-    fn change(&mut self, record: RecordRef, change: &Change) {
-        let Change::Partition { topic, before: Some(before), after } = change else {
-            return;
-        };
-        let Some(detail) = (self.detect)(before, after) else {
-            return;
-        };
-        if self.events.len() < Self::MAX_EVENTS {
-            self.events.push(PartitionEvent {
-                topic: *topic,
-                before: before.clone(),
-                after: after.clone(),
-                record,
-                detail,
-            });
-        } else {
-            self.unlisted_events += 1;
+/// Adds each event for which `describe` returns a text, with its time, and counts those that were not kept.
+pub(super) fn report_events(
+    context: &Context<'_>,
+    kept: &KeptChanges,
+    violations: &mut Violations<'_>,
+    mut describe: impl FnMut(&PartitionEvent<'_>) -> Option<String>,
+) {
+    for (record, change) in &kept.changes {
+        // Deleted topics no longer matter.
+        if let Some(event) = PartitionEvent::from_change(change)
+            && context.image().topics().by_id(event.topic).is_some()
+            && let Some(detail) = describe(&event)
+        {
+            let id = Id::Partition(event.topic, event.after.id());
+            violations.add_lazy(|| (id, Some(*record), format!("{detail} {}", context.format_time(*record))));
         }
     }
-
-    fn finish(self: Box<Self>, context: &Context<'_>, violations: &mut Violations<'_>) {
-        let topics = context.image().topics();
-        let mut fix = None;
-        for event in self.events {
-            // Deleted topics no longer matter.
-            if topics.by_id(event.topic).is_none() || (self.is_harmless)(context, &event) {
-                continue;
-            }
-            fix = fix.or_else(|| (self.fix)(context, &event));
-            let PartitionEvent { topic, after, record, detail, .. } = event;
-            violations.add_lazy(|| {
-                (Id::Partition(topic, after.id()), Some(record), format!("{detail} {}", context.format_time(record)))
-            });
-        }
-        violations.add_unlisted(self.unlisted_events);
-        if let Some(fix) = fix {
-            violations.add_fix(fix);
-            violations.add_general_advice();
-        }
-    }
+    violations.add_unlisted(kept.omitted);
 }

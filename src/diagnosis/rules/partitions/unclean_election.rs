@@ -1,6 +1,6 @@
-use super::events::{PartitionEvent, PartitionEventWatcher};
+use super::events::{MAX_EVENTS, PartitionEvent, report_events};
 use crate::diagnosis::rules::framework::*;
-use crate::image::Partition;
+use crate::image::Change;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "unclean-election", severity: Severity::Warning },
@@ -12,22 +12,36 @@ pub(crate) const RULE: Rule = Rule {
              unclean.leader.election.enable=false.",
     kafka_references: "PartitionChangeBuilder, LeaderRecoveryState, TopicDelta",
     server_log_messages: &[],
-    check: Check::Log(|| Box::new(PartitionEventWatcher::new(detect_election, is_harmless).with_fix(backup_advice))),
+    check: Check::Log { keep: is_unclean_election, limit: MAX_EVENTS, check },
 };
 
 /// A partition that starts recovering had an unclean election.
-fn detect_election(before: &Partition, after: &Partition) -> Option<String> {
-    let begins = after.is_recovering() && !before.is_recovering();
-    begins.then(|| format!("{} was elected", after.leader()))
+fn is_unclean_election(change: &Change) -> bool {
+    PartitionEvent::from_change(change)
+        .is_some_and(|event| event.after.is_recovering() && !event.before.is_recovering())
+}
+
+fn check(context: &Context<'_>, kept: &KeptChanges, violations: &mut Violations<'_>) {
+    let mut fix = None;
+    report_events(context, kept, violations, |event| {
+        (!is_harmless(context, event)).then(|| {
+            fix = fix.take().or_else(|| backup_advice(context, event));
+            format!("{} was elected", event.after.leader())
+        })
+    });
+    if let Some(fix) = fix {
+        violations.add_fix(fix);
+        violations.add_general_advice();
+    }
 }
 
 /// Advises backing up a replica that is still down and will drop records when it starts.
 // Kafka: a follower truncates its log to match the leader's.
-fn backup_advice(context: &Context<'_>, event: &PartitionEvent) -> Option<String> {
+fn backup_advice(context: &Context<'_>, event: &PartitionEvent<'_>) -> Option<String> {
     let image = context.image();
     let topic = image.topics().by_id(event.topic)?;
     let now = image.partition(topic.partition(event.after.id())?);
-    let before = image.partition(&event.before);
+    let before = image.partition(event.before);
     let mut complete = before.isr.iter().chain(before.elr.iter()).chain(before.last_known_elr.iter());
     let down = complete.find(|id| context.brokers.is_down(*id) && now.replicas.iter().any(|other| other == *id))?;
     let name = format!("{}-{}", topic.name(), event.after.id());
@@ -35,8 +49,8 @@ fn backup_advice(context: &Context<'_>, event: &PartitionEvent) -> Option<String
 }
 
 /// Whether the only replica or the last leader was elected, or another rule already reports the election.
-fn is_harmless(context: &Context<'_>, event: &PartitionEvent) -> bool {
-    let PartitionEvent { topic, before, after, .. } = event;
+fn is_harmless(context: &Context<'_>, event: &PartitionEvent<'_>) -> bool {
+    let PartitionEvent { topic, before, after } = event;
     let image = context.image();
     let now = image.topics().by_id(*topic).and_then(|topic| Some((topic, topic.partition(after.id())?)));
     let view = image.partition(before);

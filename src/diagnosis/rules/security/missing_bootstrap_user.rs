@@ -14,42 +14,33 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Create the user with kafka-configs.sh. Formatting again does not help.",
     kafka_references: "ActivationRecordsGenerator, BootstrapDirectory, KIP-900",
     server_log_messages: &[],
-    check: Check::Log(|| Box::new(DeletionWatcher::default())),
+    check: Check::Log { keep: |change| deleted_record(change).is_some(), limit: 10_000, check },
 };
 
-/// The records of the first objects that were deleted, credentials among them.
-#[derive(Default)]
-struct DeletionWatcher(Vec<RecordRef>);
+/// The record of the ACL, credential or token that a change deletes.
+fn deleted_record(change: &Change) -> Option<RecordRef> {
+    let Change::AclScramOrToken { before, after: None } = change else { return None };
+    *before
+}
 
-impl Watcher for DeletionWatcher {
-    fn change(&mut self, _: RecordRef, change: &Change) {
-        const MAX_DELETIONS: usize = 10_000;
-        if let Change::AclScramOrToken { before: Some(before), after: None } = change
-            && self.0.len() < MAX_DELETIONS
-        {
-            self.0.push(*before);
-        }
+fn check(context: &Context<'_>, kept: &KeptChanges, violations: &mut Violations<'_>) {
+    let image = context.image();
+    if image.features().metadata_version().is_none() || context.missing_records.is_some() {
+        return;
     }
-
-    fn finish(self: Box<Self>, context: &Context<'_>, violations: &mut Violations<'_>) {
-        let image = context.image();
-        if image.features().metadata_version().is_none() || context.missing_records.is_some() {
-            return;
-        }
-        let Some(bootstrap) = context.log().open_bootstrap().map(|log| State::read(Arc::new(log))) else { return };
-        if context.log().apply_from().0 > 0 {
-            violations.set_severity(Severity::Info);
-        }
-        for (key @ (mechanism, user), _) in bootstrap.image().scram().iter() {
-            let is_user = |record: &RecordRef| match image.records().read(*record) {
-                Some(MetadataRecord::UserScramCredential(credential)) => credential.name == **user,
-                _ => false,
-            };
-            if image.scram().get(key).is_none() && !self.0.iter().any(is_user) {
-                violations
-                    .set_single_summary(format!("formatting asked for the SCRAM user {user}, who does not exist"));
-                violations.add(Id::Scram(*mechanism, user.clone()), None, "only in this node's bootstrap.checkpoint");
-            }
+    let Some(bootstrap) = context.log().open_bootstrap().map(|log| State::read(Arc::new(log))) else { return };
+    if context.log().apply_from().0 > 0 {
+        violations.set_severity(Severity::Info);
+    }
+    for (key @ (mechanism, user), _) in bootstrap.image().scram().iter() {
+        let is_user = |record: RecordRef| match image.records().read(record) {
+            Some(MetadataRecord::UserScramCredential(credential)) => credential.name == **user,
+            _ => false,
+        };
+        let mut deleted = kept.changes.iter().filter_map(|(_, change)| deleted_record(change));
+        if image.scram().get(key).is_none() && !deleted.any(is_user) {
+            violations.set_single_summary(format!("formatting asked for the SCRAM user {user}, who does not exist"));
+            violations.add(Id::Scram(*mechanism, user.clone()), None, "only in this node's bootstrap.checkpoint");
         }
     }
 }
