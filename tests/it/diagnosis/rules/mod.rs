@@ -160,7 +160,6 @@ const TESTED_ELSEWHERE: &[&str] = &[
     "connection-limit",
     "shared-node-id",
     "missing-bootstrap-user",
-    "unusable-scram",
     "lost-majority",
     "leader-without-followers",
     "no-registrations",

@@ -48,7 +48,7 @@ fn cases_report_expected_problems() {
         ("segments/fatal-or-harmless-damage/zeros-after-a-roll", &[]),
         ("segments/fatal-or-harmless-damage/zeros-in-the-middle", &[(Error, "zero-tail"), (Error, "offset-gap")]),
         ("records/one-unknown-record/unknown-tag", &[]),
-        ("security/scram-keys-of-wrong-length/keys-of-20-bytes", &[(Warning, "unusable-scram")]),
+        ("security/scram-keys-of-wrong-length/keys-of-20-bytes", &[(Warning, "invalid-scram")]),
         ("security/scram-keys-of-wrong-length/keys-of-32-bytes", &[]),
         ("migration/rollback-with-high-epoch/epoch-1", &[]),
         ("security/password-from-previous-install/old-volume", &[]),

@@ -24,6 +24,10 @@ fn times(id: &str, issued: i64, max: i64, expiry: i64) -> RecordBuilder {
 }
 
 pub(super) fn examples() -> Vec<Example> {
+    let credential = |mechanism, key_length: usize, iterations| {
+        let key = &[1u8; 64][..key_length];
+        scram("bob", mechanism, 1, iterations).set("StoredKey", key).set("ServerKey", key)
+    };
     let alice = ("User:alice", "*");
     let everyone = ("User:*", "*");
     vec![
@@ -156,10 +160,10 @@ pub(super) fn examples() -> Vec<Example> {
             ],
         },
         Example {
-            rule: "weak-scram",
-            violating: vec![scram("bob", 1, 1, 4095)],
+            rule: "invalid-scram",
+            violating: vec![credential(1, 32, 4095)],
             expected: &["SCRAM-SHA-256 credential of user bob: 4095"],
-            near_miss: vec![scram("bob", 1, 1, 4096)],
+            near_miss: vec![credential(1, 32, 4096)],
         },
         Example {
             rule: "ip-quota-by-name",
@@ -172,10 +176,16 @@ pub(super) fn examples() -> Vec<Example> {
             ],
         },
         Example {
-            rule: "unknown-scram-mechanism",
-            violating: vec![scram("bob", 3, 1, 8192)],
+            rule: "invalid-scram",
+            violating: vec![credential(3, 64, 8192)],
             expected: &["unknown (3) credential of user bob: 3"],
-            near_miss: vec![scram("bob", 2, 1, 8192)],
+            near_miss: vec![credential(2, 64, 8192)],
+        },
+        Example {
+            rule: "invalid-scram",
+            violating: vec![credential(2, 32, 4095)],
+            expected: &["SCRAM-SHA-512 credential of user bob: 32 64 4095"],
+            near_miss: vec![credential(2, 64, 4096)],
         },
         Example {
             rule: "token-expired-at-creation",
