@@ -3,11 +3,7 @@
 use super::AuditOptions;
 use crate::diagnosis::rules::RULES;
 use crate::diagnosis::rules::framework::*;
-use crate::image::{Partition, Topic};
-use crate::model::analysis::ReplicaSet;
 use rayon::prelude::*;
-
-use std::sync::Arc;
 
 /// The result of the partition pass.
 #[derive(Default)]

@@ -1,13 +1,7 @@
 use super::stale_broker::is_stale_broker;
 use super::stalled_reassignments::find_stalled_reassignments;
 use super::stopping_broker::is_stopping_alone;
-use crate::base::ids::{Epoch, NodeId};
-use crate::base::text::{Thousands, counted, join_and};
 use crate::diagnosis::rules::framework::*;
-use crate::history::activity::stopped_voter_majority;
-use crate::image::Broker;
-use crate::kafka::tools::AdminCommand;
-use std::collections::BTreeMap;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "broker-down", severity: Severity::Warning },

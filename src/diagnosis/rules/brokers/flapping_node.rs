@@ -1,7 +1,5 @@
-use crate::base::text::{HumanDuration, counted, join_and};
 use crate::diagnosis::rules::framework::*;
-use crate::history::activity::{Flapping, NodeRegistrations, NodeRole};
-use std::collections::BTreeSet;
+use crate::history::activity::{Flapping, NodeRegistrations};
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "flapping-node", severity: Severity::Warning },

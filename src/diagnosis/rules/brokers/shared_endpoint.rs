@@ -1,9 +1,4 @@
-use crate::base::ids::NodeId;
-use crate::base::text::join_and;
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::tools::AdminCommand;
-use crate::source::RecordRef;
-use std::collections::{BTreeMap, BTreeSet};
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "shared-endpoint", severity: Severity::Warning },

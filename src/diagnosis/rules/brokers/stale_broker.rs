@@ -1,7 +1,4 @@
-use crate::base::text::{Thousands, join_and};
-use crate::diagnosis::rules::framework::fixes::{IF_NODE_GONE, unregister_broker};
 use crate::diagnosis::rules::framework::*;
-use crate::image::Broker;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "stale-broker", severity: Severity::Warning },

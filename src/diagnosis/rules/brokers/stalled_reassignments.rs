@@ -1,8 +1,6 @@
 //! Reassignments that wait for a broker that is down. `broker-down` reports them.
 
-use crate::base::text::join_and;
 use crate::diagnosis::rules::framework::*;
-use crate::model::analysis::ReplicaSet;
 
 /// A reassignment that adds a replica on a fenced broker.
 pub(super) struct StalledReassignment {

@@ -1,6 +1,4 @@
-use crate::base::text::Thousands;
 use crate::diagnosis::rules::framework::*;
-use crate::image::Broker;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "stopping-broker", severity: Severity::Info },

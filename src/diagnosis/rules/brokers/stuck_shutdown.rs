@@ -1,5 +1,4 @@
 use super::stopping_broker::{STUCK_AFTER_MS, describe_leaderships, shutdown_ms};
-use crate::base::text::{HumanDuration, Thousands};
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {

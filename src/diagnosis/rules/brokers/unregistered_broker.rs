@@ -1,10 +1,4 @@
-use crate::base::ids::NodeId;
-use crate::base::text::{Thousands, join_and};
 use crate::diagnosis::rules::framework::*;
-use crate::image::{Change, METADATA_VERSION};
-use crate::kafka::levels;
-use crate::source::RecordRef;
-use std::collections::BTreeMap;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "unregistered-broker", severity: Severity::Error },

@@ -1,7 +1,4 @@
-use crate::diagnosis::rules::framework::fixes::delete_config;
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::codes::ConfigResourceType;
-use std::collections::BTreeSet;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "connection-limit", severity: Severity::Error },

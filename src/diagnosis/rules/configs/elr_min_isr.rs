@@ -1,10 +1,4 @@
-use crate::base::ids::Offset;
-use crate::diagnosis::rules::framework::fixes::delete_config;
 use crate::diagnosis::rules::framework::*;
-use crate::image::Resource;
-use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::features::ELR_VERSION;
-use crate::kafka::tools::{AdminCommand, ConfigChange};
 use crate::model::analysis::MIN_ISR;
 
 pub(crate) const RULE: Rule = Rule {

@@ -1,6 +1,4 @@
-use crate::diagnosis::rules::framework::fixes::delete_config;
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::ignore_reason;
 
 pub(crate) const RULE: Rule = Rule {

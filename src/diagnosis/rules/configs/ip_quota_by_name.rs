@@ -1,6 +1,5 @@
 use crate::diagnosis::rules::framework::*;
 use std::net::IpAddr;
-use std::sync::Arc;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "ip-quota-by-name", severity: Severity::Warning },

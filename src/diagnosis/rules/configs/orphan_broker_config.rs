@@ -1,6 +1,4 @@
-use crate::diagnosis::rules::framework::fixes::delete_config;
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::codes::ConfigResourceType;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "orphan-broker-config", severity: Severity::Info },

@@ -1,8 +1,4 @@
 use crate::diagnosis::rules::framework::*;
-use crate::image::{Change, Resource};
-use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::levels;
-use crate::model::analysis::ConfigSource;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "refused-thread-count", severity: Severity::Warning },

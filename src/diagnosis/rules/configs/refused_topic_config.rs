@@ -1,9 +1,4 @@
-use crate::base::text::join_and;
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::levels;
-use crate::kafka::tools::{AdminCommand, ConfigChange};
-use std::collections::BTreeMap;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "refused-topic-config", severity: Severity::Error },

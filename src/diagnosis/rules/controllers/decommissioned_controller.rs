@@ -1,5 +1,4 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::levels::CONTROLLER_UNREGISTRATION;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-controller", severity: Severity::Info },

@@ -1,7 +1,5 @@
-use crate::diagnosis::rules::framework::fixes::add_remove_voter_fixes;
 use crate::diagnosis::rules::framework::*;
 use crate::image::EpochLeader;
-use std::collections::BTreeMap;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-leader", severity: Severity::Error },

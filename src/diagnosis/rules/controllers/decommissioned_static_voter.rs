@@ -1,5 +1,4 @@
 use crate::diagnosis::rules::framework::*;
-use std::collections::BTreeSet;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-static-voter", severity: Severity::Error },

@@ -1,5 +1,5 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::levels::{CONTROLLER_REGISTRATION, LevelText};
+use crate::kafka::levels::CONTROLLER_REGISTRATION;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "early-decommission", severity: Severity::Warning },

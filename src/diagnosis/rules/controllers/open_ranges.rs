@@ -1,4 +1,3 @@
-use crate::diagnosis::rules::framework::fixes::{IF_NODE_GONE, can_unregister_controllers, retire_controller};
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {

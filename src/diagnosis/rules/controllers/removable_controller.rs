@@ -1,6 +1,4 @@
-use crate::diagnosis::rules::framework::fixes::retire_controller;
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::levels::CONTROLLER_UNREGISTRATION;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "removable-controller", severity: Severity::Warning },

@@ -1,4 +1,3 @@
-use crate::diagnosis::rules::framework::fixes::retire_controller;
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {

@@ -1,8 +1,4 @@
-use crate::base::ids::NodeId;
-use crate::base::text::join_and;
-use crate::diagnosis::rules::framework::fixes::{IF_NODE_GONE, can_unregister_controllers, retire_controller};
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::levels::METADATA_VERSION;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "stale-controller", severity: Severity::Warning },

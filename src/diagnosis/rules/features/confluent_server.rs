@@ -1,5 +1,3 @@
-use crate::base::problem::Code;
-use crate::base::text::{Thousands, counted};
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::features::ELR_VERSION;
-use crate::kafka::levels::{ELR, LevelText};
-use crate::kafka::tools::{AdminCommand, UpgradeType};
+use crate::kafka::levels::ELR;
+use crate::kafka::tools::UpgradeType;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "elr-without-feature", severity: Severity::Warning },

@@ -1,6 +1,4 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::levels::{self, LevelText, METADATA_VERSION};
-use crate::kafka::tools::AdminCommand;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "old-metadata-version", severity: Severity::Warning },

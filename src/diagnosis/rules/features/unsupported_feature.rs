@@ -1,9 +1,5 @@
-use crate::diagnosis::rules::framework::fixes::{
-    IF_NODE_GONE, can_unregister_controllers, retire_controller, unregister_broker,
-};
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::features::{self, KRAFT_VERSION};
-use crate::kafka::levels::{self, LevelText, METADATA_VERSION};
+use crate::kafka::features;
 use crate::predict::upgrade::RegisteredNode;
 
 pub(crate) const RULE: Rule = Rule {

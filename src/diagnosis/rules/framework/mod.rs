@@ -1,4 +1,5 @@
-//! What a rule is made of, what it gets to see, and how it reports. Every rule file imports this module with `*`.
+//! What a rule is made of, what it gets to see, and how it reports. Every rule file imports this module with `*`,
+//! so it also re-exports what several rules need from elsewhere.
 
 mod acls;
 mod broker_map;
@@ -11,15 +12,35 @@ mod placement;
 mod rule;
 mod violations;
 
-pub(crate) use crate::base::problem::{ConsequenceKind, Fix, RuleCode, Severity};
-pub(crate) use crate::image::BrokerState;
-pub(crate) use crate::model::Id;
 pub(crate) use acls::{Acl, Acls, RedundantAcl};
 pub(crate) use broker_map::BrokerMap;
 pub(crate) use brokers::DirectoryStatus;
 pub(crate) use context::Context;
 pub(crate) use decommissions::DecommissionHistory;
+pub(crate) use fixes::{
+    IF_NODE_GONE, RESTORE_DISK, add_remove_voter_fixes, can_unregister_controllers, delete_config, retire_controller,
+    unregister_broker,
+};
 pub(crate) use partition::{MissingReplicaCause, PartitionContext};
 pub(crate) use placement::{PartitionImpact, PartitionName, Placement, Placements};
 pub(crate) use rule::{Check, KeptChanges, Rule};
 pub(crate) use violations::{AcceptedObjects, Summary, Violations};
+
+pub(crate) use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
+pub(crate) use crate::base::problem::{Code, ConsequenceKind, Fix, RuleCode, Severity};
+pub(crate) use crate::base::text::{ByteSize, HumanDuration, Thousands, Utc, counted, join_and};
+pub(crate) use crate::history::activity::{LeaderElection, NodeRole, Shutdown, stopped_voter_majority};
+pub(crate) use crate::image::{Broker, BrokerState, Change, Partition, Resource, Topic};
+pub(crate) use crate::kafka::codes::{
+    AclOperation, AclPermissionType, AclResourceType, ConfigResourceType, ZkMigrationState,
+};
+pub(crate) use crate::kafka::features::{ELR_VERSION, KRAFT_VERSION};
+pub(crate) use crate::kafka::levels;
+pub(crate) use crate::kafka::levels::{CONTROLLER_UNREGISTRATION, LevelText, METADATA_VERSION};
+pub(crate) use crate::kafka::tools::{AdminCommand, ConfigChange};
+pub(crate) use crate::model::Id;
+pub(crate) use crate::model::analysis::{ConfigSource, ReplicaSet};
+pub(crate) use crate::record::MetadataRecord;
+pub(crate) use crate::source::RecordRef;
+pub(crate) use std::collections::{BTreeMap, BTreeSet};
+pub(crate) use std::sync::Arc;

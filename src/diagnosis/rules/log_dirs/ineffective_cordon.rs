@@ -1,5 +1,5 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::levels::{CORDONED_DIRECTORIES, LevelText};
+use crate::kafka::levels::CORDONED_DIRECTORIES;
 
 const KEY: &str = "cordoned.log.dirs";
 

@@ -1,4 +1,3 @@
-use crate::base::text::counted;
 use crate::diagnosis::rules::framework::*;
 use crate::image::TransactionEnd;
 

@@ -1,4 +1,3 @@
-use crate::base::text::{ByteSize, HumanDuration};
 use crate::diagnosis::rules::framework::*;
 use crate::history::activity::RecordType;
 

@@ -1,7 +1,4 @@
-use crate::base::ids::Offset;
-use crate::base::text::{ByteSize, HumanDuration};
 use crate::diagnosis::rules::framework::*;
-use std::collections::BTreeSet;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "missing-snapshot", severity: Severity::Warning },

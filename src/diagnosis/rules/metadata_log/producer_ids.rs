@@ -1,5 +1,4 @@
 use crate::diagnosis::rules::framework::*;
-use crate::image::Change;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "producer-ids", severity: Severity::Warning },

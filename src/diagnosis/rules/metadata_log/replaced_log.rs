@@ -1,4 +1,3 @@
-use crate::base::problem::Code;
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {

@@ -1,7 +1,6 @@
 use super::migration_pending::report_migration_state;
 use super::skipped_migration::has_no_migrated_data;
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::codes::ZkMigrationState;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "migration-dual-write", severity: Severity::Info },

@@ -1,7 +1,5 @@
 use super::migration_pending::{LAST_MIGRATION_LEVEL, is_zk_broker};
-use crate::base::text::Thousands;
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::codes::ZkMigrationState;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "migration-not-enabled", severity: Severity::Error },

@@ -1,7 +1,4 @@
-use crate::base::text::{HumanDuration, Utc, join_and};
 use crate::diagnosis::rules::framework::*;
-use crate::image::Broker;
-use crate::kafka::codes::ZkMigrationState;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "migration-pending", severity: Severity::Warning },

@@ -1,6 +1,5 @@
 use super::migration_pending::is_zk_broker;
 use super::skipped_migration::has_no_migrated_data;
-use crate::base::ids::NodeId;
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {

@@ -1,6 +1,4 @@
 use crate::diagnosis::rules::framework::*;
-use crate::image::Change;
-use crate::kafka::codes::ZkMigrationState;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "skipped-migration", severity: Severity::Warning },

@@ -1,9 +1,6 @@
 use super::migration_not_enabled::migration_never_began;
 use super::migration_pending::is_zk_broker;
-use crate::base::ids::NodeId;
-use crate::diagnosis::rules::framework::fixes::{IF_NODE_GONE, unregister_broker};
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::codes::ZkMigrationState;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "zk-broker-after-migration", severity: Severity::Error },

@@ -1,7 +1,5 @@
 use super::events::{MAX_EVENTS, PartitionEvent, report_events};
-use crate::base::ids::Epoch;
 use crate::diagnosis::rules::framework::*;
-use crate::image::Change;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "decreasing-epoch", severity: Severity::Error },

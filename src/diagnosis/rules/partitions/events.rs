@@ -1,8 +1,6 @@
 //! Reports the partition changes that a rule kept during the replay.
 
-use crate::base::ids::Uuid;
 use crate::diagnosis::rules::framework::*;
-use crate::image::{Change, Partition};
 
 /// How many events a rule keeps. A log may have millions.
 pub(super) const MAX_EVENTS: usize = 10_000;

@@ -1,5 +1,5 @@
 use crate::diagnosis::rules::framework::*;
-use crate::model::analysis::{ReplicaSet, has_duplicates};
+use crate::model::analysis::has_duplicates;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "invalid-partition", severity: Severity::Error },

@@ -1,5 +1,4 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::tools::AdminCommand;
 use crate::model::analysis::LeaderCandidates;
 
 pub(crate) const RULE: Rule = Rule {

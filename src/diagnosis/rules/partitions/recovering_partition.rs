@@ -1,5 +1,4 @@
 use crate::diagnosis::rules::framework::*;
-use crate::image::{Partition, Topic};
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "recovering-partition", severity: Severity::Warning },

@@ -1,6 +1,5 @@
 use super::events::{MAX_EVENTS, PartitionEvent, report_events};
 use crate::diagnosis::rules::framework::*;
-use crate::image::Change;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "unclean-election", severity: Severity::Warning },

@@ -1,6 +1,4 @@
-use crate::base::text::join_and;
 use crate::diagnosis::rules::framework::*;
-use crate::model::analysis::ConfigSource;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "under-min-isr", severity: Severity::Error },

@@ -1,6 +1,4 @@
-use crate::base::text::join_and;
 use crate::diagnosis::rules::framework::*;
-use crate::history::activity::Shutdown;
 use crate::model::SideFile;
 
 pub(crate) const RULE: Rule = Rule {

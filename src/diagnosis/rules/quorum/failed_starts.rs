@@ -1,6 +1,5 @@
-use crate::base::text::Utc;
 use crate::diagnosis::rules::framework::*;
-use crate::history::activity::{LeaderElection, NodeRole, has_broker_files};
+use crate::history::activity::has_broker_files;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "failed-starts", severity: Severity::Warning },

@@ -1,8 +1,5 @@
 use super::{failed_starts, leader_without_followers};
-use crate::base::text::{HumanDuration, Utc};
 use crate::diagnosis::rules::framework::*;
-use crate::history::activity::{LeaderElection, NodeRole};
-use std::collections::BTreeSet;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "frequent-elections", severity: Severity::Warning },

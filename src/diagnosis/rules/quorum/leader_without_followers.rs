@@ -1,8 +1,4 @@
-use crate::base::ids::NodeId;
-use crate::base::text::{Utc, join_and};
 use crate::diagnosis::rules::framework::*;
-use crate::history::activity::LeaderElection;
-use std::collections::BTreeSet;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "leader-without-followers", severity: Severity::Error },

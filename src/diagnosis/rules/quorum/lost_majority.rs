@@ -1,7 +1,5 @@
-use crate::base::ids::NodeId;
-use crate::base::text::join_and;
 use crate::diagnosis::rules::framework::*;
-use crate::history::activity::{NodeExit, Shutdown, stopped_voter_majority};
+use crate::history::activity::NodeExit;
 use crate::model::SideFile;
 
 pub(crate) const RULE: Rule = Rule {

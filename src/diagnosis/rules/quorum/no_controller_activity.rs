@@ -1,4 +1,3 @@
-use crate::base::text::{HumanDuration, Utc};
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {

@@ -1,7 +1,5 @@
 use super::failed_starts;
-use crate::base::text::HumanDuration;
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::levels;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "no-registrations", severity: Severity::Warning },

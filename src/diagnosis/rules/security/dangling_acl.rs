@@ -1,5 +1,5 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::codes::{AclPatternType, AclResourceType};
+use crate::kafka::codes::AclPatternType;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "dangling-acl", severity: Severity::Info },

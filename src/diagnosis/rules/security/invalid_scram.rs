@@ -1,6 +1,5 @@
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::codes::ScramMechanism;
-use crate::record::MetadataRecord;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "invalid-scram", severity: Severity::Warning },

@@ -1,5 +1,4 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::codes::AclResourceType;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "misnamed-cluster-acl", severity: Severity::Warning },

@@ -1,8 +1,5 @@
 use crate::diagnosis::rules::framework::*;
-use crate::image::{Change, State};
-use crate::record::MetadataRecord;
-use crate::source::RecordRef;
-use std::sync::Arc;
+use crate::image::State;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "missing-bootstrap-user", severity: Severity::Warning },

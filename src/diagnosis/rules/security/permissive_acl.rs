@@ -1,5 +1,4 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::codes::{AclOperation, AclPermissionType};
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "permissive-acl", severity: Severity::Warning },

@@ -1,5 +1,4 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::codes::AclPermissionType;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "shadowed-acl", severity: Severity::Info },

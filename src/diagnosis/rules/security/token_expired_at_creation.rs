@@ -1,7 +1,5 @@
 use crate::base::ids::Timestamp;
-use crate::base::text::Utc;
 use crate::diagnosis::rules::framework::*;
-use crate::record::MetadataRecord;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "token-expired-at-creation", severity: Severity::Warning },

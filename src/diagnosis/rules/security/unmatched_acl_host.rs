@@ -1,5 +1,4 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::levels::LevelText;
 use std::net::IpAddr;
 
 pub(crate) const RULE: Rule = Rule {

@@ -1,5 +1,4 @@
 use crate::diagnosis::rules::framework::*;
-use std::collections::BTreeMap;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "client-push-policy", severity: Severity::Warning },

@@ -1,5 +1,4 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::levels::LevelText;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "no-static-configs", severity: Severity::Info },

@@ -1,9 +1,6 @@
-use crate::base::ids::NodeId;
-use crate::base::problem::Code;
 use crate::diagnosis::rules::framework::*;
 use crate::diagnosis::rules::migration::migration_pending::is_zk_broker;
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
-use std::collections::BTreeSet;
 use std::path::Path;
 
 pub(crate) const RULE: Rule = Rule {

@@ -1,10 +1,6 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::definition;
-use crate::kafka::tools::{AdminCommand, ConfigChange};
-use crate::model::analysis::ConfigSource;
 use std::cell::LazyCell;
-use std::collections::BTreeSet;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "shadowed-static-config", severity: Severity::Info },

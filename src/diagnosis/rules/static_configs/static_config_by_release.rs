@@ -1,6 +1,5 @@
 use super::static_config_drift::differing_keys;
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::levels::LevelText;
 use crate::model::analysis::ConfigValue;
 
 pub(crate) const RULE: Rule = Rule {

@@ -3,8 +3,6 @@ use crate::diagnosis::rules::framework::*;
 use crate::kafka::secrets::is_secret_static_config;
 use crate::model::analysis::{ConfigAgreement, KeyComparison, ValueGroup};
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "static-config-drift", severity: Severity::Warning },

@@ -1,5 +1,4 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::tools::AdminCommand;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "reserved-topic", severity: Severity::Warning },

@@ -1,7 +1,5 @@
 use crate::diagnosis::rules::framework::*;
-use crate::image::Topic;
-use std::collections::{BTreeMap, HashMap};
-use std::sync::Arc;
+use std::collections::HashMap;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "topic-name-collision", severity: Severity::Warning },

@@ -1,7 +1,4 @@
-use crate::base::text::join_and;
 use crate::diagnosis::rules::framework::*;
-use crate::image::Topic;
-use std::collections::BTreeSet;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "unreplicated-offsets", severity: Severity::Warning },

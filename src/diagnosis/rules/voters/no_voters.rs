@@ -1,6 +1,4 @@
-use crate::base::ids::Offset;
 use crate::diagnosis::rules::framework::*;
-use crate::image::KRAFT_VERSION;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "no-voters", severity: Severity::Error },

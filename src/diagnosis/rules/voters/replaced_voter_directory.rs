@@ -1,6 +1,4 @@
-use crate::base::ids::Uuid;
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::tools::AdminCommand;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "replaced-voter-directory", severity: Severity::Error },

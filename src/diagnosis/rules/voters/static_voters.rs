@@ -1,8 +1,5 @@
-use crate::base::text::join_and;
 use crate::diagnosis::rules::framework::*;
-use crate::image::KRAFT_VERSION;
 use crate::predict::upgrade::VoterSource;
-use std::collections::BTreeSet;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "static-voters", severity: Severity::Warning },

@@ -1,6 +1,4 @@
-use crate::diagnosis::rules::framework::fixes::{IF_NODE_GONE, add_remove_voter_fixes};
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::levels;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "unregistered-voter", severity: Severity::Warning },

@@ -1,4 +1,3 @@
-use crate::diagnosis::rules::framework::fixes::{IF_NODE_GONE, add_remove_voter_fixes};
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {
