@@ -3,8 +3,7 @@ use super::stalled_reassignments::find_stalled_reassignments;
 use super::stopping_broker::is_stopping_alone;
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "broker-down", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("broker-down", Severity::Warning, Check::State(check), {
     title: "Brokers that are down",
     summary: Summary::Named("broker", "{is|are} down"),
     meaning: "The controllers fenced the broker: it has stopped, or it cannot reach them. Partitions are offline when \
@@ -13,9 +12,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Start the brokers with their existing disks. Nothing needs to be reassigned. Do not unregister or format \
              a broker that offline partitions depend on.",
     kafka_references: "ClusterControlManager, BrokerHeartbeatManager, KIP-966",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 /// How long a broker may take to come up: 10 minutes, in milliseconds.
 const MAX_STARTUP_MS: i64 = 600_000;

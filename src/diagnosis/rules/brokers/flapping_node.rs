@@ -1,8 +1,7 @@
 use crate::diagnosis::rules::framework::*;
 use crate::history::activity::{Flapping, NodeRegistrations};
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "flapping-node", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("flapping-node", Severity::Warning, Check::State(check), {
     title: "Brokers and controllers that keep re-registering",
     summary: Summary::Named("node", "{keeps|keep} re-registering"),
     meaning: "Each process registers under a new incarnation id, which invalidates the epoch of the previous one. If processes \
@@ -13,8 +12,7 @@ pub(crate) const RULE: Rule = Rule {
              and give the others their own node.id.",
     kafka_references: "ClusterControlManager.registerBroker, BrokerHeartbeatManager",
     server_log_messages: &["DUPLICATE_BROKER_REGISTRATION", "Another broker is registered with that broker id"],
-    check: Check::State(check),
-};
+});
 
 /// The maximum number of processes or hosts listed.
 const MAX_LISTED: usize = 4;

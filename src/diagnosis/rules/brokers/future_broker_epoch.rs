@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "future-broker-epoch", severity: Severity::Info },
+pub(crate) const RULE: Rule = rule!("future-broker-epoch", Severity::Info, Check::State(check), {
     title: "Brokers with an epoch from the future",
     summary: Summary::Named(
         "broker",
@@ -12,9 +11,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Compare the copies of other controllers with kraftlens compare. A restart of the broker gives \
               it a new epoch.",
     kafka_references: "QuorumController.registerBroker",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for broker in context.registered_brokers() {

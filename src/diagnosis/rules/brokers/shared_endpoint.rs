@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "shared-endpoint", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("shared-endpoint", Severity::Warning, Check::State(check), {
     title: "Nodes that share an address",
     summary: Summary::Named("node", "{has|have} the same address as another node"),
     meaning: "Only one process can listen on a host and port. Either one of the brokers was replaced under a new id, \
@@ -10,9 +9,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "If a node is gone, move the replicas of the old broker id with kafka-reassign-partitions.sh and \
              unregister it. If both run, give each its own host and port in advertised.listeners.",
     kafka_references: "advertised.listeners, RegisterBrokerRecord, VotersRecord",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 /// A node's id, and the record that has its addresses.
 type Owner = (i32, RecordRef);

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "stale-broker", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("stale-broker", Severity::Warning, Check::State(check), {
     title: "Brokers that are registered but seem to be gone",
     summary: Summary::Named("broker", "{is|are} registered but {seems|seem} to be gone"),
     meaning: "The broker has been down for a day or longer while the cluster kept running, and no partition depends \
@@ -10,8 +9,7 @@ pub(crate) const RULE: Rule = Rule {
              unregister it.",
     kafka_references: "ClusterControlManager, UnregisterBrokerRecord",
     server_log_messages: &["Invalid update version * Broker * only supports versions"],
-    check: Check::State(check),
-};
+});
 
 /// How long a broker must be down to be called gone: a day, in milliseconds.
 const MIN_DOWNTIME_MS: i64 = 86_400_000;

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "stopping-broker", severity: Severity::Info },
+pub(crate) const RULE: Rule = rule!("stopping-broker", Severity::Info, Check::State(check), {
     title: "Brokers in controlled shutdown",
     summary: Summary::Named("broker", "{is|are} in controlled shutdown"),
     meaning: "The broker asked to shut down, and the controller is moving its leaderships away. It is fenced when \
@@ -9,9 +8,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Nothing, if it is being restarted. Partitions that it still leads have no other replica in sync: they go \
              offline when it stops.",
     kafka_references: "BrokerRegistration.inControlledShutdown, BrokerHeartbeatManager",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 /// After this many milliseconds a shutdown counts as stuck: 10 minutes.
 pub(super) const STUCK_AFTER_MS: i64 = 600_000;

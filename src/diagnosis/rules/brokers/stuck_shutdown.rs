@@ -1,8 +1,7 @@
 use super::stopping_broker::{STUCK_AFTER_MS, describe_leaderships, shutdown_ms};
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "stuck-shutdown", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("stuck-shutdown", Severity::Warning, Check::State(check), {
     title: "Brokers stuck in controlled shutdown",
     summary: Summary::Named("broker", "{has|have} been in controlled shutdown for ten minutes or more"),
     meaning: "A controlled shutdown takes seconds, or minutes if many leaders have to move. Then the broker stops and \
@@ -12,9 +11,7 @@ pub(crate) const RULE: Rule = Rule {
              have no other replica in sync. If it leads nothing, it may be killed. If it was started again and does \
              not register, see KAFKA-19047.",
     kafka_references: "BrokerRegistration.inControlledShutdown, BrokerHeartbeatManager, KAFKA-19047",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for broker in context.registered_brokers() {

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "unregistered-broker", severity: Severity::Error },
+pub(crate) const RULE: Rule = rule!("unregistered-broker", Severity::Error, CHECK, {
     title: "Replicas on brokers that are not registered",
     summary: Summary::Named("broker", "{has|have} replicas, but {is|are} not registered"),
     meaning: "The broker was unregistered, or never registered, but partitions still list it as a replica, a member \
@@ -9,9 +8,9 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Start the broker with its disk: it registers again. If it is gone, move its replicas to other brokers \
              with kafka-reassign-partitions.sh.",
     kafka_references: "ClusterControlManager, UnregisterBrokerRecord",
-    server_log_messages: &[],
-    check: Check::Log { keep: |change| unregistration(change).is_some(), limit: usize::MAX, check },
-};
+});
+
+const CHECK: Check = Check::Log { keep: |change| unregistration(change).is_some(), limit: usize::MAX, check };
 
 /// The broker that a change unregisters, and its registration.
 fn unregistration(change: &Change) -> Option<(i32, RecordRef)> {

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "connection-limit", severity: Severity::Error },
+pub(crate) const RULE: Rule = rule!("connection-limit", Severity::Error, Check::State(check), {
     title: "Connection limits that lock the cluster's own nodes out",
     summary: Summary::Counted("connection limit(s) {is|are} too low for the cluster's own nodes"),
     meaning: "Controllers obey these dynamic broker configs, too. Every node needs one connection to the active \
@@ -9,9 +8,7 @@ pub(crate) const RULE: Rule = Rule {
               cluster going. After a restart no broker registers, and Kafka's tools cannot connect to undo the change.",
     advice: "Delete the config before any node is restarted.",
     kafka_references: "ConnectionQuotas, DynamicListenerConfig",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();

@@ -1,8 +1,7 @@
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::configs::{Scope, config, survives_replay};
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "dropped-config", severity: Severity::Info },
+pub(crate) const RULE: Rule = rule!("dropped-config", Severity::Info, Check::State(check), {
     title: "Configs that Kafka 4.2 and later drop",
     summary: Summary::Counted("config(s) {is|are} dropped by Kafka 4.2 and later"),
     meaning: "Since 4.2, nodes silently skip unknown topic, group and client metrics configs, and all broker logger \
@@ -11,9 +10,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Delete the key while the cluster runs 3.9 or earlier; on 4.0 and 4.1 upgrade to 4.2 or later. If Kafka \
              never had the key, look for a typo, or for other software that reads it.",
     kafka_references: "DefaultSupportedConfigChecker, ConfigurationDelta, KAFKA-19851",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (resource, configs) in context.image().configs().iter() {

@@ -1,8 +1,7 @@
 use crate::diagnosis::rules::framework::*;
 use crate::model::analysis::MIN_ISR;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "elr-min-isr", severity: Severity::Error },
+pub(crate) const RULE: Rule = rule!("elr-min-isr", Severity::Error, Check::State(check), {
     title: "Settings of min.insync.replicas that conflict with eligible leader replicas",
     summary: Summary::Counted("setting(s) of min.insync.replicas {breaks|break} eligible leader replicas"),
     meaning: "With eligible.leader.replicas.version 1 the controller uses min.insync.replicas to decide which \
@@ -11,9 +10,7 @@ pub(crate) const RULE: Rule = Rule {
               to set such a value.",
     advice: "Set a cluster-wide default for min.insync.replicas, and delete the values of single brokers.",
     kafka_references: "ConfigurationControlManager.maybeGenerateElrSafetyRecords, KIP-966",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();

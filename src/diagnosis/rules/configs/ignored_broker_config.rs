@@ -1,8 +1,7 @@
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::configs::ignore_reason;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "ignored-broker-config", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("ignored-broker-config", Severity::Warning, Check::State(check), {
     title: "Dynamic configs that brokers ignore",
     summary: Summary::Counted("dynamic broker config(s) {has|have} no effect"),
     meaning: "Brokers ignore such a config when they start, with a line in their log: the value is not allowed, or \
@@ -11,8 +10,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Set a valid value, or delete the config. Static settings belong in server.properties.",
     kafka_references: "DynamicBrokerConfig, AbstractKafkaConfig",
     server_log_messages: &["config contains invalid values*these configs will be ignored"],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();

@@ -1,8 +1,7 @@
 use crate::diagnosis::rules::framework::*;
 use std::net::IpAddr;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "ip-quota-by-name", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("ip-quota-by-name", Severity::Warning, Check::State(check), {
     title: "IP quotas set for a host name",
     summary: Summary::Counted(
         "{quota is for a host name, not for an address|quotas are for host names, not for addresses}",
@@ -13,8 +12,7 @@ pub(crate) const RULE: Rule = Rule {
              still resolves.",
     kafka_references: "ClientQuotaMetadataManager.handleIpQuota, DynamicClientQuotaPublisher",
     server_log_messages: &["Unable to resolve address"],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (entity, quotas) in context.image().quotas().iter() {

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "orphan-broker-config", severity: Severity::Info },
+pub(crate) const RULE: Rule = rule!("orphan-broker-config", Severity::Info, Check::State(check), {
     title: "Configs of nodes that are not registered",
     summary: Summary::Counted(
         "{config belongs to a node that is not registered|configs belong to nodes that are not registered}",
@@ -10,9 +9,7 @@ pub(crate) const RULE: Rule = Rule {
               them, passwords and throttles included.",
     advice: "If the id will not be used again, delete them.",
     kafka_references: "ConfigurationControlManager, UnregisterBrokerRecord",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "orphan-topic-config", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("orphan-topic-config", Severity::Warning, Check::State(check), {
     title: "Configs of topics that do not exist",
     summary: Summary::Counted(
         "{config belongs to a topic that does not exist|configs belong to topics that do not exist}",
@@ -10,9 +9,7 @@ pub(crate) const RULE: Rule = Rule {
               batch. A later topic with the same name inherits these configs.",
     advice: "Create a topic of that name and delete it again, or create it and delete the configs.",
     kafka_references: "ConfigurationsDelta.replay(RemoveTopicRecord)",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "refused-thread-count", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("refused-thread-count", Severity::Warning, CHECK, {
     title: "Dynamic thread counts that a broker refuses at its next start",
     summary: Summary::Counted("dynamic thread count(s) {is|are} refused at the next start"),
     meaning: "A broker at most doubles or halves a thread count in one step. At its start it goes from the value in \
@@ -10,8 +9,9 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Put the value into server.properties.",
     kafka_references: "DynamicThreadPool.validateReconfiguration, DynamicBrokerConfig.readDynamicBrokerConfigsFromSnapshot",
     server_log_messages: &["Dynamic thread count update validation failed"],
-    check: Check::Log { keep: sets_thread_count, limit: usize::MAX, check },
-};
+});
+
+const CHECK: Check = Check::Log { keep: sets_thread_count, limit: usize::MAX, check };
 
 const THREAD_KEYS: [&str; 6] = [
     "background.threads",

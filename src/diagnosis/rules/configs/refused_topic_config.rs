@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "refused-topic-config", severity: Severity::Error },
+pub(crate) const RULE: Rule = rule!("refused-topic-config", Severity::Error, Check::State(check), {
     title: "Topic configs that keep brokers from starting",
     summary: Summary::Counted("topic config(s) {has a value|have values} that {keeps|keep} every broker from starting"),
     meaning: "A broker reads the configs of all topics when it starts, even those it has no replicas of, and stops \
@@ -12,8 +11,7 @@ pub(crate) const RULE: Rule = Rule {
              even when no broker is up. Do it before a broker is restarted or upgraded.",
     kafka_references: "LogConfig, LogManager.fetchTopicConfigOverrides, BrokerMetadataPublisher, KAFKA-19080",
     server_log_messages: &["Error starting LogManager"],
-    check: Check::State(check),
-};
+});
 
 /// How many topics get a command of their own.
 const MAX_COMMANDS: usize = 5;

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "decommissioned-controller", severity: Severity::Info },
+pub(crate) const RULE: Rule = rule!("decommissioned-controller", Severity::Info, Check::State(check), {
     title: "Controllers that are decommissioned",
     summary: Summary::Named("controller", "{is|are} decommissioned"),
     meaning: "Its registration lists the feature __decommissioned_controller, which a patched Kafka writes because \
@@ -10,9 +9,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Take the id out of controller.quorum.voters on every node. To delete the registration, raise \
              metadata.version to 4.4-IV2 and unregister the controller.",
     kafka_references: "KAFKA-20395, KIP-1312, FeatureControlManager, QuorumFeatures",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     // From this level on, removable-controller reports it.

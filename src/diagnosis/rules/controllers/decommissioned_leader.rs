@@ -1,8 +1,7 @@
 use crate::diagnosis::rules::framework::*;
 use crate::image::EpochLeader;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "decommissioned-leader", severity: Severity::Error },
+pub(crate) const RULE: Rule = rule!("decommissioned-leader", Severity::Error, Check::State(check), {
     title: "Decommissioned controllers that led the quorum",
     summary: Summary::Named("controller", "led the quorum although {it was|they were} decommissioned"),
     meaning: "A controller that leads is a voter and in use, but patched Kafka ignores it when it decides on an \
@@ -10,9 +9,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Do not raise any feature. Restart the controller: it then registers again and counts again. To retire \
              it, remove it from the quorum first.",
     kafka_references: "LeaderChangeMessage, KAFKA-20395",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut led: BTreeMap<i32, Vec<&EpochLeader>> = BTreeMap::new();

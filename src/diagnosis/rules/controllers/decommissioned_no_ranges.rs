@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "decommissioned-no-ranges", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("decommissioned-no-ranges", Severity::Warning, Check::State(check), {
     title: "Decommissioned controllers without feature ranges",
     summary: Summary::Counted("decommissioned controller(s) {lists|list} no supported features"),
     meaning: "No known patch writes the feature __decommissioned_controller alone: it keeps the ranges of the \
@@ -10,9 +9,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Let only patched controllers lead while you upgrade. Or start the controller once, so that it registers \
              again, and decommission it with a patched Kafka.",
     kafka_references: "FeatureControlManager, QuorumFeatures, KAFKA-20395",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let controllers = &context.features().controllers;

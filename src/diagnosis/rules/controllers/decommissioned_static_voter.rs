@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "decommissioned-static-voter", severity: Severity::Error },
+pub(crate) const RULE: Rule = rule!("decommissioned-static-voter", Severity::Error, Check::State(check), {
     title: "Decommissioned controllers among the static voters",
     summary: Summary::Counted("decommissioned controller(s) {is a|are} static voter(s)"),
     meaning: "Each id in controller.quorum.voters of the active controller must have a valid registration. Patched \
@@ -11,8 +10,7 @@ pub(crate) const RULE: Rule = Rule {
              one.",
     kafka_references: "FeatureControlManager, QuorumFeatures, controller.quorum.voters",
     server_log_messages: &["has not registered, and may not support this feature"],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let voters = &context.features().static_voters;

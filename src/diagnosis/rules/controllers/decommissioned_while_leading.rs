@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "decommissioned-while-leading", severity: Severity::Error },
+pub(crate) const RULE: Rule = rule!("decommissioned-while-leading", Severity::Error, Check::State(check), {
     title: "Controllers that were decommissioned while they led",
     summary: Summary::Named("controller", "{was|were} decommissioned while {it|they} led the quorum"),
     meaning: "The active controller writes this record, and must never write one about itself. A patched Kafka \
@@ -9,9 +8,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Do not raise any feature before you have restarted the controller: it then registers again and counts \
              again. Find out what wrote the record.",
     kafka_references: "LeaderChangeMessage, KAFKA-20395",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let leaders = context.image().quorum().leaders().iter();

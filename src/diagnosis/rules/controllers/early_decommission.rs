@@ -1,8 +1,7 @@
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::levels::CONTROLLER_REGISTRATION;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "early-decommission", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("early-decommission", Severity::Warning, Check::State(check), {
     title: "Controllers that were decommissioned below metadata.version 3.7-IV0",
     summary: Summary::Named("controller", "{was|were} decommissioned below metadata.version 3.7-IV0 (15)"),
     meaning: "Below metadata.version 3.7-IV0 controllers do not register: snapshots cannot hold the record, and a \
@@ -10,9 +9,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Find out what wrote this record. If the controller still blocks an upgrade at 3.7-IV0 or above, \
              decommission it again.",
     kafka_references: "MetadataVersion.isControllerRegistrationSupported, KAFKA-20395",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (id, decommission) in context.decommissions.iter() {

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "open-ranges", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("open-ranges", Severity::Warning, Check::State(check), {
     title: "Controllers that claim to support every level",
     summary: Summary::Named("controller", "{claims|claim} to support every level, but {is|are} not decommissioned"),
     meaning: "No software registers ranges up to 32767. Somebody opened them so that a controller that has left no \
@@ -10,9 +9,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "If the controller runs, restart it: it registers what it supports. If it has left, decommission it with \
              a patched Kafka, or unregister it from metadata.version 4.4-IV2 on.",
     kafka_references: "FeatureControlManager, QuorumFeatures, KAFKA-20395",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for member in context.features().controllers.values() {

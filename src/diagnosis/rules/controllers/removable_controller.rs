@@ -1,16 +1,13 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "removable-controller", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("removable-controller", Severity::Warning, Check::State(check), {
     title: "Decommissioned controllers whose registration can be removed",
     summary: Summary::Named("controller", "{is|are} decommissioned but still registered"),
     meaning: "From metadata.version 4.4-IV2 (33) on a registration can be deleted. Until that is done, stock Kafka \
               checks whether this controller supports the next level.",
     advice: "Take the id out of controller.quorum.voters on every node, then unregister the controller.",
     kafka_references: "UnregisterControllerRecord, KIP-1312",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if context.metadata_version() < CONTROLLER_UNREGISTRATION {

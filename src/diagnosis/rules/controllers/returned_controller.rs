@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "returned-controller", severity: Severity::Info },
+pub(crate) const RULE: Rule = rule!("returned-controller", Severity::Info, Check::State(check), {
     title: "Controllers that came back after they were decommissioned",
     summary: Summary::Counted("decommissioned controller(s) {has|have} registered again"),
     meaning: "A controller that was decommissioned started again. Its new registration counts again when an upgrade \
@@ -9,9 +8,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "If that was not intended, stop it, take the id out of controller.quorum.voters and decommission it \
              again; from metadata.version 4.4-IV2 on unregister it.",
     kafka_references: "ClusterControlManager.registerController, KAFKA-20395",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (id, decommission) in context.decommissions.iter() {

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "stale-controller", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("stale-controller", Severity::Warning, Check::State(check), {
     title: "Controllers that are registered but not voters",
     summary: Summary::Named("controller", "{is|are} registered but not {a voter|voters}"),
     meaning: "It left the quorum, or has not been added yet. Controllers are never fenced, so its registration stays, \
@@ -10,8 +9,7 @@ pub(crate) const RULE: Rule = Rule {
              Kafka needs the node to start once on the newer release. Patched Kafka can decommission it.",
     kafka_references: "QuorumFeatures, ClusterControlManager, KAFKA-20395",
     server_log_messages: &["Invalid update version * Controller * only supports versions"],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let voters = context.image().quorum().voter_ids();

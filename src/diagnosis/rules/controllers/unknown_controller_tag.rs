@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "unknown-controller-tag", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("unknown-controller-tag", Severity::Warning, Check::State(check), {
     title: "Controller registrations with an unknown tagged field",
     summary: Summary::Counted("controller registration(s) {has a|have} tagged field(s) that no known release writes"),
     meaning: "A fork may have decommissioned the controller in this way. Stock Kafka skips the field and does not \
@@ -9,9 +8,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Ask whoever maintains the fork what the field means. If it decommissions a controller that is no \
              longer a voter, do that again with the fork's current version.",
     kafka_references: "RegisterControllerRecord, KAFKA-20395",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "confluent-server", severity: Severity::Info },
+pub(crate) const RULE: Rule = rule!("confluent-server", Severity::Info, Check::State(check), {
     title: "A cluster that runs Confluent Server",
     summary: Summary::Counted("cluster(s) {runs|run} Confluent Server"),
     meaning: "Confluent Server has features and record types of its own. kraftlens shows these records, but does not \
@@ -9,8 +8,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Nothing, as long as Confluent Server runs it.",
     kafka_references: "MetadataRecordSerde",
     server_log_messages: &["Unknown metadata version for Feature*confluent."],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if let Some((name, record)) = context.image().features().confluent_feature() {

@@ -2,26 +2,25 @@ use crate::diagnosis::rules::framework::*;
 use crate::kafka::levels::ELR;
 use crate::kafka::tools::UpgradeType;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "elr-without-feature", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("elr-without-feature", Severity::Warning, CHECK, {
     title: "Eligible leader replicas while the feature is off",
     summary: Summary::Named("partition", "{has|have} eligible leader replicas, but the feature is off"),
     meaning: "With eligible.leader.replicas.version 0 the next snapshot leaves these lists out: nodes that start \
               from it do not know who may lead without loss, others still do.",
     advice: "Bring the partitions back into their ISR before a controller restarts, or turn the feature on again.",
     kafka_references: "PartitionRegistration.toRecord, FeaturesImage.isElrEnabled, KIP-966",
-    server_log_messages: &[],
-    check: Check::Partitions {
-        is_violated: |PartitionContext { view, context, .. }| {
-            !(view.elr.is_empty() && view.last_known_elr.is_empty() || context.elr_enabled)
-        },
-        describe: |partition| {
-            let detail = format!("eligible {:?}, last known {:?}", partition.view.elr, partition.view.last_known_elr);
-            (partition.state.last_record(), detail)
-        },
-        categories: &[],
-        fixes: Some(fixes),
+});
+
+const CHECK: Check = Check::Partitions {
+    is_violated: |PartitionContext { view, context, .. }| {
+        !(view.elr.is_empty() && view.last_known_elr.is_empty() || context.elr_enabled)
     },
+    describe: |partition| {
+        let detail = format!("eligible {:?}, last known {:?}", partition.view.elr, partition.view.last_known_elr);
+        (partition.state.last_record(), detail)
+    },
+    categories: &[],
+    fixes: Some(fixes),
 };
 
 fn fixes(context: &Context<'_>, violations: &mut Violations<'_>) {

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "repeated-feature", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("repeated-feature", Severity::Warning, Check::State(check), {
     title: "Registrations that list a feature twice",
     summary: Summary::Counted("registration(s) {lists|list} a feature more than once"),
     meaning: "Kafka makes a map of the list, in which the last entry of a name counts; a reader that takes \
@@ -9,9 +8,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Restart the node: it registers again. If a controller has left, find out whether its registration was \
              written by hand.",
     kafka_references: "BrokerRegistration, ControllerRegistration",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let nodes = context.features();

@@ -2,8 +2,7 @@ use crate::diagnosis::rules::framework::*;
 use crate::kafka::features;
 use crate::predict::upgrade::RegisteredNode;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "unsupported-feature", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("unsupported-feature", Severity::Warning, Check::State(check), {
     title: "Nodes that do not support a finalized feature",
     summary: Summary::Named("node", "{does|do} not support a finalized feature"),
     meaning: "A broker that registers must support every finalized level, so this one was down when the level was \
@@ -13,8 +12,7 @@ pub(crate) const RULE: Rule = Rule {
              metadata.version 4.4-IV2 for that.",
     kafka_references: "ClusterControlManager.registerBroker, FeatureControlManager.replay",
     server_log_messages: &["Unable to register because the broker does not support"],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let nodes = context.features();

@@ -23,7 +23,7 @@ pub(crate) use fixes::{
 };
 pub(crate) use partition::{MissingReplicaCause, PartitionContext};
 pub(crate) use placement::{PartitionImpact, PartitionName, Placement, Placements};
-pub(crate) use rule::{Check, KeptChanges, Rule};
+pub(crate) use rule::{Check, KeptChanges, Rule, rule};
 pub(crate) use violations::{AcceptedObjects, Summary, Violations};
 
 pub(crate) use crate::base::ids::{Epoch, NodeId, Offset, Uuid};

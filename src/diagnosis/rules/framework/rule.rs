@@ -26,6 +26,31 @@ pub struct Rule {
     pub check: Check,
 }
 
+/// Builds a [`Rule`] from its id, severity and check, and its texts. `server_log_messages` may be left out.
+macro_rules! rule {
+    ($id:literal, $severity:expr, $check:expr, {
+        title: $title:expr,
+        summary: $summary:expr,
+        meaning: $meaning:expr,
+        advice: $advice:expr,
+        kafka_references: $references:expr,
+        $(server_log_messages: &[$($message:expr),* $(,)?],)?
+    }) => {
+        Rule {
+            code: RuleCode { id: $id, severity: $severity },
+            title: $title,
+            summary: $summary,
+            meaning: $meaning,
+            advice: $advice,
+            kafka_references: $references,
+            server_log_messages: &[$($($message),*)?],
+            check: $check,
+        }
+    };
+}
+
+pub(crate) use rule;
+
 impl Rule {
     /// The code of its problems.
     pub(crate) const fn code(&self) -> Code {

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "foreign-directory", severity: Severity::Error },
+pub(crate) const RULE: Rule = rule!("foreign-directory", Severity::Error, CHECK, {
     title: "Replicas in a log directory of another broker",
     summary: Summary::Named(
         "partition",
@@ -12,14 +11,14 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Give each log directory to one node only. Move the disk back to its node, or format it again so that it \
              gets a new id.",
     kafka_references: "ClusterControlManager.registerBroker, DirectoryId, KIP-858",
-    server_log_messages: &[],
-    check: Check::Partitions {
-        is_violated: |partition| partition.has_replica_in(DirectoryStatus::OnOtherBroker),
-        describe: |partition| {
-            let on = partition.context.brokers.describe_ids(partition.replicas_in(DirectoryStatus::OnOtherBroker));
-            (partition.state.last_record(), format!("on broker {on}, in another broker's directory"))
-        },
-        categories: &[],
-        fixes: None,
+});
+
+const CHECK: Check = Check::Partitions {
+    is_violated: |partition| partition.has_replica_in(DirectoryStatus::OnOtherBroker),
+    describe: |partition| {
+        let on = partition.context.brokers.describe_ids(partition.replicas_in(DirectoryStatus::OnOtherBroker));
+        (partition.state.last_record(), format!("on broker {on}, in another broker's directory"))
     },
+    categories: &[],
+    fixes: None,
 };

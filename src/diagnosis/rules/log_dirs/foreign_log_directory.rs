@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "foreign-log-directory", severity: Severity::Error },
+pub(crate) const RULE: Rule = rule!("foreign-log-directory", Severity::Error, Check::State(check), {
     title: "A log directory that another broker has registered",
     summary: Summary::Counted("log {directory is|directories are} registered by another broker"),
     meaning: "The disk is in the wrong machine, or node.id is wrong. As long as the other broker has this \
@@ -9,8 +8,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Put the disk back into the machine of the broker that registered it, or correct node.id.",
     kafka_references: "ClusterControlManager.registerBroker, KIP-858",
     server_log_messages: &["is already registered with directory"],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();

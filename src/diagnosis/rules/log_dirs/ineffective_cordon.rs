@@ -3,8 +3,7 @@ use crate::kafka::levels::CORDONED_DIRECTORIES;
 
 const KEY: &str = "cordoned.log.dirs";
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "ineffective-cordon", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("ineffective-cordon", Severity::Warning, Check::State(check), {
     title: "Cordoned log directories that still take replicas",
     summary: Summary::Named("broker", "{cordons|cordon} log directories without effect"),
     meaning: "Brokers report cordoned.log.dirs to the controller from metadata.version 4.3-IV0 on. Below that it \
@@ -12,9 +11,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Raise metadata.version to 4.3-IV0 or later, or move new replicas by hand until the directory is \
              taken out of log.dirs.",
     kafka_references: "BrokerLifecycleManager, MetadataVersion.isCordonedLogDirsSupported, KIP-1066",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let level = context.image().features().metadata_version();

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "lost-directory", severity: Severity::Error },
+pub(crate) const RULE: Rule = rule!("lost-directory", Severity::Error, CHECK, {
     title: "Replicas in a log directory that failed",
     summary: Summary::Named(
         "partition",
@@ -12,14 +11,14 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Repair or replace the disk and restart the broker: replicas whose directory is lost are copied again \
              from their leaders. Or move them to other brokers with kafka-reassign-partitions.sh.",
     kafka_references: "DirectoryId.LOST, ReplicationControlManager.handleAssignReplicasToDirs, KIP-858",
-    server_log_messages: &[],
-    check: Check::Partitions {
-        is_violated: |partition| partition.has_replica_in(DirectoryStatus::Lost),
-        describe: |partition| {
-            let on = partition.context.brokers.describe_ids(partition.replicas_in(DirectoryStatus::Lost));
-            (partition.state.last_record(), format!("lost on broker {on}"))
-        },
-        categories: &[(ConsequenceKind::Offline, |partition| partition.state.is_offline())],
-        fixes: Some(|_, violations| violations.add_consequence_fix(ConsequenceKind::Offline, RESTORE_DISK)),
+});
+
+const CHECK: Check = Check::Partitions {
+    is_violated: |partition| partition.has_replica_in(DirectoryStatus::Lost),
+    describe: |partition| {
+        let on = partition.context.brokers.describe_ids(partition.replicas_in(DirectoryStatus::Lost));
+        (partition.state.last_record(), format!("lost on broker {on}"))
     },
+    categories: &[(ConsequenceKind::Offline, |partition| partition.state.is_offline())],
+    fixes: Some(|_, violations| violations.add_consequence_fix(ConsequenceKind::Offline, RESTORE_DISK)),
 };

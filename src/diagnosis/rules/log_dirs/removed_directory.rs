@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "removed-directory", severity: Severity::Error },
+pub(crate) const RULE: Rule = rule!("removed-directory", Severity::Error, CHECK, {
     title: "Replicas in a log directory that their broker does not have",
     summary: Summary::Named(
         "partition",
@@ -14,18 +13,18 @@ pub(crate) const RULE: Rule = Rule {
               (`kraftlens verify` does it), and bring the directory back, or let the broker report where the \
               replica is now.",
     kafka_references: "DirectoryId.isOnline, BrokerRegistration.directoryIntersection, KIP-858",
-    server_log_messages: &[],
-    check: Check::Partitions {
-        is_violated: |partition| partition.has_replica_in(DirectoryStatus::Removed),
-        describe: |partition| {
-            let on = partition.context.brokers.describe_ids(partition.replicas_in(DirectoryStatus::Removed));
-            let detail = match partition.replicas_in(DirectoryStatus::Removed).count() {
-                1 => format!("on broker {on}, which has no such directory"),
-                _ => format!("on brokers {on}, which have no such directories"),
-            };
-            (partition.state.last_record(), detail)
-        },
-        categories: &[(ConsequenceKind::Offline, |partition| partition.state.is_offline())],
-        fixes: Some(|_, violations| violations.add_consequence_fix(ConsequenceKind::Offline, RESTORE_DISK)),
+});
+
+const CHECK: Check = Check::Partitions {
+    is_violated: |partition| partition.has_replica_in(DirectoryStatus::Removed),
+    describe: |partition| {
+        let on = partition.context.brokers.describe_ids(partition.replicas_in(DirectoryStatus::Removed));
+        let detail = match partition.replicas_in(DirectoryStatus::Removed).count() {
+            1 => format!("on broker {on}, which has no such directory"),
+            _ => format!("on brokers {on}, which have no such directories"),
+        };
+        (partition.state.last_record(), detail)
     },
+    categories: &[(ConsequenceKind::Offline, |partition| partition.state.is_offline())],
+    fixes: Some(|_, violations| violations.add_consequence_fix(ConsequenceKind::Offline, RESTORE_DISK)),
 };

@@ -1,17 +1,14 @@
 use crate::diagnosis::rules::framework::*;
 use crate::image::TransactionEnd;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "aborted-transaction", severity: Severity::Info },
+pub(crate) const RULE: Rule = rule!("aborted-transaction", Severity::Info, Check::State(check), {
     title: "Metadata transactions that were aborted",
     summary: Summary::Counted("metadata transaction(s) {was|were} aborted"),
     meaning: "A metadata transaction groups records that must apply together. These were aborted, usually by a \
               controller failover, and have no effect.",
     advice: "Nothing: the new controller redoes what is needed. The objects in these transactions never existed.",
     kafka_references: "OffsetControlManager, AbortTransactionRecord, KIP-868",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (n, transaction) in context.state.transactions().iter().enumerate() {

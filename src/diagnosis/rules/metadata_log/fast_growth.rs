@@ -1,8 +1,7 @@
 use crate::diagnosis::rules::framework::*;
 use crate::history::activity::RecordType;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "fast-growth", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("fast-growth", Severity::Warning, Check::State(check), {
     title: "Logs that grow by more than 1 GiB a day",
     summary: Summary::Counted("log(s) {grows|grow} by more than 1 GiB a day"),
     meaning: "An idle cluster writes about 12 MiB a day, a busy one a few hundred. More than that means constant \
@@ -10,9 +9,7 @@ pub(crate) const RULE: Rule = Rule {
               loop. Only logs of an hour or more are checked.",
     advice: "See what grows with `kraftlens growth`, and look at those records with `kraftlens records`.",
     kafka_references: "QuorumController, KIP-876",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 /// The threshold, in bytes per day.
 const MAX_BYTES_PER_DAY: u64 = 1 << 30;

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "missing-snapshot", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("missing-snapshot", Severity::Warning, Check::State(check), {
     title: "Logs with an overdue snapshot",
     summary: Summary::Counted("log(s) {is|are} long overdue for a snapshot"),
     meaning: "Every node writes a snapshot after metadata.log.max.record.bytes.between.snapshots (20 MiB) and, from \
@@ -11,9 +10,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Check the node's server log for errors from SnapshotGenerator and SnapshotEmitter. `kraftlens verify` \
              shows whether the state can be read.",
     kafka_references: "SnapshotGenerator, KIP-876",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 const BYTES_KEY: &str = "metadata.log.max.record.bytes.between.snapshots";
 const INTERVAL_KEY: &str = "metadata.log.max.snapshot.interval.ms";

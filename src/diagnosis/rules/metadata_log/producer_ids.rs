@@ -1,16 +1,15 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "producer-ids", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("producer-ids", Severity::Warning, CHECK, {
     title: "Producer ID blocks out of sequence",
     summary: Summary::Counted("producer ID block(s) {is|are} out of sequence"),
     meaning: "Brokers get consecutive blocks of 1000 producer ids. A step that is not a multiple of 1000 was not \
               written by Kafka.",
     advice: "Find out where the log was restored or written by hand.",
     kafka_references: "ProducerIdControlManager, ProducerIdsBlock",
-    server_log_messages: &[],
-    check: Check::Log { keep: |change| irregular_step(change).is_some(), limit: 1000, check },
-};
+});
+
+const CHECK: Check = Check::Log { keep: |change| irregular_step(change).is_some(), limit: 1000, check };
 
 /// How many ids a broker gets at once.
 // Kafka: ProducerIdsBlock.PRODUCER_ID_BLOCK_SIZE.

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "replaced-log", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("replaced-log", Severity::Warning, Check::State(check), {
     title: "A log that is older than the snapshot of its only voter",
     summary: Summary::Counted("log(s) {is|are} older than {its snapshot|their snapshots}"),
     meaning: "The node is the only voter: it writes its snapshots from its own log, and has nobody to fetch one from. \
@@ -9,9 +8,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Look for a newer copy of the log before the node starts: Kafka deletes the old segments then, and \
              continues from the snapshot.",
     kafka_references: "KafkaRaftLog.createLog",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let log = context.log();

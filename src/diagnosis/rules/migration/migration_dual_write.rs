@@ -2,8 +2,7 @@ use super::migration_pending::report_migration_state;
 use super::skipped_migration::has_no_migrated_data;
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "migration-dual-write", severity: Severity::Info },
+pub(crate) const RULE: Rule = rule!("migration-dual-write", Severity::Info, Check::State(check), {
     title: "A migration from ZooKeeper that is still in dual-write mode",
     summary: Summary::Counted("migration(s) from ZooKeeper {has|have} copied the metadata, but {is|are} not finalized"),
     meaning: "The metadata is here, and every change is written to ZooKeeper, too, so you can still roll back. Kafka \
@@ -13,9 +12,7 @@ pub(crate) const RULE: Rule = Rule {
              and zookeeper.connect out of the controllers and restart them one by one: that finishes it, and there is \
              no way back.",
     kafka_references: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     const TO_ROLL_BACK: &str = "to go back";

@@ -1,8 +1,7 @@
 use super::migration_pending::{LAST_MIGRATION_LEVEL, is_zk_broker};
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "migration-not-enabled", severity: Severity::Error },
+pub(crate) const RULE: Rule = rule!("migration-not-enabled", Severity::Error, Check::State(check), {
     title: "Brokers in ZooKeeper mode whose migration cannot start",
     summary: Summary::Named("broker", "{expects|expect} a migration from ZooKeeper that cannot start"),
     meaning: "The controllers were first started without zookeeper.metadata.migration.enable, and Kafka never \
@@ -13,9 +12,7 @@ pub(crate) const RULE: Rule = Rule {
              the controllers, empty their metadata log directories, format them again with the cluster id that \
              ZooKeeper has, and start them with zookeeper.metadata.migration.enable=true and zookeeper.connect.",
     kafka_references: "ActivationRecordsGenerator, ZkMigrationState, KIP-866",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 /// Whether no migration ever began: the state is NONE, or absent at a level that would record it.
 pub(super) fn migration_never_began(context: &Context<'_>) -> bool {

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "migration-pending", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("migration-pending", Severity::Warning, CHECK, {
     title: "A migration from ZooKeeper that has not copied anything yet",
     summary: Summary::Counted("migration(s) from ZooKeeper {is|are} not finished"),
     meaning: "The controllers wait until every one of them is ready and all brokers of the ZooKeeper cluster have \
@@ -13,11 +12,10 @@ pub(crate) const RULE: Rule = Rule {
              controller that was active says why; the next one aborts it and copies again. Leave the brokers in \
              ZooKeeper mode until then.",
     kafka_references: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
-    server_log_messages: &[],
-    check: Check::State(|context, violations| {
-        report_migration_state(context, violations, ZkMigrationState::PRE_MIGRATION)
-    }),
-};
+});
+
+const CHECK: Check =
+    Check::State(|context, violations| report_migration_state(context, violations, ZkMigrationState::PRE_MIGRATION));
 
 /// The highest level of the releases that can migrate. Later ones do not record the migration state.
 pub(super) const LAST_MIGRATION_LEVEL: i16 = 21;

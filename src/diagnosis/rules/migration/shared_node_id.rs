@@ -2,8 +2,7 @@ use super::migration_pending::is_zk_broker;
 use super::skipped_migration::has_no_migrated_data;
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "shared-node-id", severity: Severity::Error },
+pub(crate) const RULE: Rule = rule!("shared-node-id", Severity::Error, Check::State(check), {
     title: "Controllers that have the id of a broker in ZooKeeper mode",
     summary: Summary::Named(
         "broker",
@@ -14,9 +13,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Go back to ZooKeeper, and migrate again with controllers that have unused ids. Do not renumber the broker, \
              and do not give it the controller role.",
     kafka_references: "KafkaConfig.validateValues, KIP-866",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let voters = context.image().quorum().voter_ids();

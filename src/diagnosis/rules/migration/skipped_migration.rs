@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "skipped-migration", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("skipped-migration", Severity::Warning, CHECK, {
     title: "A migration from ZooKeeper that skipped its steps",
     summary: Summary::Counted("migration(s) from ZooKeeper skipped {its|their} steps"),
     meaning: "A migration goes from PRE_MIGRATION through MIGRATION, in which the metadata is copied, to \
@@ -9,9 +8,10 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Do not finish this migration: if ZooKeeper still has topics, they would be lost to the cluster. Check what \
              ZooKeeper has, and start the migration again with controllers that are formatted for it.",
     kafka_references: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
-    server_log_messages: &[],
-    check: Check::Log { keep: |change| matches!(change, Change::ZkMigration { before: None, .. }), limit: 1, check },
-};
+});
+
+const CHECK: Check =
+    Check::Log { keep: |change| matches!(change, Change::ZkMigration { before: None, .. }), limit: 1, check };
 
 /// `kept` has the first migration state in the log.
 fn check(context: &Context<'_>, kept: &KeptChanges, violations: &mut Violations<'_>) {

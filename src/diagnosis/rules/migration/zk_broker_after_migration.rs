@@ -2,8 +2,7 @@ use super::migration_not_enabled::migration_never_began;
 use super::migration_pending::is_zk_broker;
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "zk-broker-after-migration", severity: Severity::Error },
+pub(crate) const RULE: Rule = rule!("zk-broker-after-migration", Severity::Error, Check::State(check), {
     title: "Brokers that a migration from ZooKeeper left behind",
     summary: Summary::Named("broker", "{is|are} still in ZooKeeper mode, but the migration is over"),
     meaning: "The migration was finished before the broker had restarted in KRaft mode. It gets no more updates: it \
@@ -12,9 +11,7 @@ pub(crate) const RULE: Rule = Rule {
              zookeeper.metadata.migration.enable and zookeeper.connect. If it is gone, move its replicas with \
              kafka-reassign-partitions.sh and unregister it.",
     kafka_references: "KRaftMigrationDriver, RegisterBrokerRecord.IsMigratingZkBroker, KAFKA-20960",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if migration_never_began(context) {

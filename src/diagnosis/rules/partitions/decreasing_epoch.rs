@@ -1,8 +1,7 @@
 use super::events::{MAX_EVENTS, PartitionEvent, report_events};
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "decreasing-epoch", severity: Severity::Error },
+pub(crate) const RULE: Rule = rule!("decreasing-epoch", Severity::Error, CHECK, {
     title: "Partitions whose epochs went backwards",
     summary: Summary::Named("partition", "{has an epoch|have epochs} that went backwards"),
     meaning: "Partition epochs only increase. Brokers that saw the higher leader epoch treat the new leader as stale \
@@ -11,9 +10,9 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Compare the copies of all controllers with `kraftlens compare`. If all have it, restart the brokers that \
              hold the partition, so that they load its current state.",
     kafka_references: "PartitionRegistration.merge, Partition.makeLeader",
-    server_log_messages: &[],
-    check: Check::Log { keep: is_decrease, limit: MAX_EVENTS, check },
-};
+});
+
+const CHECK: Check = Check::Log { keep: is_decrease, limit: MAX_EVENTS, check };
 
 fn is_decrease(change: &Change) -> bool {
     PartitionEvent::from_change(change).is_some_and(|event| describe_decrease(&event).is_some())

@@ -1,8 +1,7 @@
 use crate::diagnosis::rules::framework::*;
 use crate::model::analysis::has_duplicates;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "invalid-partition", severity: Severity::Error },
+pub(crate) const RULE: Rule = rule!("invalid-partition", Severity::Error, CHECK, {
     title: "Partitions in an invalid state",
     summary: Summary::Named("partition", "{is|are} in an invalid state"),
     meaning: "The replica lists contradict each other, for example a leader outside the ISR or a duplicate replica. \
@@ -10,18 +9,18 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Find out from the partition's history what wrote the record. A reassignment with \
              kafka-reassign-partitions.sh sets the replicas again.",
     kafka_references: "ReplicationControlManager, Replicas.validate, Replicas.validateIsr",
-    server_log_messages: &[],
-    check: Check::Partitions {
-        is_violated: |partition| {
-            !is_plainly_valid(partition) && find_faults(partition).iter().any(|(is_broken, _)| *is_broken)
-        },
-        describe: |partition| {
-            let faults = find_faults(partition).into_iter().filter_map(|(is_present, text)| is_present.then_some(text));
-            (partition.state.last_record(), faults.collect::<Vec<_>>().join("; "))
-        },
-        categories: &[],
-        fixes: Some(fixes),
+});
+
+const CHECK: Check = Check::Partitions {
+    is_violated: |partition| {
+        !is_plainly_valid(partition) && find_faults(partition).iter().any(|(is_broken, _)| *is_broken)
     },
+    describe: |partition| {
+        let faults = find_faults(partition).into_iter().filter_map(|(is_present, text)| is_present.then_some(text));
+        (partition.state.last_record(), faults.collect::<Vec<_>>().join("; "))
+    },
+    categories: &[],
+    fixes: Some(fixes),
 };
 
 /// Whether all replicas are valid and in sync, the first one leads, and nothing else is going on.

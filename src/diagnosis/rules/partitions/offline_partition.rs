@@ -1,8 +1,7 @@
 use crate::diagnosis::rules::framework::*;
 use crate::model::analysis::LeaderCandidates;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "offline-partition", severity: Severity::Error },
+pub(crate) const RULE: Rule = rule!("offline-partition", Severity::Error, Check::State(check), {
     title: "Partitions that are offline though brokers are up",
     summary: Summary::Named("partition", "{has|have} no leader"),
     meaning: "Clients cannot read or write them, and starting a broker is not enough. Partitions that only need a \
@@ -11,8 +10,7 @@ pub(crate) const RULE: Rule = Rule {
              a leader from the rest in an unclean election: records that it lacks are lost.",
     kafka_references: "ControllerMetadataMetrics, PartitionRegistration.hasLeader",
     server_log_messages: &["Cannot trigger unclean leader election for offline partition"],
-    check: Check::State(check),
-};
+});
 
 /// The outlook for an offline partition, best first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

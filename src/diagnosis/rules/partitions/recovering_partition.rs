@@ -1,25 +1,24 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "recovering-partition", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("recovering-partition", Severity::Warning, CHECK, {
     title: "Partitions that are recovering from an unclean election",
     summary: Summary::Named("partition", "{is|are} recovering from an unclean election"),
     meaning: "Its leader was elected although it lacked records, and has not yet reported that it has recovered. \
               Records that only other replicas had are lost.",
     advice: "Inform the topic owners: consumers may see the same offsets again with different records.",
     kafka_references: "LeaderRecoveryState, PartitionChangeBuilder, KIP-704",
-    server_log_messages: &[],
-    check: Check::Partitions {
-        is_violated: |partition| is_lossy_recovery(partition.context, partition.topic, partition.state),
-        describe: |partition| {
-            let leader = partition.context.brokers.describe_ids([partition.state.leader().0]);
-            (partition.state.leader_record(), format!("led by {leader} since the election"))
-        },
-        categories: &[(ConsequenceKind::ReplicaDown, |partition| {
-            partition.out_of_sync().any(|id| partition.context.brokers.is_down(id))
-        })],
-        fixes: Some(fixes),
+});
+
+const CHECK: Check = Check::Partitions {
+    is_violated: |partition| is_lossy_recovery(partition.context, partition.topic, partition.state),
+    describe: |partition| {
+        let leader = partition.context.brokers.describe_ids([partition.state.leader().0]);
+        (partition.state.leader_record(), format!("led by {leader} since the election"))
     },
+    categories: &[(ConsequenceKind::ReplicaDown, |partition| {
+        partition.out_of_sync().any(|id| partition.context.brokers.is_down(id))
+    })],
+    fixes: Some(fixes),
 };
 
 /// A single replica loses nothing. A leader that has just restarted may be the previous one: unclean-election checks

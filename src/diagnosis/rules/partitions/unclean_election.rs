@@ -1,8 +1,7 @@
 use super::events::{MAX_EVENTS, PartitionEvent, report_events};
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "unclean-election", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("unclean-election", Severity::Warning, CHECK, {
     title: "Past unclean elections",
     summary: Summary::Named("partition", "{had an|had} unclean election(s)"),
     meaning: "An out-of-sync replica was elected, and the records it lacked are lost. Reported for elections that are \
@@ -10,9 +9,9 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Inform the topic owners, with the time. Topics that must not lose data need \
              unclean.leader.election.enable=false.",
     kafka_references: "PartitionChangeBuilder, LeaderRecoveryState, TopicDelta",
-    server_log_messages: &[],
-    check: Check::Log { keep: is_unclean_election, limit: MAX_EVENTS, check },
-};
+});
+
+const CHECK: Check = Check::Log { keep: is_unclean_election, limit: MAX_EVENTS, check };
 
 /// A partition that starts recovering had an unclean election.
 fn is_unclean_election(change: &Change) -> bool {

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "under-min-isr", severity: Severity::Error },
+pub(crate) const RULE: Rule = rule!("under-min-isr", Severity::Error, CHECK, {
     title: "Partitions with fewer in-sync replicas than min.insync.replicas",
     summary: Summary::Named(
         "partition",
@@ -13,32 +12,28 @@ pub(crate) const RULE: Rule = Rule {
              in sync lets producers continue, with fewer copies of what they write.",
     kafka_references: "Partition.isUnderMinIsr, KafkaConfigSchema.resolveEffectiveTopicConfig",
     server_log_messages: &["is insufficient to satisfy the min.isr requirement", "NOT_ENOUGH_REPLICAS"],
-    check: Check::Partitions {
-        is_violated: |partition| {
-            partition.rejects_acks_all()
-                && matches!(
-                    partition.missing_cause(),
-                    MissingReplicaCause::NoneMissing | MissingReplicaCause::Unexplained
-                )
-        },
-        describe: |partition| {
-            let required = partition.required_isr();
-            let capped = if required < partition.min_isr.0 { format!("{required} needed: ") } else { String::new() };
-            let mut detail = format!("{}, {capped}{}", partition.describe_isr(), partition.describe_min_isr());
-            let lagging: Vec<i32> = partition.out_of_sync().collect();
-            if !lagging.is_empty() {
-                detail += &format!("; out of sync: {}", join_and(&lagging));
-            }
-            (partition.state.isr_record(), detail)
-        },
-        categories: &[
-            (ConsequenceKind::TooFewReplicas, |partition| {
-                partition.state.isr_count() >= partition.state.replica_count()
-            }),
-            (ConsequenceKind::Custom("Kafka's default of 1"), |partition| partition.min_isr.1 == ConfigSource::Default),
-        ],
-        fixes: Some(fixes),
+});
+
+const CHECK: Check = Check::Partitions {
+    is_violated: |partition| {
+        partition.rejects_acks_all()
+            && matches!(partition.missing_cause(), MissingReplicaCause::NoneMissing | MissingReplicaCause::Unexplained)
     },
+    describe: |partition| {
+        let required = partition.required_isr();
+        let capped = if required < partition.min_isr.0 { format!("{required} needed: ") } else { String::new() };
+        let mut detail = format!("{}, {capped}{}", partition.describe_isr(), partition.describe_min_isr());
+        let lagging: Vec<i32> = partition.out_of_sync().collect();
+        if !lagging.is_empty() {
+            detail += &format!("; out of sync: {}", join_and(&lagging));
+        }
+        (partition.state.isr_record(), detail)
+    },
+    categories: &[
+        (ConsequenceKind::TooFewReplicas, |partition| partition.state.isr_count() >= partition.state.replica_count()),
+        (ConsequenceKind::Custom("Kafka's default of 1"), |partition| partition.min_isr.1 == ConfigSource::Default),
+    ],
+    fixes: Some(fixes),
 };
 
 fn fixes(_: &Context<'_>, violations: &mut Violations<'_>) {

@@ -1,8 +1,7 @@
 use crate::diagnosis::rules::framework::*;
 use std::net::IpAddr;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "under-replicated-partition", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("under-replicated-partition", Severity::Warning, CHECK, {
     title: "Partitions with replicas that are out of sync though their brokers are up",
     summary: Summary::Named("partition", "{has|have} replicas that are out of sync"),
     meaning: "They have fewer complete copies than they should, so the next failure is more dangerous. Replicas that \
@@ -10,18 +9,18 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Check the server logs of the lagging broker and of the leader: the disk or the network does not keep up, \
              or the replica failed.",
     kafka_references: "TopicCommand.PartitionDescription.isUnderReplicated, Partition.isUnderReplicated",
-    server_log_messages: &[],
-    check: Check::Partitions {
-        is_violated: |partition| {
-            !partition.state.is_offline() && partition.missing_cause() == MissingReplicaCause::Unexplained
-        },
-        describe: |partition| {
-            let missing = partition.context.brokers.describe_ids(partition.out_of_sync());
-            (partition.state.isr_record(), format!("{}, without {missing}", partition.describe_isr()))
-        },
-        categories: &[],
-        fixes: Some(fixes),
+});
+
+const CHECK: Check = Check::Partitions {
+    is_violated: |partition| {
+        !partition.state.is_offline() && partition.missing_cause() == MissingReplicaCause::Unexplained
     },
+    describe: |partition| {
+        let missing = partition.context.brokers.describe_ids(partition.out_of_sync());
+        (partition.state.isr_record(), format!("{}, without {missing}", partition.describe_isr()))
+    },
+    categories: &[],
+    fixes: Some(fixes),
 };
 
 /// If no follower at all is in sync, they do not reach their leaders, and no disk is to blame.

@@ -1,8 +1,7 @@
 use crate::diagnosis::rules::framework::*;
 use crate::model::SideFile;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "failed-elections", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("failed-elections", Severity::Warning, Check::State(check), {
     title: "Controllers that repeatedly failed to elect a leader",
     summary: Summary::Counted("controller(s) repeatedly failed to elect a leader"),
     meaning: "Every election raises the epoch in quorum-state, and every leader writes a record to the log. Many \
@@ -19,8 +18,7 @@ pub(crate) const RULE: Rule = Rule {
         "we still don't know the high water mark",
         "unable to register with the controller quorum",
     ],
-    check: Check::State(check),
-};
+});
 
 /// Some failed elections are normal while a voter waits for the others to start.
 const MIN_FAILED_EPOCHS: i32 = 50;

@@ -1,8 +1,7 @@
 use crate::diagnosis::rules::framework::*;
 use crate::history::activity::has_broker_files;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "failed-starts", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("failed-starts", Severity::Warning, Check::State(check), {
     title: "A single node that is started again and again, and never comes up",
     summary: Summary::Counted("node(s) {was|were} started repeatedly and never came up"),
     meaning: "The only voter is elected once at each start, so its epochs count its starts. In three or more in a \
@@ -11,8 +10,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Read the first error in the node's server log. Another restart will not help.",
     kafka_references: "BrokerLifecycleManager, KafkaRaftClient.initialize",
     server_log_messages: &["unable to register with the controller quorum"],
-    check: Check::State(check),
-};
+});
 
 /// One or two starts may be a node that is being set up.
 const MIN_STARTS: usize = 3;

@@ -1,8 +1,7 @@
 use super::{failed_starts, leader_without_followers};
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "frequent-elections", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("frequent-elections", Severity::Warning, Check::State(check), {
     title: "Frequent controller elections",
     summary: Summary::Counted("period(s) in which the active controller kept changing"),
     meaning: "A healthy quorum keeps its leader for weeks. Without a leader nothing can change: no partition gets a \
@@ -13,9 +12,7 @@ pub(crate) const RULE: Rule = Rule {
              that drops connections. Until that is fixed, a higher controller.quorum.fetch.timeout.ms (default: 2000) \
              helps.",
     kafka_references: "LeaderChangeMessage, KafkaRaftClient",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 /// The maximum gap between elections in one run: 15 minutes, in milliseconds.
 const MAX_GAP_MS: i64 = 900_000;

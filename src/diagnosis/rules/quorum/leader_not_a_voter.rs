@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "leader-not-a-voter", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("leader-not-a-voter", Severity::Warning, Check::State(check), {
     title: "Quorum leaders that are not voters",
     summary: Summary::Counted("{epoch has a leader that is not a voter|epochs have leaders that are not voters}"),
     meaning: "Only a voter can be elected, and a leader begins its epoch with a record of all voters, including \
@@ -9,9 +8,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Compare the copies of all controllers (kraftlens compare) before any of them is started, and keep one \
              whose epochs are led by voters.",
     kafka_references: "LeaderChangeMessage, LeaderState.appendLeaderChangeMessage",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for led in context.image().quorum().leaders() {

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "leader-without-followers", severity: Severity::Error },
+pub(crate) const RULE: Rule = rule!("leader-without-followers", Severity::Error, Check::State(check), {
     title: "A leader that wins every election, but that no voter follows",
     summary: Summary::Counted("leader(s) {is|are} elected, but no voter fetches from {it|them}"),
     meaning: "A candidate connects to the voters for their votes, but they must connect to the leader to fetch. If \
@@ -14,8 +13,7 @@ pub(crate) const RULE: Rule = Rule {
         "we still don't know the high water mark",
         "Did not receive fetch request from the majority of the voters",
     ],
-    check: Check::State(check),
-};
+});
 
 /// More elections without an active controller than stopping the voters one by one explains.
 const MIN_ELECTIONS: usize = 4;

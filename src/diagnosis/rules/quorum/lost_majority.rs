@@ -2,8 +2,7 @@ use crate::diagnosis::rules::framework::*;
 use crate::history::activity::NodeExit;
 use crate::model::SideFile;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "lost-majority", severity: Severity::Error },
+pub(crate) const RULE: Rule = rule!("lost-majority", Severity::Error, Check::State(check), {
     title: "A node that kept running after too many voters were stopped",
     summary: Summary::Counted("quorum(s) lost {its|their} majority"),
     meaning: "Stopping a combined node also stops a voter. Without a majority of the voters there is no active \
@@ -16,8 +15,7 @@ pub(crate) const RULE: Rule = Rule {
         "unable to register with the controller quorum",
         "Did not receive fetch request from the majority of the voters",
     ],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let (Some(down), Some(file), Some((own, _))) =

@@ -1,16 +1,13 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "no-controller-activity", severity: Severity::Info },
+pub(crate) const RULE: Rule = rule!("no-controller-activity", Severity::Info, Check::State(check), {
     title: "Periods without an active controller",
     summary: Summary::Counted("period(s) without an active controller"),
     meaning: "An active controller writes a record twice a second even when idle (metadata.max.idle.interval.ms). A \
               minute or more without a record means that the controllers were stopped, or could not elect a leader.",
     advice: "If the controllers were not stopped on purpose, check their logs for that period.",
     kafka_references: "NoOpRecord, KIP-835",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let log = context.log();

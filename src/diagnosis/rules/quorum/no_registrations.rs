@@ -1,8 +1,7 @@
 use super::failed_starts;
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "no-registrations", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("no-registrations", Severity::Warning, Check::State(check), {
     title: "A leader with which no node has registered",
     summary: Summary::Counted("leader(s) {has|have} received no registration at all"),
     meaning: "A majority of the controllers fetches from the leader, but neither a controller nor a broker has ever \
@@ -12,9 +11,7 @@ pub(crate) const RULE: Rule = Rule {
              ControllerRegistrationManager in the logs of the controllers, and check that their host names resolve. \
              Do not format or delete anything.",
     kafka_references: "ControllerRegistrationManager, BrokerLifecycleManager",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 /// Nodes normally register seconds after an election. Allow 5 minutes, in milliseconds.
 const MIN_DURATION_MS: i64 = 300_000;

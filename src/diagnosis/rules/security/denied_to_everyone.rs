@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "denied-to-everyone", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("denied-to-everyone", Severity::Warning, Check::State(check), {
     title: "ACLs that shut everyone out",
     summary: Summary::Counted("ACL(s) {denies|deny} everyone every operation on a whole resource type"),
     meaning: "DENY overrides ALLOW. With this ACL only super users can access resources of this type, and ALLOW ACLs \
@@ -9,9 +8,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Unless this is intended, remove it with kafka-acls.sh. Access is denied by default as long as \
              allow.everyone.if.no.acl.found is false.",
     kafka_references: "StandardAuthorizerData.authorize, StandardAcl",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for acl in context.acls.iter() {

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "duplicate-acl", severity: Severity::Info },
+pub(crate) const RULE: Rule = rule!("duplicate-acl", Severity::Info, Check::State(check), {
     title: "Duplicate ACLs",
     summary: Summary::Counted("ACL(s) {duplicates an|duplicate} older one(s)"),
     meaning: "They differ only in their ids. Kafka never adds an ACL that already exists, so something else wrote \
@@ -9,9 +8,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "kafka-acls.sh removes all duplicates at once, so remove the ACL and add it again. Clients that need it \
              are denied in between.",
     kafka_references: "AclControlManager, StandardAcl",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for RedundantAcl { acl, covered_by: by } in context.acls.duplicates() {

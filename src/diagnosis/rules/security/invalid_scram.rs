@@ -1,8 +1,7 @@
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::codes::ScramMechanism;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "invalid-scram", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("invalid-scram", Severity::Warning, Check::State(check), {
     title: "SCRAM credentials that are weak or unusable",
     summary: Summary::Counted("SCRAM credential(s) {is|are} weak or unusable"),
     meaning: "Kafka accepts no fewer than 4096 iterations: with fewer, passwords are guessed faster from a copy of this \
@@ -13,9 +12,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Set the password again with kafka-configs.sh, using SCRAM-SHA-256 or SCRAM-SHA-512 and 4096 iterations or \
              more. Nothing removes a credential with an unknown mechanism.",
     kafka_references: "ScramMechanism, ScramControlManager, ScramSaslServer.verifyClientProof, ScramImage, ScramPublisher",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 /// Kafka's minimum iteration count for both mechanisms.
 const MIN_ITERATIONS: i32 = 4096;

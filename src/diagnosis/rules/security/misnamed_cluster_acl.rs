@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "misnamed-cluster-acl", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("misnamed-cluster-acl", Severity::Warning, Check::State(check), {
     title: "Cluster ACLs with the wrong resource name",
     summary: Summary::Counted(
         "cluster ACL(s) never {matches,|match,} because {its|their} resource name(s) {is|are} wrong",
@@ -11,9 +10,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Add it again for the name kafka-cluster, which the option --cluster of kafka-acls.sh does, and remove \
              this one.",
     kafka_references: "Resource.CLUSTER_NAME, StandardAuthorizerData",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for acl in context.acls.iter() {

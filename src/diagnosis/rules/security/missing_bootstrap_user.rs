@@ -1,8 +1,7 @@
 use crate::diagnosis::rules::framework::*;
 use crate::image::State;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "missing-bootstrap-user", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("missing-bootstrap-user", Severity::Warning, CHECK, {
     title: "SCRAM users that formatting asked for, but that do not exist",
     summary: Summary::Counted("SCRAM user(s) that formatting asked for {does|do} not exist"),
     meaning: "Only the first leader of a cluster writes its bootstrap.checkpoint to the log. A user given to \
@@ -10,9 +9,9 @@ pub(crate) const RULE: Rule = Rule {
               the user may also have been deleted, and this is only a note.",
     advice: "Create the user with kafka-configs.sh. Formatting again does not help.",
     kafka_references: "ActivationRecordsGenerator, BootstrapDirectory, KIP-900",
-    server_log_messages: &[],
-    check: Check::Log { keep: |change| deleted_record(change).is_some(), limit: 10_000, check },
-};
+});
+
+const CHECK: Check = Check::Log { keep: |change| deleted_record(change).is_some(), limit: 10_000, check };
 
 /// The record of the ACL, credential or token that a change deletes.
 fn deleted_record(change: &Change) -> Option<RecordRef> {

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "permissive-acl", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("permissive-acl", Severity::Warning, Check::State(check), {
     title: "ACLs that let everyone in everywhere",
     summary: Summary::Counted("ACL(s) {grants|grant} everyone more than DESCRIBE on a whole resource type"),
     meaning: "User:* matches every user, including unauthenticated ones (User:ANONYMOUS). Reported when it grants \
@@ -9,9 +8,7 @@ pub(crate) const RULE: Rule = Rule {
               grant themselves any permission.",
     advice: "Find out who needs it, grant it to them by name, and remove this one with kafka-acls.sh.",
     kafka_references: "StandardAuthorizerData.authorize, StandardAcl",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for acl in context.acls.iter() {

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "shadowed-acl", severity: Severity::Info },
+pub(crate) const RULE: Rule = rule!("shadowed-acl", Severity::Info, Check::State(check), {
     title: "ACLs that are shadowed by a broader one",
     summary: Summary::Counted("ACL(s) {is|are} shadowed by {another one|other ones}"),
     meaning: "A broader ACL covers the same principal and resource. It either grants the same or denies what this one \
@@ -9,9 +8,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "If the broader ACL is intended, remove the narrow one with kafka-acls.sh. If access is denied by \
              mistake, remove or narrow the DENY.",
     kafka_references: "StandardAuthorizerData.authorize",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for RedundantAcl { acl, covered_by: by } in context.acls.shadowed() {

@@ -1,8 +1,7 @@
 use crate::base::ids::Timestamp;
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "token-expired-at-creation", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("token-expired-at-creation", Severity::Warning, Check::State(check), {
     title: "Delegation tokens that expired before they were issued",
     summary: Summary::Counted("delegation token(s) expired before {it was|they were} issued"),
     meaning: "Nobody could ever log in with them: the requested lifetime was too short or negative, or the clocks of \
@@ -10,9 +9,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Compare the clocks of the controllers, and delegation.token.expiry.time.ms with \
              delegation.token.max.lifetime.ms on each. Then create the token again with kafka-delegation-tokens.sh.",
     kafka_references: "DelegationTokenControlManager.createDelegationToken, KAFKA-17315",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();

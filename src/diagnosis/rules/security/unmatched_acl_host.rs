@@ -1,8 +1,7 @@
 use crate::diagnosis::rules::framework::*;
 use std::net::IpAddr;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "unmatched-acl-host", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("unmatched-acl-host", Severity::Warning, Check::State(check), {
     title: "ACLs that can never match a client address",
     summary: Summary::Counted("ACL(s) {has a host|have hosts} that never {matches|match} a client"),
     meaning: "Kafka compares the host of an ACL with the address of the client, as Java writes it: a host name never \
@@ -11,9 +10,7 @@ pub(crate) const RULE: Rule = Rule {
               range takes effect with the upgrade.",
     advice: "Add an ACL with the address that the authorizer's log shows, and remove this one with kafka-acls.sh.",
     kafka_references: "StandardAuthorizerData.findResult, CidrUtils",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 /// The first level at which ACLs may use CIDR ranges.
 // Kafka: MetadataVersion.isCidrAclSupported.

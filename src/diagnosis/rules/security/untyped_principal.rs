@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "untyped-principal", severity: Severity::Error },
+pub(crate) const RULE: Rule = rule!("untyped-principal", Severity::Error, Check::State(check), {
     title: "ACLs whose principal has no type",
     summary: Summary::Counted(
         "ACL(s) {has a principal|have principals} without a type, so requests for {its resource|their resources} fail",
@@ -12,8 +11,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Remove the ACL with kafka-acls.sh as a super user, and add it again with User: before the name.",
     kafka_references: "StandardAcl.kafkaPrincipal, StandardAuthorizerData",
     server_log_messages: &["Could not parse principal from"],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for acl in context.acls.iter() {

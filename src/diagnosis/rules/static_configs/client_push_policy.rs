@@ -1,16 +1,13 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "client-push-policy", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("client-push-policy", Severity::Warning, Check::State(check), {
     title: "Brokers with a different client config policy",
     summary: Summary::Named("broker", "{has|have} a different client config policy than the others"),
     meaning: "Clients can push their configs to brokers that set client.configs.policy.class.name (a draft). If \
               brokers differ in this setting, the result depends on which broker a client connects to.",
     advice: "Set client.configs.policy.class.name to the same value on every broker.",
     kafka_references: "client.configs.policy.class.name",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 pub(super) const POLICY_KEY: &str = "client.configs.policy.class.name";
 pub(super) const SIZE_KEY: &str = "client.configs.max.bytes";

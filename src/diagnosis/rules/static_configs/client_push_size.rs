@@ -1,17 +1,14 @@
 use super::client_push_policy::{SIZE_KEY, policies, report_outliers};
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "client-push-size", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("client-push-size", Severity::Warning, Check::State(check), {
     title: "Brokers with a different size limit for client configs",
     summary: Summary::Named("broker", "{has|have} a different size limit for client configs"),
     meaning: "A client whose configs exceed client.configs.max.bytes (a draft) gets CONFIG_TOO_LARGE from some \
               brokers but not from others. Only brokers with a client config policy are compared.",
     advice: "Set client.configs.max.bytes to the same value on every broker.",
     kafka_references: "client.configs.max.bytes",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let with_policy = policies(context).into_iter().filter(|(_, policy)| policy.is_some());

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "no-static-configs", severity: Severity::Info },
+pub(crate) const RULE: Rule = rule!("no-static-configs", Severity::Info, Check::State(check), {
     title: "Brokers that do not report their configuration files while others do",
     summary: Summary::Named("broker", "{does|do} not report {its|their} configuration file(s) while others do"),
     meaning: "They registered below version 5 of RegisterBrokerRecord (a draft), because their software does not \
@@ -10,9 +9,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Upgrade or restart them. Until then pass their file with --server-properties to see their effective \
              configs.",
     kafka_references: "RegisterBrokerRecord",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let reports = |id: i32| context.static_configs.reported_configs(id).is_some();

@@ -1,8 +1,7 @@
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::secrets::is_secret_static_config;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "reported-secret", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("reported-secret", Severity::Warning, Check::State(check), {
     title: "Secrets among the static configs that brokers report",
     summary: Summary::Counted("secret(s) {is|are} among the static configs that brokers report"),
     meaning: "A broker must report a sensitive config without its value. This one did not, so the secret is in the \
@@ -11,9 +10,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Find out which build or plugin reports the value, and stop that first. Then change the secret, because \
              the old records keep it.",
     kafka_references: "RegisterBrokerRecord, KIP-1326",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for broker in context.registered_brokers() {

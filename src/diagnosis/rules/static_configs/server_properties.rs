@@ -3,8 +3,7 @@ use crate::diagnosis::rules::migration::migration_pending::is_zk_broker;
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use std::path::Path;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "server-properties", severity: Severity::Error },
+pub(crate) const RULE: Rule = rule!("server-properties", Severity::Error, Check::State(check), {
     title: "A server.properties that keeps the node out of its quorum",
     summary: Summary::Counted("setting(s) of the node {does|do} not fit the quorum"),
     meaning: "With this server.properties the node does not start, or does not find or join the other voters. Nothing \
@@ -20,8 +19,7 @@ pub(crate) const RULE: Rule = Rule {
         "If using process.roles, *controller.quorum",
         "Stored node id * doesn't match previous node id",
     ],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let Some(file) = context.server_properties else {

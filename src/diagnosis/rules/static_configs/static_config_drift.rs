@@ -4,8 +4,7 @@ use crate::kafka::secrets::is_secret_static_config;
 use crate::model::analysis::{ConfigAgreement, KeyComparison, ValueGroup};
 use std::cmp::Reverse;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "static-config-drift", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("static-config-drift", Severity::Warning, Check::State(check), {
     title: "Brokers whose configuration files differ from the others",
     summary: Summary::Counted("static config(s) {differs|differ} from most other brokers"),
     meaning: "Each broker reports its configuration file when it registers (RegisterBrokerRecord version 5, a draft). \
@@ -14,9 +13,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Align the files and restart the brokers that differ. If all brokers should use one value and the config \
              can be changed at run time, set it as the cluster default with kafka-configs.sh.",
     kafka_references: "RegisterBrokerRecord, AbstractKafkaConfig",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 /// For each release, by its highest metadata.version: its brokers grouped by value, the largest group first.
 type ValuesByRelease = BTreeMap<i16, Vec<ValueGroup>>;

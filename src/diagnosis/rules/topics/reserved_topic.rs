@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "reserved-topic", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("reserved-topic", Severity::Warning, Check::State(check), {
     title: "A topic with the name of the metadata log",
     summary: Summary::Named("topic", "{has|have} the name of the metadata log"),
     meaning: "A client created a topic __cluster_metadata, which releases up to 3.3 allowed. Its partition needs the \
@@ -10,8 +9,7 @@ pub(crate) const RULE: Rule = Rule {
              not delete, move or rename __cluster_metadata-0 by hand.",
     kafka_references: "Topic.CLUSTER_METADATA_TOPIC_NAME",
     server_log_messages: &["already contained topic ID AAAAAAAAAAAAAAAAAAAAAQ"],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for topic in context.image().topics().all_with_name("__cluster_metadata") {

@@ -1,8 +1,7 @@
 use crate::diagnosis::rules::framework::*;
 use std::collections::HashMap;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "topic-name-collision", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("topic-name-collision", Severity::Warning, Check::State(check), {
     title: "Topics whose names collide in metrics",
     summary: Summary::Named(
         "topic",
@@ -12,9 +11,7 @@ pub(crate) const RULE: Rule = Rule {
               Kafka refuses to create the second topic, so these were created some other way.",
     advice: "Read metrics of these topics with care, and move one of them to another name.",
     kafka_references: "Topic.unifyCollisionChars, ReplicationControlManager.createTopics",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let topics = context.image().topics();

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "unreplicated-offsets", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("unreplicated-offsets", Severity::Warning, Check::State(check), {
     title: "Internal topics with a single replica",
     summary: Summary::Named("topic", "{has|have} only one replica"),
     meaning: "Consumer groups and transactions stop while the broker with their partition is down, however well the other \
@@ -10,9 +9,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Add replicas with kafka-reassign-partitions.sh. Changing offsets.topic.replication.factor does not affect \
              an existing topic.",
     kafka_references: "offsets.topic.replication.factor, transaction.state.log.replication.factor",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "no-voters", severity: Severity::Error },
+pub(crate) const RULE: Rule = rule!("no-voters", Severity::Error, Check::State(check), {
     title: "A quorum without voters",
     summary: Summary::Counted("quorum(s) {has|have} no voters, and never {elects|elect} a leader"),
     meaning: "With kraft.version 1 the voters come only from the log, and it lists none, so the node waits forever. \
@@ -9,9 +8,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Use the metadata of another controller. If none has voters, the last set is in an older copy or \
              snapshot: `kraftlens history` shows those that this log had.",
     kafka_references: "KRaftControlRecordStateMachine, KIP-853",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "removed-controller", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("removed-controller", Severity::Warning, Check::State(check), {
     title: "The disk of a controller that is no longer a voter",
     summary: Summary::Counted("controller(s) {is|are} no longer {a voter|voters}"),
     meaning: "The node was removed from the voters, and its own log records this. In a dynamic quorum it only follows \
@@ -10,9 +9,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Leave the node off. To make it a voter again, start it and add it with kafka-metadata-quorum.sh; in a \
              static quorum change controller.quorum.voters on every node.",
     kafka_references: "KafkaRaftClient, ControllerRegistrationManager, KIP-853",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let Some((node, _)) = context.identity else { return };

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "replaced-voter-directory", severity: Severity::Error },
+pub(crate) const RULE: Rule = rule!("replaced-voter-directory", Severity::Error, Check::State(check), {
     title: "A metadata directory that is not the voter's",
     summary: Summary::Counted(
         "metadata {directory does|directories do} not have the directory.id(s) of {its voter|their voters}",
@@ -16,8 +15,7 @@ pub(crate) const RULE: Rule = Rule {
              meta.properties, and start it: that is a last resort.",
     kafka_references: "VoterSet.isVoter, ReplicaKey, KIP-853",
     server_log_messages: &["sent a voter key*match the local key", "INVALID_VOTER_KEY"],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();

@@ -1,8 +1,7 @@
 use crate::diagnosis::rules::framework::*;
 use crate::image::{Voter, VoterSet};
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "replaced-voters", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("replaced-voters", Severity::Warning, Check::State(check), {
     title: "Several voters that changed at once",
     summary: Summary::Counted("voter(s) changed together with others"),
     meaning: "Kafka adds or removes one voter at a time, so that the old and new majorities always overlap. If \
@@ -11,9 +10,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Make sure that no removed voter still runs with its old log. Compare the copies of all controllers \
              (kraftlens compare) if one did.",
     kafka_references: "VoterSet.hasOverlappingMajority, KIP-853",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 /// The voters in `one` but not in `other`, compared by node id and directory id.
 fn difference<'a>(one: &'a VoterSet, other: &VoterSet) -> Vec<&'a Voter> {

@@ -1,8 +1,7 @@
 use crate::diagnosis::rules::framework::*;
 use crate::predict::upgrade::VoterSource;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "static-voters", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("static-voters", Severity::Warning, Check::State(check), {
     title: "Static voters that are not the voters of the quorum",
     summary: Summary::Counted("{mismatch|mismatches} between controller.quorum.voters and the log"),
     meaning: "With kraft.version 1 the voters are in the log, and Raft ignores controller.quorum.voters. The \
@@ -14,8 +13,7 @@ pub(crate) const RULE: Rule = Rule {
              controller.quorum.voters: bootstrap servers alone give it no voters.",
     kafka_references: "QuorumFeatures, controller.quorum.voters, IgnoredStaticVoters",
     server_log_messages: &["voter set*is different from the*state file"],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let nodes = context.features();

@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "unregistered-voter", severity: Severity::Warning },
+pub(crate) const RULE: Rule = rule!("unregistered-voter", Severity::Warning, Check::State(check), {
     title: "Voters that did not register",
     summary: Summary::Counted("voter(s) {is|are} not registered as {a controller|controllers}"),
     meaning: "From metadata.version 3.7-IV0 on every controller registers when it starts. One that has not has been \
@@ -12,8 +11,7 @@ pub(crate) const RULE: Rule = Rule {
              in the file of every node.",
     kafka_references: "ControllerRegistrationManager, QuorumFeatures",
     server_log_messages: &["has not registered, and may not support this feature"],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();

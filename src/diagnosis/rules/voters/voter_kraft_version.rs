@@ -1,7 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "voter-kraft-version", severity: Severity::Error },
+pub(crate) const RULE: Rule = rule!("voter-kraft-version", Severity::Error, Check::State(check), {
     title: "Voters that do not support the finalized kraft.version",
     summary: Summary::Counted("voter(s) {does|do} not support the finalized kraft.version"),
     meaning: "The voter set lists which levels of kraft.version each voter supports. One that does not support the \
@@ -9,9 +8,7 @@ pub(crate) const RULE: Rule = Rule {
     advice: "Upgrade the controller; when it starts it brings its entry up to date. If it will not come back, remove \
              it from the voters.",
     kafka_references: "VoterSet.supportsVersion, UpdateVoterHandler, KIP-853",
-    server_log_messages: &[],
-    check: Check::State(check),
-};
+});
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let quorum = context.image().quorum();
