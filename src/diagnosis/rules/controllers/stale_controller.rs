@@ -40,7 +40,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     } else if blocking == gone.len() {
         violations.set_summary(Summary::Named(
             "controller",
-            "{blocks upgrades, although it is not a voter|block upgrades, although they are not voters}",
+            "{blocks|block} upgrades, although {it is not a voter|they are not voters}",
         ));
     }
 }

@@ -2,7 +2,9 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("unknown-controller-tag", Severity::Warning, Check::State(check), {
     title: "Controller registrations with an unknown tagged field",
-    summary: Summary::Counted("controller registration(s) {has a|have} tagged field(s) that no known release writes"),
+    summary: Summary::Counted(
+        "controller registration(s) {has a tagged field|have tagged fields} that no known release writes",
+    ),
     meaning: "A fork may have decommissioned the controller in this way. Stock Kafka skips the field and does not \
               write it into its snapshots, so it is lost with the next one.",
     advice: "Ask whoever maintains the fork what the field means. If it decommissions a controller that is no \

@@ -35,8 +35,7 @@ pub(crate) use crate::kafka::codes::{
     AclOperation, AclPermissionType, AclResourceType, ConfigResourceType, ZkMigrationState,
 };
 pub(crate) use crate::kafka::features::{ELR_VERSION, KRAFT_VERSION};
-pub(crate) use crate::kafka::levels;
-pub(crate) use crate::kafka::levels::{CONTROLLER_UNREGISTRATION, LevelText, METADATA_VERSION};
+pub(crate) use crate::kafka::levels::{self, CONTROLLER_UNREGISTRATION, LevelText, METADATA_VERSION};
 pub(crate) use crate::kafka::tools::{AdminCommand, ConfigChange};
 pub(crate) use crate::model::Id;
 pub(crate) use crate::model::analysis::{ConfigSource, ReplicaSet};

@@ -4,7 +4,7 @@ pub(crate) const RULE: Rule = rule!("foreign-directory", Severity::Error, CHECK,
     title: "Replicas in a log directory of another broker",
     summary: Summary::Named(
         "partition",
-        "{has a replica|have replicas} {in a|in} log {directory|directories} of {another broker|other brokers}",
+        "{has a replica in a log directory|have replicas in log directories} of {another broker|other brokers}",
     ),
     meaning: "The replica's directory id is registered by a different broker. A disk was moved or copied between \
               nodes.",

@@ -4,7 +4,7 @@ pub(crate) const RULE: Rule = rule!("lost-directory", Severity::Error, CHECK, {
     title: "Replicas in a log directory that failed",
     summary: Summary::Named(
         "partition",
-        "{has a replica in a log directory that failed|have replicas in log directories that failed}",
+        "{has a replica in a log directory|have replicas in log directories} that failed",
     ),
     meaning: "The broker reported the directory as failed (the reserved id LOST), and cannot serve these replicas. \
               They stay offline until the directory is back or they are moved.",

@@ -4,7 +4,7 @@ pub(crate) const RULE: Rule = rule!("removed-directory", Severity::Error, CHECK,
     title: "Replicas in a log directory that their broker does not have",
     summary: Summary::Named(
         "partition",
-        "{has a replica|have replicas} {in a|in} log {directory|directories} that {its broker does|their brokers do} \
+        "{has a replica in a log directory|have replicas in log directories} that {its broker does|their brokers do} \
          not have",
     ),
     meaning: "The broker registered without the directory that the replica is assigned to: the disk failed, \

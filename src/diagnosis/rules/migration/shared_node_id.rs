@@ -6,7 +6,7 @@ pub(crate) const RULE: Rule = rule!("shared-node-id", Severity::Error, Check::St
     title: "Controllers that have the id of a broker in ZooKeeper mode",
     summary: Summary::Named(
         "broker",
-        "{has|have} the id(s) of {a controller,|controllers,} and will not start in KRaft mode",
+        "{has|have} the id(s) of {a controller|controllers}, and will not start in KRaft mode",
     ),
     meaning: "Brokers and controllers share one range of ids. A broker in ZooKeeper mode is never a combined node, so \
               these are two processes. Kafka refuses to start a broker whose id is among the voters.",

@@ -3,7 +3,9 @@ use crate::kafka::codes::AclPatternType;
 
 pub(crate) const RULE: Rule = rule!("dangling-acl", Severity::Info, Check::State(check), {
     title: "ACLs on topics and tokens that do not exist",
-    summary: Summary::Counted("ACL(s) {refers|refer} to {a topic|topics} or token(s) that {does|do} not exist"),
+    summary: Summary::Counted(
+        "ACL(s) {refers|refer} to {a topic or token that does|topics or tokens that do} not exist",
+    ),
     meaning: "ACLs survive the deletion of a topic, and apply to any later topic with the same name. They may also \
               have been created ahead of the topic.",
     advice: "If the topic will not be created, remove its ACLs with kafka-acls.sh.",
