@@ -89,25 +89,25 @@ named! {
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub(crate) enum BrokerChange {
         /// It registered under an id that had no registration.
-        Registered = "broker-registered",
+        Registered = "broker-registered" => "registered",
         /// A new process registered after the previous one was fenced.
-        Started = "broker-started",
+        Started = "broker-started" => "started",
         /// A new process registered while the previous one still counted as up.
-        StartedUncleanly = "broker-started-uncleanly",
+        StartedUncleanly = "broker-started-uncleanly" => "restarted without a clean shutdown",
         /// It was unfenced for the first time.
-        Up = "broker-up",
-        UpAgain = "broker-up-again",
+        Up = "broker-up" => "up",
+        UpAgain = "broker-up-again" => "up again",
         /// It began a controlled shutdown.
-        ShuttingDown = "broker-shutting-down",
+        ShuttingDown = "broker-shutting-down" => "shutting down",
         /// It was fenced at the end of a controlled shutdown.
-        Stopped = "broker-stopped",
+        Stopped = "broker-stopped" => "shut down",
         /// It was fenced without a controlled shutdown.
-        Down = "broker-down",
+        Down = "broker-down" => "down",
         /// It reported a failed log directory (KIP-858).
-        DirectoryFailed = "broker-directory-failed",
-        Unregistered = "broker-unregistered",
+        DirectoryFailed = "broker-directory-failed" => "lost a log directory",
+        Unregistered = "broker-unregistered" => "unregistered",
         /// The record names an id that had no registration.
-        UnregisteredUnknown = "broker-unregistered-unknown",
+        UnregisteredUnknown = "broker-unregistered-unknown" => "unregistered, but had no registration",
     }
 }
 

@@ -53,24 +53,6 @@ fn describe_nodes<'a>(role: &str, events: impl IntoIterator<Item = &'a ClusterEv
     id_list(role, &Vec::from_iter(ids))
 }
 
-impl BrokerChange {
-    fn phrase(self) -> &'static str {
-        match self {
-            Self::Registered => "registered",
-            Self::Started => "started",
-            Self::StartedUncleanly => "restarted without a clean shutdown",
-            Self::Up => "up",
-            Self::UpAgain => "up again",
-            Self::ShuttingDown => "shutting down",
-            Self::Stopped => "shut down",
-            Self::Down => "down",
-            Self::DirectoryFailed => "lost a log directory",
-            Self::Unregistered => "unregistered",
-            Self::UnregisteredUnknown => "unregistered, but had no registration",
-        }
-    }
-}
-
 impl ControllerChange {
     fn phrase(self) -> &'static str {
         match self {
@@ -136,7 +118,7 @@ impl ClusterEvent {
     /// Describes this event's step as that of all `members`.
     fn node_title(&self, members: &[Self]) -> String {
         let (role, phrase) = match self.kind {
-            Kind::Broker(_, change) => ("broker", change.phrase()),
+            Kind::Broker(_, change) => ("broker", change.label()),
             Kind::Controller(_, change) => ("controller", change.phrase()),
             _ => ("broker", "restarted with different static configs"),
         };

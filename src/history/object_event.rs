@@ -1,70 +1,45 @@
 //! The events in the history of an object.
 
 use crate::base::ids::{NodeId, Offset, Timestamp};
+use crate::base::text::named;
 use crate::log::Origin;
 use crate::model::{FieldChange, ObjectKey, Subject};
 use crate::record::Text;
 
-/// What a record did to an object, or what happened to the log.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ObjectEventKind {
-    /// The object is in the initial snapshot, so it is unknown when it was set.
-    InSnapshot,
-    Created,
-    /// The object was changed, or set to the same value again.
-    Changed,
-    Removed,
-    /// A record that did not apply.
-    Refused,
-    /// A record that was applied, although Kafka's controller would fail on it.
-    AppliedWithWarning,
-    /// A record that was not understood.
-    Undecoded,
-    /// A record in a batch with a bad CRC, or after damage.
-    InDamagedBatch,
-    /// A record of a transaction that was aborted.
-    Aborted,
-    /// A record in a transaction that is still open.
-    InOpenTransaction,
-    /// A record older than the initial snapshot.
-    BeforeSnapshot,
-    /// A snapshot was taken.
-    SnapshotTaken,
-    /// Offsets are missing: what changed there is unknown.
-    MissingOffsets,
-    /// The followed log was truncated, invalidating events from this offset on.
-    Truncated,
+named! {
+    /// What a record did to an object, or what happened to the log. The label is empty if the note is enough.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum ObjectEventKind {
+        /// The object is in the initial snapshot, so it is unknown when it was set.
+        InSnapshot = "held" => "in the snapshot",
+        Created = "created" => "created",
+        /// The object was changed, or set to the same value again.
+        Changed = "changed" => "changed",
+        Removed = "removed" => "removed",
+        /// A record that did not apply.
+        Refused = "refused" => "did not apply",
+        /// A record that was applied, although Kafka's controller would fail on it.
+        AppliedWithWarning = "warning" => "applied, but a controller would refuse it",
+        /// A record that was not understood.
+        Undecoded = "unread" => "not understood, did not apply",
+        /// A record in a batch with a bad CRC, or after damage.
+        InDamagedBatch = "untrusted" => "damaged, did not apply",
+        /// A record of a transaction that was aborted.
+        Aborted = "aborted" => "aborted, did not apply",
+        /// A record in a transaction that is still open.
+        InOpenTransaction = "pending" => "pending",
+        /// A record older than the initial snapshot.
+        BeforeSnapshot = "earlier" => "has a record",
+        /// A snapshot was taken.
+        SnapshotTaken = "snapshot" => "",
+        /// Offsets are missing: what changed there is unknown.
+        MissingOffsets = "missing" => "",
+        /// The followed log was truncated, invalidating events from this offset on.
+        Truncated = "cut" => "",
+    }
 }
 
 impl ObjectEventKind {
-    /// The JSON name and the display text. The text is empty if the note is enough.
-    fn labels(self) -> (&'static str, &'static str) {
-        match self {
-            Self::InSnapshot => ("held", "in the snapshot"),
-            Self::Created => ("created", "created"),
-            Self::Changed => ("changed", "changed"),
-            Self::Removed => ("removed", "removed"),
-            Self::Refused => ("refused", "did not apply"),
-            Self::AppliedWithWarning => ("warning", "applied, but a controller would refuse it"),
-            Self::Undecoded => ("unread", "not understood, did not apply"),
-            Self::InDamagedBatch => ("untrusted", "damaged, did not apply"),
-            Self::Aborted => ("aborted", "aborted, did not apply"),
-            Self::InOpenTransaction => ("pending", "pending"),
-            Self::BeforeSnapshot => ("earlier", "has a record"),
-            Self::SnapshotTaken => ("snapshot", ""),
-            Self::MissingOffsets => ("missing", ""),
-            Self::Truncated => ("cut", ""),
-        }
-    }
-
-    pub(crate) fn name(self) -> &'static str {
-        self.labels().0
-    }
-
-    pub(crate) fn label(self) -> &'static str {
-        self.labels().1
-    }
-
     /// Whether the event concerns an object rather than the log.
     pub(crate) fn is_object_event(self) -> bool {
         !matches!(self, Self::SnapshotTaken | Self::MissingOffsets | Self::Truncated)

@@ -1,7 +1,21 @@
 //! Enums whose variants have names.
 
-/// Declares an enum as `Variant = "name"`, with `ALL`, `name()` and `Display`.
+/// Declares an enum as `Variant = "name"`, with `ALL`, `name()` and `Display`. With
+/// `Variant = "name" => "label"` it also has `label()`.
 macro_rules! named {
+    (
+        $(#[$meta:meta])*
+        $vis:vis enum $enum:ident { $($(#[$each:meta])* $variant:ident = $name:literal => $label:literal,)+ }
+    ) => {
+        named! { $(#[$meta])* $vis enum $enum { $($(#[$each])* $variant = $name,)+ } }
+
+        impl $enum {
+            /// How it is put in a sentence.
+            pub(crate) fn label(self) -> &'static str {
+                match self { $(Self::$variant => $label,)+ }
+            }
+        }
+    };
     ($(#[$meta:meta])* $vis:vis enum $enum:ident { $($(#[$each:meta])* $variant:ident = $name:literal,)* }) => {
         $(#[$meta])*
         $vis enum $enum {

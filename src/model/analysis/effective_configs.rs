@@ -18,31 +18,17 @@ named! {
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
     pub enum ConfigSource {
         /// A dynamic config of the topic.
-        Topic = "topic",
+        Topic = "topic" => "the topic",
         /// A dynamic config of the broker.
-        Broker = "broker",
+        Broker = "broker" => "the leading broker's dynamic config",
         /// The dynamic default of all brokers.
-        ClusterDefault = "cluster-default",
+        ClusterDefault = "cluster-default" => "the cluster default",
         /// A static config that the broker reported from its configuration file.
-        BrokerStatic = "broker-static",
+        BrokerStatic = "broker-static" => "the leading broker's static config",
         /// A configuration file supplied along with the log.
-        File = "file",
+        File = "file" => "the given configuration file",
         /// Not set anywhere, so Kafka's default applies.
-        Default = "default",
-    }
-}
-
-impl ConfigSource {
-    /// A description for messages, such as "the topic".
-    pub(crate) fn describe(self) -> &'static str {
-        match self {
-            Self::Topic => "the topic",
-            Self::Broker => "the leading broker's dynamic config",
-            Self::ClusterDefault => "the cluster default",
-            Self::BrokerStatic => "the leading broker's static config",
-            Self::File => "the given configuration file",
-            Self::Default => "Kafka's default",
-        }
+        Default = "default" => "Kafka's default",
     }
 }
 

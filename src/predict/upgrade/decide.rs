@@ -17,20 +17,10 @@ named! {
     #[serde(rename_all = "kebab-case")]
     pub enum KafkaVariant {
         /// Released Kafka, which does not know about decommissioning.
-        Stock = "stock",
+        Stock = "stock" => "stock Kafka",
         /// Patched Kafka ignores a decommissioned controller's registration: it neither blocks a level nor counts as a
         /// voter's required registration.
-        Patched = "patched",
-    }
-}
-
-impl KafkaVariant {
-    /// Its name in a sentence.
-    pub(crate) fn label(self) -> &'static str {
-        match self {
-            Self::Stock => "stock Kafka",
-            Self::Patched => "patched Kafka",
-        }
+        Patched = "patched" => "patched Kafka",
     }
 }
 

@@ -222,7 +222,7 @@ fn object_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
         let counts = counts.map(|(count, what)| format!("{} {what}", Thousands(count)));
         rows.push(Row::new("partitions", counts.join(", ")));
         let sources = partitions.min_isr_sources.iter();
-        let sources = sources.map(|(source, count)| format!("{} for {}", source.describe(), Thousands(*count)));
+        let sources = sources.map(|(source, count)| format!("{} for {}", source.label(), Thousands(*count)));
         rows.push(Row::new("min ISR", format!("set by {}", sources.format(", "))));
     }
     let ends = || state.transactions().iter().map(|transaction| &transaction.end);

@@ -113,7 +113,7 @@ fn topic_row(topic: &str, key: &str, ctx: &Context) -> ListRow {
             );
         }
         let row = |(index, setting): (usize, &Setting)| {
-            let label = format!("{} {}", if index == 0 { "▶" } else { " " }, setting.source.describe());
+            let label = format!("{} {}", if index == 0 { "▶" } else { " " }, setting.source.label());
             let synonym = if setting.key == key { String::new() } else { format!(", as {}", setting.key) };
             render::Row::new(label, show(setting) + &synonym)
         };

@@ -158,11 +158,11 @@ impl<'a> PartitionContext<'a> {
     // Kafka: ReplicationControlManager.getTopicEffectiveMinIsr.
     pub(crate) fn describe_min_isr(&self) -> String {
         let (min, source) = self.min_isr;
-        let text = format!("{min} wanted by {}", source.describe());
+        let text = format!("{min} wanted by {}", source.label());
         let topic_min_isr = (source == ConfigSource::Topic).then_some(min);
         match self.context.min_isr.resolve(topic_min_isr, -1) {
             (other, source) if other != min => {
-                format!("{text}; the controller uses {other}, from {}", source.describe())
+                format!("{text}; the controller uses {other}, from {}", source.label())
             }
             _ => text,
         }

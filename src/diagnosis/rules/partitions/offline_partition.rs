@@ -1,3 +1,4 @@
+use crate::base::text::named;
 use crate::diagnosis::rules::framework::*;
 use crate::model::analysis::LeaderCandidates;
 
@@ -12,17 +13,19 @@ pub(crate) const RULE: Rule = rule!("offline-partition", Severity::Error, Check:
     server_log_messages: &["Cannot trigger unclean leader election for offline partition"],
 });
 
-/// The outlook for an offline partition, best first.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Outlook {
-    /// An active controller elects a complete replica.
-    CleanElection,
-    /// A complete replica is up, but Kafka does not consider it.
-    ElectableFromElr,
-    /// An active controller elects one that lacks records.
-    UncleanElection,
-    /// No replica is known to be complete.
-    NoCompleteReplica,
+named! {
+    /// The outlook for an offline partition, best first.
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+    enum Outlook {
+        /// An active controller elects a complete replica.
+        CleanElection = "elected without loss",
+        /// A complete replica is up, but Kafka does not consider it.
+        ElectableFromElr = "can be elected without loss",
+        /// An active controller elects one that lacks records.
+        UncleanElection = "elected with loss",
+        /// No replica is known to be complete.
+        NoCompleteReplica = "no complete replica",
+    }
 }
 
 impl Outlook {
@@ -38,15 +41,6 @@ impl Outlook {
             Self::NoCompleteReplica
         }
     }
-
-    fn label(self) -> &'static str {
-        match self {
-            Self::CleanElection => "elected without loss",
-            Self::ElectableFromElr => "can be elected without loss",
-            Self::UncleanElection => "elected with loss",
-            Self::NoCompleteReplica => "no complete replica",
-        }
-    }
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
@@ -59,7 +53,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             continue;
         }
         let outlook = Outlook::predict(&checked);
-        violations.count_consequence(ConsequenceKind::Custom(outlook.label()));
+        violations.count_consequence(ConsequenceKind::Custom(outlook.name()));
         if first.iter().all(|(known, _)| *known != outlook) {
             first.push((outlook, checked));
         }
