@@ -63,9 +63,8 @@ fn controller_endpoints(cluster: &Cluster, asking: &ServerProperties) -> Vec<End
     let image = cluster.best_node().state().image();
     for controller in image.cluster().controllers().values().filter(|_| !is_controller(&asking)) {
         if endpoints.iter().all(|(id, ..)| *id != controller.id) {
-            let registered = image.records().controller(controller.registration);
-            let registered = registered.into_iter().flat_map(|record| record.end_points.iter());
-            endpoints.extend(registered.map(|own| (controller.id, own.host.to_str().into_owned(), own.port)));
+            let registered = image.records().addresses(controller.registration);
+            endpoints.extend(registered.into_iter().map(|(host, port)| (controller.id, host, port)));
         }
     }
     endpoints

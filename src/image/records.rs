@@ -3,7 +3,7 @@
 use crate::kafka::codes::MirrorState;
 use crate::kafka::levels::{self, Level};
 use crate::log::{Log, TrustMode};
-use crate::record::{self, Frame, MetadataRecord, RegisterBrokerRecord, RegisterControllerRecord};
+use crate::record::{self, Frame, MetadataRecord, RegisterBrokerRecord, RegisterControllerRecord, Text};
 use crate::source::RecordRef;
 use std::borrow::Cow;
 
@@ -59,6 +59,18 @@ impl<'a> RecordResolver<'a> {
         match self.read(handle)? {
             MetadataRecord::RegisterController(record) => Some(record),
             _ => None,
+        }
+    }
+
+    /// The host and port of each listener in the broker or controller registration at a handle.
+    pub(crate) fn addresses(self, handle: RecordRef) -> Vec<(String, u16)> {
+        let address = |host: Text<'_>, port: u16| (host.to_str().into_owned(), port);
+        match self.read(handle) {
+            Some(MetadataRecord::RegisterBroker(r)) => r.end_points.iter().map(|e| address(e.host, e.port)).collect(),
+            Some(MetadataRecord::RegisterController(r)) => {
+                r.end_points.iter().map(|e| address(e.host, e.port)).collect()
+            }
+            _ => Vec::new(),
         }
     }
 

@@ -3,15 +3,13 @@
 use crate::base::ids::NodeId;
 use crate::image::Image;
 use crate::kafka::tools::Endpoints;
+use crate::source::RecordRef;
 
 /// The first listener of a broker, preferably one that is up, and of each voter.
 pub(crate) fn admin_endpoints(image: &Image) -> Endpoints {
     let brokers = image.cluster().brokers().values();
     let active = brokers.clone().filter(|broker| !broker.fenced && !broker.in_controlled_shutdown);
-    let broker = active.chain(brokers).find_map(|broker| {
-        let endpoint = image.records().broker(broker.registration)?.end_points.iter().next()?;
-        address(&endpoint.host.to_str(), endpoint.port)
-    });
+    let broker = active.chain(brokers).find_map(|broker| registered_address(image, broker.registration));
     let controllers = image.quorum().voter_ids().into_iter().filter_map(|id| voter_address(image, id)).collect();
     Endpoints { broker, controllers }
 }
@@ -21,9 +19,11 @@ fn voter_address(image: &Image, id: NodeId) -> Option<String> {
     if let Some(endpoint) = voter.and_then(|voter| voter.endpoints.first()) {
         return address(&endpoint.host, endpoint.port);
     }
-    let record = image.records().controller(image.cluster().controllers().get(&id.0)?.registration)?;
-    let endpoint = record.end_points.iter().next()?;
-    address(&endpoint.host.to_str(), endpoint.port)
+    registered_address(image, image.cluster().controllers().get(&id.0)?.registration)
+}
+
+fn registered_address(image: &Image, registration: RecordRef) -> Option<String> {
+    image.records().addresses(registration).first().and_then(|(host, port)| address(host, *port))
 }
 
 /// `None` if the host has characters that no host name has.

@@ -6,7 +6,6 @@ use super::node::BlockingNode;
 use crate::image::Image;
 use crate::kafka::releases::Release;
 use crate::model::analysis::EventTime;
-use crate::source::RecordRef;
 use serde::Serialize;
 use std::collections::BTreeSet;
 
@@ -112,6 +111,7 @@ pub(crate) fn find_blockers(
             _ => None,
         };
         let registration = member.and_then(|member| member.registration);
+        let addresses = registration.into_iter().flat_map(|record| image.records().addresses(record));
         blockers.push(Blocker {
             variant,
             node,
@@ -120,16 +120,9 @@ pub(crate) fn find_blockers(
             range: ranges.and_then(|ranges| ranges.get(verdict.change.feature.as_str())).copied(),
             release,
             status,
-            endpoints: registration.map(|record| endpoints(image, record)).unwrap_or_default(),
+            endpoints: addresses.map(|(host, port)| format!("{host}:{port}")).collect(),
             registered: registration.and_then(|record| image.log().origin(record)).map(EventTime::from),
         });
     }
     blockers
-}
-
-fn endpoints(image: &Image, registration: RecordRef) -> Vec<String> {
-    let (broker, controller) = (image.records().broker(registration), image.records().controller(registration));
-    let brokers = broker.iter().flat_map(|record| record.end_points.iter()).map(|end| (end.host, end.port));
-    let controllers = controller.iter().flat_map(|record| record.end_points.iter()).map(|end| (end.host, end.port));
-    brokers.chain(controllers).map(|(host, port)| format!("{}:{port}", host.to_str())).collect()
 }

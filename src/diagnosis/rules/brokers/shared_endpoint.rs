@@ -43,10 +43,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut owners = AddressOwners::default();
     let mut sharing = BTreeSet::new();
     for broker in brokers {
-        let Some(record) = image.records().broker(broker.registration) else {
-            continue;
-        };
-        let addresses = record.end_points.iter().map(|e| (e.host.to_str().into_owned(), e.port));
+        let addresses = image.records().addresses(broker.registration).into_iter();
         let node = (broker.id, broker.registration);
         if let Some((address, (other, since))) = owners.claim(node, addresses) {
             let since = context.format_since(since);
@@ -79,12 +76,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     violations.set_severity(Severity::Info);
     // In a static quorum, only registrations contain addresses. Those of former voters do not matter.
     let voters = image.quorum().voter_ids();
-    for controller in image.cluster().controllers().values() {
-        let record = image.records().controller(controller.registration);
-        let Some(record) = record.filter(|_| voters.iter().any(|id| id.0 == controller.id)) else {
-            continue;
-        };
-        let addresses = record.end_points.iter().map(|e| (e.host.to_str().into_owned(), e.port));
+    for controller in image.cluster().controllers().values().filter(|node| voters.contains(&NodeId(node.id))) {
+        let addresses = image.records().addresses(controller.registration).into_iter();
         let node = (controller.id, controller.registration);
         if let Some((address, (other, since))) = owners.claim(node, addresses) {
             let since = context.format_since(since);

@@ -106,9 +106,8 @@ fn check_static_voters(context: &Context<'_>, file: &ServerProperties) -> Option
     }
     let address = |id: &NodeId| {
         let controller = image.cluster().controllers().get(&id.0)?;
-        let record = image.records().controller(controller.registration)?;
-        let endpoint = record.end_points.iter().next()?;
-        Some(format!("{id}@{}:{}", endpoint.host.to_str(), endpoint.port))
+        let (host, port) = image.records().addresses(controller.registration).into_iter().next()?;
+        Some(format!("{id}@{host}:{port}"))
     };
     let voters = last.voters.iter().map(|id| address(id).unwrap_or_else(|| format!("{id}@HOST:PORT")));
     let line = format!("{STATIC_VOTERS_KEY}={}", voters.collect::<Vec<_>>().join(","));
@@ -293,18 +292,11 @@ fn check_listener(context: &Context<'_>, file: &ServerProperties) -> Option<Misc
 /// An address of the quorum at which a broker is registered, or a different controller.
 fn check_quorum_addresses(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     let (cluster, records) = (context.image().cluster(), context.image().records());
+    let brokers = cluster.brokers().values().map(|node| (node.registration, "broker", node.id));
+    let controllers = cluster.controllers().values().map(|node| (node.registration, "controller", node.id));
     let mut owners = Vec::new();
-    for broker in cluster.brokers().values().filter_map(|broker| records.broker(broker.registration)) {
-        owners.extend(
-            broker.end_points.iter().map(|e| (format!("{}:{}", e.host.to_str(), e.port), "broker", broker.broker_id)),
-        );
-    }
-    for node in cluster.controllers().values().filter_map(|node| records.controller(node.registration)) {
-        owners.extend(
-            node.end_points
-                .iter()
-                .map(|e| (format!("{}:{}", e.host.to_str(), e.port), "controller", node.controller_id)),
-        );
+    for (registration, role, id) in brokers.chain(controllers) {
+        owners.extend(records.addresses(registration).iter().map(|(host, port)| (format!("{host}:{port}"), role, id)));
     }
     [STATIC_VOTERS_KEY, "controller.quorum.bootstrap.servers"].into_iter().find_map(|key| {
         list_value(file, key)?.into_iter().find_map(|entry| {
