@@ -143,16 +143,13 @@ impl<'a> ShellTree<'a> {
         }
     }
 
-    /// The children whose names start with `prefix`, as in [`Tree::complete`]. The flag marks directories.
-    pub(crate) fn complete(&self, node: &ShellNode, prefix: &str, limit: usize) -> Completions<bool> {
+    /// The children whose names start with `prefix`, as in [`Tree::complete`].
+    pub(crate) fn complete(&self, node: &ShellNode, prefix: &str, limit: usize) -> Completions {
         if let ShellNode::Node(node @ (Node::TopicsBy(_) | Node::Topic(..))) = node {
             return self.tree.complete(node, prefix, limit);
         }
-        let mut completions = Completions::new(limit);
-        for (name, child) in self.reachable_children(node).filter(|(name, _)| name.starts_with(prefix)) {
-            completions.add(&name, self.is_directory(&child));
-        }
-        completions.sorted()
+        let children = self.reachable_children(node).map(|(name, child)| (name, self.is_directory(&child)));
+        Completions::collect(children, prefix, limit)
     }
 
     /// The text of a leaf, without its final newline.

@@ -101,7 +101,7 @@ pub(crate) fn entries(cwd: WorkingDir<'_>, path: &str, from: usize) -> Candidate
 }
 
 /// The names in the typed directory that have this prefix.
-pub(super) fn names(matching: Completions<bool>, dir: &str, from: usize, typed: fn(&str) -> String) -> Candidates {
+pub(super) fn names(matching: Completions, dir: &str, from: usize, typed: fn(&str) -> String) -> Candidates {
     let omitted = matching.total - matching.matches.len();
     let candidate = |(name, is_directory): &(String, bool)| {
         let slash = if *is_directory { "/" } else { "" };
