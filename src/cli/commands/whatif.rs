@@ -57,7 +57,8 @@ struct Components(Vec<Component>);
 
 fn parse_components(text: &str) -> Result<Components, InvalidComponent> {
     let mut unique: Vec<Component> = Vec::new();
-    for part in Component::parse_list(text)? {
+    for part in text.split(',') {
+        let part: Component = part.parse()?;
         if !unique.contains(&part) {
             unique.push(part);
         }

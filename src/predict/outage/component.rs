@@ -3,7 +3,6 @@
 use crate::base::ids::Uuid;
 use crate::image::Image;
 use serde::Serialize;
-use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
@@ -31,7 +30,7 @@ pub struct InvalidComponent(String);
 impl FromStr for Component {
     type Err = InvalidComponent;
 
-    /// Parses `3` (a node), `broker:3`, `controller:3001`, `rack:a`, `rack:"a"` or `directory:ID`.
+    /// Parses `3` (a node), `broker:3`, `controller:3001`, `rack:a` or `directory:ID`.
     fn from_str(text: &str) -> Result<Self, InvalidComponent> {
         let invalid =
             || InvalidComponent("expected ID, broker:ID, controller:ID, rack:NAME or directory:ID".to_owned());
@@ -40,44 +39,11 @@ impl FromStr for Component {
             None => id(text).map(Self::Node),
             Some(("broker", text)) => id(text).map(Self::Broker),
             Some(("controller", text)) => id(text).map(Self::Controller),
-            Some(("rack", name)) => unquoted(name).map(Self::Rack).ok_or_else(|| {
-                InvalidComponent("a quoted name needs a closing quote, and quotes inside it must be doubled".to_owned())
-            }),
+            Some(("rack", name)) => Ok(Self::Rack(name.to_owned())),
             Some(("directory", text)) => text.parse().map(Self::Directory).map_err(|_| invalid()),
             Some(_) => Err(invalid()),
         }
     }
-}
-
-impl Component {
-    /// Parses a comma-separated list. Commas inside double quotes are part of a name.
-    ///
-    /// # Errors
-    /// If any entry is invalid.
-    pub(crate) fn parse_list(text: &str) -> Result<Vec<Self>, InvalidComponent> {
-        let mut quoted = false;
-        let components = text.split(|c| {
-            quoted ^= c == '"';
-            c == ',' && !quoted
-        });
-        components.map(str::parse).collect()
-    }
-}
-
-/// Removes optional double quotes around a name. Quotes inside them must be doubled.
-fn unquoted(text: &str) -> Option<String> {
-    let Some(rest) = text.strip_prefix('"') else {
-        return Some(text.to_owned());
-    };
-    let inner = rest.strip_suffix('"')?;
-    let name = inner.replace("\"\"", "\"");
-    let quotes = |text: &str| text.matches('"').count();
-    (quotes(inner) == quotes(&name) * 2).then_some(name)
-}
-
-/// Quotes a rack name if [`Component::parse_list`] requires it.
-fn quoted(name: &str) -> Cow<'_, str> {
-    if name.contains(['"', ',']) { format!("\"{}\"", name.replace('"', "\"\"")).into() } else { name.into() }
 }
 
 impl fmt::Display for Component {
@@ -86,7 +52,7 @@ impl fmt::Display for Component {
             Self::Node(id) => write!(f, "node {id}"),
             Self::Broker(id) => write!(f, "broker {id}"),
             Self::Controller(id) => write!(f, "controller {id}"),
-            Self::Rack(name) => write!(f, "rack {}", quoted(name)),
+            Self::Rack(name) => write!(f, "rack {name}"),
             Self::Directory(id) => write!(f, "directory {id}"),
         }
     }
@@ -236,7 +202,7 @@ fn list_known_components(image: &Image, component: &Component) -> String {
         Component::Controller(_) => voters(),
         Component::Rack(_) => {
             let names: BTreeSet<String> = racks(image).filter_map(|(_, rack)| rack).collect();
-            list("racks", names.iter().map(|name| quoted(name).into()).collect())
+            list("racks", names.into_iter().collect())
         }
         Component::Directory(_) => {
             let all = directories(image).flat_map(|(_, all)| all);
@@ -263,25 +229,5 @@ mod tests {
         for text in ["", "-1", "broker", "broker:x", "disk:1", "directory:d1"] {
             assert!(text.parse::<Component>().is_err(), "{text}");
         }
-    }
-
-    #[test]
-    fn quoted_rack_names_may_contain_commas() {
-        let rack = |name: &str| Component::Rack(name.to_owned());
-        for (text, components) in [
-            (r#"rack:"a,b",3"#, vec![rack("a,b"), Component::Node(3)]),
-            ("rack:a,rack:b", vec![rack("a"), rack("b")]),
-            (r#"rack:"a ""1"", b""#, vec![rack("a \"1\", b")]),
-            (r#"rack:"""#, vec![rack("")]),
-            (r#"rack:5" pipe"#, vec![rack("5\" pipe")]),
-        ] {
-            assert_eq!(Component::parse_list(text), Ok(components), "{text}");
-        }
-        for text in [r#"rack:"a,b"#, r#"rack:"a"b""#, r#"rack:"""", r#"rack:""#, "3,,4"] {
-            assert!(Component::parse_list(text).is_err(), "{text}");
-        }
-        let odd = rack("a \"1\", b");
-        let shown = odd.to_string().replacen("rack ", "rack:", 1);
-        assert_eq!(Component::parse_list(&shown), Ok(vec![odd]));
     }
 }
