@@ -2,11 +2,9 @@
 
 use super::cluster::FeatureState;
 use super::request::{FeatureChange, Request};
-use crate::image::{Directories, Image};
+use crate::image::Image;
 use crate::kafka::features::ELR_VERSION;
 use crate::kafka::levels::{self, LevelText, METADATA_VERSION};
-use crate::model::{Kind, find_data_in_image, ids_in_image};
-use crate::record::MetadataRecord;
 use serde::Serialize;
 
 /// What downgrading one feature removes.
@@ -16,8 +14,7 @@ pub(crate) struct DowngradeLoss {
     pub feature: String,
     /// What each level above the target introduced, highest first.
     pub capabilities: Vec<&'static str>,
-    /// Objects in the state that the target level cannot represent. Kafka refuses such a downgrade of metadata.version
-    /// rather than lose them.
+    /// Objects that the downgrade deletes. Empty for metadata.version: Kafka refuses a downgrade that could lose any.
     pub objects: Vec<LostObjects>,
 }
 
@@ -46,59 +43,24 @@ pub(crate) fn find_losses(image: &Image, cluster: &FeatureState, request: &Reque
     let lowered = request.changes.iter().filter(|change| (0..cluster.level(&change.feature)).contains(&change.level));
     let loss = |FeatureChange { feature, level: target, .. }: &FeatureChange| {
         let is_lost = |level: i16| *target < level && level <= cluster.level(feature);
-        let (capabilities, crossed): (_, Vec<i16>) = if feature == METADATA_VERSION {
+        let capabilities = if feature == METADATA_VERSION {
             let lost = levels::LEVELS.iter().rev().filter(|row| is_lost(row.level));
-            let described = lost.clone().map(|row| row.description).filter(|text| !text.starts_with("nothing"));
-            (described.collect(), lost.filter(|row| row.changes_metadata).map(|row| row.level).collect())
+            lost.map(|row| row.description).filter(|text| !text.starts_with("nothing")).collect()
         } else {
             let lost = FEATURE_GATES.iter().rev().filter(|(name, level, _)| name == feature && is_lost(*level));
-            // Kafka: FeaturesImage.isElrEnabled decides whether an image still writes the ELRs.
-            (lost.map(|&(.., text)| text).collect(), Vec::from_iter((feature == ELR_VERSION).then_some(levels::ELR)))
+            lost.map(|&(.., text)| text).collect()
         };
-        DowngradeLoss { feature: feature.clone(), capabilities, objects: count_lost_objects(image, &crossed) }
+        let objects = if feature == ELR_VERSION { find_lost_elrs(image) } else { None };
+        DowngradeLoss { feature: feature.clone(), capabilities, objects: Vec::from_iter(objects) }
     };
     lowered.map(loss).collect()
 }
 
-/// Counts the objects in the state that need one of the `crossed` levels.
-fn count_lost_objects(image: &Image, crossed: &[i16]) -> Vec<LostObjects> {
-    let mut all = Vec::new();
-    let mut add = |description, count| all.extend((count > 0).then_some(LostObjects { description, count }));
-    let crosses = |level| crossed.contains(&level);
-    let records = image.records();
-    if crosses(32) {
-        let host = |record| match records.read(record) {
-            Some(MetadataRecord::AccessControlEntry(acl)) => acl.host.bytes().contains(&b'/'),
-            _ => false,
-        };
-        add("ACLs with a CIDR range as host", image.acls().iter().filter(|(_, record)| host(*record)).count());
-    }
-    let brokers = || image.cluster().brokers().values().filter_map(|broker| image.broker(broker));
-    let partitions = || image.topics().iter().flat_map(|topic| topic.partitions()).map(|p| image.partition(p));
-    if crosses(levels::CORDONED_DIRECTORIES) {
-        add("brokers that report cordoned directories", brokers().filter(|b| b.cordoned_dirs.is_some()).count());
-    }
-    if crosses(levels::ELR) {
-        let with_elr = partitions().filter(|view| !view.elr.is_empty() || !view.last_known_elr.is_empty());
-        add("partitions with eligible leader replicas", with_elr.count());
-    }
-    if crosses(17) {
-        let with_dirs = partitions().filter(|view| matches!(view.directories, Directories::Listed(_)));
-        add("partitions with the directories of their replicas", with_dirs.count());
-        add("brokers with the ids of their directories", brokers().filter(|b| !b.log_dirs.is_empty()).count());
-    }
-    // Topic and partition records exist at every level.
-    let has_level = |kind: &&Kind| kind.is_in_kafka_tree() && !matches!(kind, Kind::Topic | Kind::Partition);
-    for kind in Kind::ALL.iter().filter(has_level) {
-        let ids = ids_in_image(image, *kind);
-        let record = ids.first().and_then(|id| find_data_in_image(image, id)?.sole_defining_record());
-        if let Some(first) =
-            record.and_then(|record| records.min_metadata_version(record)).filter(|first| crosses(first.level))
-        {
-            add(first.description, ids.len());
-        }
-    }
-    all
+// Kafka: FeaturesImage.isElrEnabled decides whether an image still writes the ELRs.
+fn find_lost_elrs(image: &Image) -> Option<LostObjects> {
+    let partitions = image.topics().iter().flat_map(|topic| topic.partitions()).map(|p| image.partition(p));
+    let count = partitions.filter(|view| !view.elr.is_empty() || !view.last_known_elr.is_empty()).count();
+    (count > 0).then_some(LostObjects { description: "partitions with eligible leader replicas", count })
 }
 
 impl DowngradeLoss {
