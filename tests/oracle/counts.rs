@@ -2,7 +2,7 @@
 
 use crate::harness;
 use crate::support::random_history::History;
-use crate::support::trees;
+use crate::support::{count_leaders_not_live, trees};
 use kraftlens::internal::image::State;
 use kraftlens::internal::model::analysis::AvailabilityCounts;
 
@@ -45,7 +45,8 @@ fn partition_counts_match_kafka() {
 /// Those of the state as the log leaves it; the diagnosis looks at the one before a shutdown.
 fn counts(path: &Path) -> [u64; 7] {
     let log = Arc::new(Log::open(path, &LogOptions::default()).unwrap());
-    let counts = AvailabilityCounts::new(State::read(log).image());
+    let state = State::read(log);
+    let counts = AvailabilityCounts::new(state.image());
     [
         counts.partitions,
         counts.offline,
@@ -53,6 +54,6 @@ fn counts(path: &Path) -> [u64; 7] {
         counts.under_replicated,
         counts.under_min_isr,
         counts.at_min_isr,
-        counts.offline + counts.leader_not_live,
+        counts.offline + count_leaders_not_live(state.image()),
     ]
 }

@@ -153,3 +153,10 @@ fn golden_files() -> Vec<PathBuf> {
 fn sample_for_golden(golden: &Path) -> PathBuf {
     samples().join(golden.strip_prefix(goldens()).unwrap())
 }
+
+/// How many partitions are led by a broker that is fenced or not registered.
+pub(crate) fn count_leaders_not_live(image: &kraftlens::internal::image::Image) -> u64 {
+    let is_live = |id: i32| image.cluster().brokers().get(&id).is_some_and(|broker| !broker.fenced);
+    let partitions = image.topics().iter().flat_map(|topic| topic.partitions());
+    partitions.filter(|partition| partition.leader().0 != -1 && !is_live(partition.leader().0)).count() as u64
+}

@@ -5,7 +5,7 @@ use super::{ConfigSource, EffectiveConfigs};
 use crate::image::{Image, Partition, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use rayon::prelude::*;
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 /// The config key, which is the same for topics and brokers.
@@ -87,8 +87,6 @@ pub struct AvailabilityCounts {
     pub partitions: u64,
     /// Without a leader.
     pub offline: u64,
-    /// Led by a broker that is fenced or not registered.
-    pub leader_not_live: u64,
     /// With fewer in-sync replicas than replicas, not counting replicas being added.
     // Kafka: TopicCommand --under-replicated-partitions.
     pub under_replicated: u64,
@@ -110,8 +108,6 @@ impl AvailabilityCounts {
     /// Counts all partitions of an image in one pass over them, without reading their records.
     pub fn new(image: &Image) -> Self {
         let min_isr = MinIsr::new(image);
-        let live: HashSet<i32, foldhash::fast::RandomState> =
-            image.cluster().brokers().values().filter(|broker| !broker.fenced).map(|broker| broker.id).collect();
         let topics: Vec<_> = image.topics().iter().collect();
         let count = |mut counts: Self, topic: &Arc<Topic>| {
             let topic_override = min_isr.topic_override(topic);
@@ -120,7 +116,6 @@ impl AvailabilityCounts {
                 let (min, source) = min_isr.resolve(topic_override, leader);
                 let isr = i32::try_from(partition.isr_count()).unwrap_or(i32::MAX);
                 let offline = partition.is_offline();
-                counts.leader_not_live += u64::from(!offline && !live.contains(&leader));
                 counts.under_min_isr += u64::from(offline || isr < min);
                 counts.at_min_isr += u64::from(isr == min);
                 counts.not_preferred_leader += u64::from(!partition.has_preferred_leader());
@@ -140,7 +135,6 @@ impl AvailabilityCounts {
             offline: sums.offline as u64,
             under_replicated: sums.under_replicated as u64,
             reassigning: sums.reassigning as u64,
-            leader_not_live: sum(|part| part.leader_not_live),
             under_min_isr: sum(|part| part.under_min_isr),
             at_min_isr: sum(|part| part.at_min_isr),
             not_preferred_leader: sum(|part| part.not_preferred_leader),

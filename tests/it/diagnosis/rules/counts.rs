@@ -1,5 +1,6 @@
 //! The audit's counts of partitions against those of the state, on random histories.
 
+use crate::support::count_leaders_not_live;
 use crate::support::random_history::History;
 use kraftlens::internal::diagnosis::audit::{Audit, AuditOptions, audit};
 use kraftlens::internal::log::{Log, LogOptions};
@@ -36,5 +37,6 @@ fn assert_matches_counts(audit: &Audit, path: &Path) {
     assert!((own..=own + caused).contains(&counts.offline), "{}: {own} + {caused}, {counts:?}", path.display());
     assert!(found("under-replicated-partition") <= counts.under_replicated, "{}", path.display());
     assert!(found("under-min-isr") <= counts.under_min_isr, "{}", path.display());
-    assert_eq!(found("unavailable-partition"), counts.leader_not_live, "{}", path.display());
+    let not_live = count_leaders_not_live(audit.effective_state().image());
+    assert_eq!(found("unavailable-partition"), not_live, "{}", path.display());
 }
