@@ -136,18 +136,13 @@ fn format_broker_choice(ids: &[i32]) -> String {
 /// Formats ascending numbers as `0-3, 7`, shortening long lists.
 fn format_ranges(numbers: &[i32]) -> String {
     const MAX_LISTED: usize = 20;
-    let mut runs: Vec<(i32, i32)> = Vec::new();
-    for &n in numbers {
-        match runs.last_mut() {
-            Some((_, last)) if last.checked_add(1) == Some(n) => *last = n,
-            _ => runs.push((n, n)),
-        }
-    }
-    let run = |&(first, last): &(i32, i32)| {
-        if first == last { first.to_string() } else { format!("{first}-{last}") }
+    let mut runs = numbers.chunk_by(|a, b| a.checked_add(1) == Some(*b));
+    let format_run = |run: &[i32]| match run {
+        [first, .., last] => format!("{first}-{last}"),
+        _ => run[0].to_string(),
     };
-    let shown: Vec<String> = runs.iter().take(MAX_LISTED).map(run).collect();
-    let more = if runs.len() > MAX_LISTED { ", ..." } else { "" };
+    let shown: Vec<String> = runs.by_ref().take(MAX_LISTED).map(format_run).collect();
+    let more = if runs.next().is_some() { ", ..." } else { "" };
     shown.join(", ") + more
 }
 

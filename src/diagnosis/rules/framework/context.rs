@@ -15,7 +15,7 @@ use crate::kafka::secrets::{REDACTED, is_secret_config, is_secret_static_config}
 use crate::kafka::tools::AdminCommand;
 use crate::log::{Log, QuorumState, ServerProperties};
 use crate::model::Id;
-use crate::model::analysis::{BrokerConfigs, EffectiveConfigs, MinIsr, UncleanElections, admin_endpoints};
+use crate::model::analysis::{BrokerConfigs, EffectiveConfigs, EventTime, MinIsr, UncleanElections, admin_endpoints};
 use crate::predict::upgrade::{FeatureState, Overrides};
 use crate::source::RecordRef;
 use std::collections::BTreeMap;
@@ -118,10 +118,8 @@ impl<'a> Context<'a> {
 
     /// Formats a record's time as `at 2026-01-01 00:00:00 UTC`.
     pub(crate) fn format_time(&self, record: RecordRef) -> String {
-        match self.log().origin(record) {
-            Some(origin) => format!("{} {}", if origin.in_snapshot { "before" } else { "at" }, Utc(origin.time)),
-            None => "at an unknown time".to_owned(),
-        }
+        let time = self.log().origin(record).map(EventTime::from);
+        time.map_or_else(|| "at an unknown time".to_owned(), |time| time.to_string())
     }
 
     /// A broker's value for a key, trimmed and safe to display, with the record that set it.
