@@ -38,7 +38,7 @@ use std::cmp::Reverse;
 /// What a diagnosis takes besides the evidence.
 #[derive(Clone, Debug, Default)]
 pub struct DiagnoseOptions {
-    /// For the rules about the state. Each node's own `server.properties` takes the place of the given ones.
+    /// For the rules about the state. Each node's own `server.properties` takes the place of `server_properties`.
     pub rules: AuditOptions,
     /// Whether to decode the records and snapshots that Kafka never loads, however large they are. This cannot change
     /// the plan.

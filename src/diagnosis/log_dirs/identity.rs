@@ -43,23 +43,21 @@ pub(super) fn check_ensemble(node: &Node, image: Option<&Image>, problems: &mut 
             problems.push(mismatch(summary).conflicts_with(other, "the same directory.id"));
         }
         if let Some((expected, found)) = cluster_id.zip(properties.cluster_id.as_deref()).filter(|(a, b)| a != b) {
-            let meta_properties_problem = mismatch(format!("log directory {name} belongs to another cluster"));
-            problems.push(
-                meta_properties_problem.expected_found(format!("cluster.id {expected}"), format!("cluster.id {found}")),
-            );
+            let problem = mismatch(format!("log directory {name} belongs to another cluster"));
+            problems.push(problem.expected_found(format!("cluster.id {expected}"), format!("cluster.id {found}")));
         }
         match dir.directory_id() {
             Some(id) if id.is_reserved() => {
-                let meta_properties_problem = mismatch(format!("log directory {name} has a reserved directory.id"));
-                problems.push(meta_properties_problem.expected_found("a random id", format!("directory.id {id}")));
+                let problem = mismatch(format!("log directory {name} has a reserved directory.id"));
+                problems.push(problem.expected_found("a random id", format!("directory.id {id}")));
             }
             None if image
                 .and_then(metadata_version)
                 .is_none_or(|metadata_version| metadata_version >= levels::DIRECTORIES) =>
             {
-                let meta_properties_problem =
+                let problem =
                     meta_properties_problem(Code::NoDirectoryId, dir, "the log directory has no directory.id");
-                problems.push(meta_properties_problem.kafka_behavior("gives it one at start, from 3.7 on"));
+                problems.push(problem.kafka_behavior("gives it one at start, from 3.7 on"));
             }
             _ => {}
         }
@@ -103,12 +101,10 @@ pub(super) fn check_registration(
         let is_new = dirs.len() == 1
             && dir.partitions.is_empty()
             && dir.directory_id().is_some_and(|own| !registered.contains(&own));
-        for meta_properties_problem in
-            check_log_dir(state, (id, dir.directory_id()), dir.metadata_dir.is_some() || is_new)
-        {
+        for problem in check_log_dir(state, (id, dir.directory_id()), dir.metadata_dir.is_some() || is_new) {
             // A problem in the metadata is the same for every directory, so report it once.
-            if !problems.stored().contains(&meta_properties_problem) {
-                problems.push(meta_properties_problem);
+            if !problems.stored().contains(&problem) {
+                problems.push(problem);
             }
         }
     }
@@ -165,14 +161,14 @@ fn report_absent_dir(broker: NodeId, directory: Uuid, report: &DiskReport) -> Pr
         replicas.map_or("no replica is".to_owned(), |all| counted(Thousands(all.count), "replica is", "replicas are"));
     let summary =
         format!("directory {directory} of broker {broker} is not among these log directories; {count} assigned to it");
-    let meta_properties_problem = Problem::new(Code::AbsentDirectory, Location::default(), summary).kafka_behavior(
+    let problem = Problem::new(Code::AbsentDirectory, Location::default(), summary).kafka_behavior(
         "keeps its replicas offline while the failed directory is in log.dirs; once it is removed from log.dirs, \
          recreates them in the others",
     );
     let Some(replicas) = replicas.filter(|replicas| !replicas.lost_last_replicas.is_empty()) else {
-        return meta_properties_problem;
+        return problem;
     };
     let names = join_and(&replicas.lost_last_replicas);
     let fix = format!("do not start this broker without that disk: no other replica has all records of {names}");
-    meta_properties_problem.severity(Severity::Error).fix(Fix::new(fix))
+    problem.severity(Severity::Error).fix(Fix::new(fix))
 }

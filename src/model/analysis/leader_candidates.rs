@@ -19,7 +19,7 @@ pub struct LeaderCandidates {
 
 impl LeaderCandidates {
     /// Classifies the replicas of a partition. `is_active` says whether a broker is neither fenced nor in controlled
-    /// shutdown, `elr` whether eligible leader replicas are enabled.
+    /// shutdown, `is_elr_enabled` whether eligible leader replicas are enabled.
     pub(crate) fn new(view: &PartitionView<'_>, is_elr_enabled: bool, is_active: impl Fn(i32) -> bool) -> Self {
         Self::with_failures(view, is_elr_enabled, is_active, |_| false)
     }

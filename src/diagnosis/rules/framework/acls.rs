@@ -272,7 +272,7 @@ impl<'a, 'l> AclIndex<'a, 'l> {
         index
     }
 
-    /// Finds an ACL on one of `guards` that fully covers `acl`. Like Kafka, checks DENY before ALLOW.
+    /// Finds an ACL on one of `patterns` that fully covers `acl`. Like Kafka, checks DENY before ALLOW.
     fn find_covering(&self, acl: &Acl<'a>, patterns: &[ResourcePattern<'a>]) -> Option<&'l Acl<'a>> {
         let own_or_wildcard = |own: Text<'a>, any: &'static [u8]| {
             let any = Text::new(any);

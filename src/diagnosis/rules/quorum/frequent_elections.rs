@@ -38,8 +38,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let mut neighbors = starts[after.saturating_sub(1)..].iter().take(2);
         !neighbors.any(|start| start.abs_diff(election.time.0) <= RESTART_WINDOW_MS)
     };
-    let reported =
-        [leader_without_followers::unfollowed_elections(context), failed_starts::failed_start_elections(context)];
+    let reported = [
+        leader_without_followers::elections_without_followers(context),
+        failed_starts::failed_start_elections(context),
+    ];
     let is_new = |election: &&LeaderElection| {
         reported.iter().filter_map(|run| run.first()).all(|from| election.offset < from.offset)
     };

@@ -19,25 +19,20 @@ pub(crate) const RULE: Rule = rule!("leader-without-followers", Severity::Error,
 const MIN_ELECTIONS: usize = 4;
 
 /// The elections that this rule reports; empty if there are too few.
-pub(super) fn unfollowed_elections<'a>(context: &'a Context<'_>) -> &'a [LeaderElection] {
-    let unfollowed_elections = context.activity().failed_elections();
-    if unfollowed_elections.len() >= MIN_ELECTIONS && context.image().quorum().voter_ids().len() > 1 {
-        unfollowed_elections
-    } else {
-        &[]
-    }
+pub(super) fn elections_without_followers<'a>(context: &'a Context<'_>) -> &'a [LeaderElection] {
+    let elections = context.activity().failed_elections();
+    if elections.len() >= MIN_ELECTIONS && context.image().quorum().voter_ids().len() > 1 { elections } else { &[] }
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let (quorum, unfollowed_elections) = (context.image().quorum(), unfollowed_elections(context));
-    let (Some(first), Some(last)) = (unfollowed_elections.first(), unfollowed_elections.last()) else { return };
+    let (quorum, elections) = (context.image().quorum(), elections_without_followers(context));
+    let (Some(first), Some(last)) = (elections.first(), elections.last()) else { return };
     let (leader, since) = (last.leader, Utc(first.time));
     let won: Vec<_> = quorum.leaders().iter().filter(|won| won.epoch >= first.epoch && won.leader == leader).collect();
     violations.set_single_summary(format!(
         "nothing has been committed since {since}: node {leader} is elected, but no voter follows it"
     ));
-    let detail =
-        format!("{} elections up to epoch {}, and no record from any winner", unfollowed_elections.len(), last.epoch);
+    let detail = format!("{} elections up to epoch {}, and no record from any winner", elections.len(), last.epoch);
     violations.add(Id::EpochLeader(first.epoch), quorum.leader_of(first.epoch).map(|won| won.record), detail);
     // A leader change lists only the votes that made the majority.
     let granting: BTreeSet<NodeId> = won.iter().flat_map(|won| &won.granting_voters).copied().collect();
