@@ -278,7 +278,7 @@ impl Diagnosis {
                 _ if self.has_code(Code::ZookeeperDirectory) => {
                     "This is the log directory of a broker in ZooKeeper mode: its topics are in ZooKeeper.".to_owned()
                 }
-                Situation::NeverStarted | Situation::AwaitingLeader | Situation::FormatFile => situation,
+                Situation::NeverStarted | Situation::AwaitingLeader | Situation::BootstrapFileOnly => situation,
                 _ => format!("{situation} {}", self.caveat().unwrap_or_else(|| "No problem found.".to_owned())),
             };
         };

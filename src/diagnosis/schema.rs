@@ -7,7 +7,7 @@ use crate::model::{Fields, Value};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use std::borrow::Cow;
 
-macro_rules! written {
+macro_rules! impl_json_schema {
     ($($name:ident $schema:tt)*) => {$(
         impl JsonSchema for $name {
             fn inline_schema() -> bool {
@@ -25,7 +25,7 @@ macro_rules! written {
     )*};
 }
 
-written! {
+impl_json_schema! {
     Timestamp {"type": ["string", "null"]}
     Uuid {"type": "string"}
     Code {"type": "string"}

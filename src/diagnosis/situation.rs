@@ -16,9 +16,11 @@ use std::path::Path;
 #[serde(tag = "situation", rename_all = "kebab-case", rename_all_fields = "camelCase")]
 pub enum Situation {
     /// It had a log, and has none now.
-    LogGone,
+    #[serde(rename = "log-gone")]
+    LogMissing,
     /// The end of the log is missing, so the state is out of date.
-    LogCut {
+    #[serde(rename = "log-cut")]
+    LogTruncated {
         /// The last record that is left.
         last: PointInTime,
     },
@@ -30,11 +32,13 @@ pub enum Situation {
     /// Formatted, and nothing else.
     NeverStarted,
     /// Only the file that formatting wrote was given. It does not show whether the node ever ran.
-    FormatFile,
+    #[serde(rename = "format-file")]
+    BootstrapFileOnly,
     /// Started, but it has received no record yet. The other voters may not have been started.
     AwaitingLeader,
     /// A single file or only a snapshot, which does not show whether the cluster was running.
-    PartOfIt {
+    #[serde(rename = "part-of-it")]
+    SingleFile {
         /// The last record that it represents.
         last: PointInTime,
     },
@@ -76,7 +80,7 @@ impl Situation {
         let mut counts = audit.state.defects().counts().chain(audit.read_problems.counts());
         let known = Some(last).filter(|last| last.offset >= Offset(0));
         if counts.any(|(code, ..)| code == Code::MissingEnd) && !log.has_records_past_until() {
-            return known.map_or(Self::LogGone, |last| Self::LogCut { last });
+            return known.map_or(Self::LogMissing, |last| Self::LogTruncated { last });
         }
         if audit.rule_problems.iter().any(|problem| crate::diagnosis::audit::means_no_leader(problem.code)) {
             return Self::NoLeader { last: known };
@@ -86,7 +90,7 @@ impl Situation {
         if provenance.offset < Offset(0) && !is_unnamed {
             let has_log = |dir: &Path| dir.ends_with(METADATA_DIR) || log.storage().is_dir(&dir.join(METADATA_DIR));
             if log.dir().is_none() && log.segments().is_empty() && log.path().parent().is_some_and(has_log) {
-                return Self::FormatFile;
+                return Self::BootstrapFileOnly;
             }
             // Formatting writes neither a segment nor quorum-state.
             let has_run = !log.segments().is_empty() || log.side_files().quorum_state.is_some();
@@ -105,7 +109,7 @@ impl Situation {
             };
         }
         if log.dir().is_none() || log.segments().is_empty() {
-            return Self::PartOfIt { last };
+            return Self::SingleFile { last };
         }
         let brokers = image.cluster().brokers().values().filter(|broker| !broker.fenced).count();
         Self::Running {
@@ -120,8 +124,8 @@ impl Situation {
     pub(crate) fn problems_heading(&self, problems: usize) -> String {
         let count = counted(problems, "problem", "problems");
         match self {
-            Self::Running { last, .. } | Self::PartOfIt { last } => format!("{count} {}", format_time(last.time)),
-            Self::LogGone | Self::NeverStarted => count,
+            Self::Running { last, .. } | Self::SingleFile { last } => format!("{count} {}", format_time(last.time)),
+            Self::LogMissing | Self::NeverStarted => count,
             _ => format!("{count}. {}", self.describe()),
         }
     }
@@ -129,8 +133,8 @@ impl Situation {
     /// Describes the situation in a sentence.
     pub fn describe(&self) -> String {
         match self {
-            Self::LogGone => "The metadata log is gone.".to_owned(),
-            Self::LogCut { last } => format!("What is left of the log ends {}.", format_time(last.time)),
+            Self::LogMissing => "The metadata log is gone.".to_owned(),
+            Self::LogTruncated { last } => format!("What is left of the log ends {}.", format_time(last.time)),
             Self::NoLeader { last: None } => {
                 "This node was started, but has never had an active controller.".to_owned()
             }
@@ -138,16 +142,16 @@ impl Situation {
                 format!("This node has had no active controller since {}.", Utc(last.time))
             }
             Self::NeverStarted => "Formatted, but never started: there is no cluster state here yet.".to_owned(),
-            Self::FormatFile => {
+            Self::BootstrapFileOnly => {
                 "This file has only what formatting asked for. The node's state is in __cluster_metadata-0.".to_owned()
             }
             Self::AwaitingLeader => {
                 "Started, but it has seen no leader yet: there is no cluster state here.".to_owned()
             }
-            Self::PartOfIt { last } if last.offset < Offset(0) => {
+            Self::SingleFile { last } if last.offset < Offset(0) => {
                 format!("This is the state {}.", format_time(last.time))
             }
-            Self::PartOfIt { last } => {
+            Self::SingleFile { last } => {
                 format!("This is the state {} (up to offset {}).", format_time(last.time), last.offset)
             }
             Self::Stopped { since, how: StopKind::Unfinished, .. } => format!(

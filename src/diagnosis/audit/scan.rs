@@ -41,7 +41,7 @@ fn scan_topics<'a>(context: &Context<'a>, options: &'a AuditOptions, topics: &[&
                 }
             }
             counter.count(name, partition);
-            let is_awaited = state.is_offline()
+            let waits_for_broker = state.is_offline()
                 && !partition.candidates().inactive_complete.is_empty()
                 && partition.unclean_leader_in_elr().is_none();
             match partition.missing_cause() {
@@ -49,14 +49,14 @@ fn scan_topics<'a>(context: &Context<'a>, options: &'a AuditOptions, topics: &[&
                 MissingReplicaCause::SharedAddress => count_impact(&mut scan.shared_address_impact, partition),
                 MissingReplicaCause::Unexplained if state.is_offline() => {
                     scan.unexplained_offline.push((topic, state));
-                    scan.down_impact.offline += u64::from(is_awaited);
+                    scan.down_impact.offline += u64::from(waits_for_broker);
                 }
                 MissingReplicaCause::NoneMissing
                 | MissingReplicaCause::CatchingUp
                 | MissingReplicaCause::Unexplained => {}
             }
-            if partition.missing_cause() == MissingReplicaCause::BrokerDown || is_awaited {
-                counter.count_awaited_brokers(name, partition);
+            if partition.missing_cause() == MissingReplicaCause::BrokerDown || waits_for_broker {
+                counter.count_blocking_brokers(name, partition);
             }
             if state.is_recovering() {
                 for broker in partition.out_of_sync().filter(|id| context.brokers.is_down(*id)) {
@@ -130,7 +130,7 @@ struct PlacementCounter<'a>(BrokerMap<Placement<'a>>);
 
 impl<'a> PlacementCounter<'a> {
     /// Counts a partition against each broker that it is waiting for.
-    fn count_awaited_brokers(&mut self, name: PartitionName<'a>, partition: &PartitionContext<'_>) {
+    fn count_blocking_brokers(&mut self, name: PartitionName<'a>, partition: &PartitionContext<'_>) {
         if !partition.state.is_offline() {
             return partition.out_of_sync().for_each(|broker| self.0.entry(broker).out_of_sync += 1);
         }

@@ -93,14 +93,17 @@ pub(crate) fn find_blockers(
         if !seen.insert(node) {
             continue;
         }
-        let member = cluster.registered_node(node).filter(|_| cause != BlockerCause::Software);
-        let (ranges, release) = match (refused_by, member) {
+        let registered = cluster.registered_node(node).filter(|_| cause != BlockerCause::Software);
+        let (ranges, release) = match (refused_by, registered) {
             (BlockingNode::ActiveController, _) => {
                 (Some(&cluster.active_controller.ranges), cluster.active_controller.release)
             }
-            (_, member) => (member.map(|member| &member.ranges), member.and_then(|member| member.release())),
+            (_, registered) => (
+                registered.map(|registered| &registered.ranges),
+                registered.and_then(|registered| registered.release()),
+            ),
         };
-        let status = match (node, member) {
+        let status = match (node, registered) {
             (BlockingNode::Broker(id), _) if down.contains(&id) => Some(NodeStatus::Down),
             (BlockingNode::Controller(_), Some(controller)) if controller.decommissioned => {
                 Some(NodeStatus::Decommissioned)
@@ -110,7 +113,7 @@ pub(crate) fn find_blockers(
             }
             _ => None,
         };
-        let registration = member.and_then(|member| member.registration);
+        let registration = registered.and_then(|registered| registered.registration);
         let addresses = registration.into_iter().flat_map(|record| image.records().addresses(record));
         blockers.push(Blocker {
             variant,

@@ -295,20 +295,20 @@ fn find_active_controller(
     overrides: &Overrides,
 ) -> ActiveController {
     let leader = find_leader(image, overrides);
-    let has_real_ranges = |member: &&RegisteredNode| !member.has_unbounded_ranges() && !member.ranges.is_empty();
-    let from_member = |member: &RegisteredNode, source| (member.release(), member.ranges.clone(), source);
+    let has_real_ranges = |node: &&RegisteredNode| !node.has_unbounded_ranges() && !node.ranges.is_empty();
+    let from_node = |node: &RegisteredNode, source| (node.release(), node.ranges.clone(), source);
     let from_release =
         |release: Option<Release>, source| (release, release.map_or_else(Arc::default, release_ranges), source);
     let voters = image.quorum().voter_ids();
-    let may_lead = |member: &&RegisteredNode| voters.is_empty() || voters.contains(&NodeId(member.id));
+    let may_lead = |node: &&RegisteredNode| voters.is_empty() || voters.contains(&NodeId(node.id));
     let newest =
         controllers.values().filter(has_real_ranges).filter(may_lead).max_by_key(|c| c.range(METADATA_VERSION).1);
     let (release, ranges, source) = if overrides.release.is_some() {
         from_release(overrides.release, RangeSource::Given)
     } else if let Some(own) = leader.and_then(|leader| controllers.get(&leader.id)).filter(has_real_ranges) {
-        from_member(own, RangeSource::Registration)
+        from_node(own, RangeSource::Registration)
     } else if let Some(newest) = newest {
-        from_member(newest, RangeSource::Controllers)
+        from_node(newest, RangeSource::Controllers)
     } else if let Some(release) = newest_release(brokers) {
         from_release(Some(release), RangeSource::Brokers)
     } else {

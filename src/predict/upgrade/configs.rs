@@ -55,8 +55,8 @@ impl ConfigCheck {
         };
         let Some(target) = target else { return check };
         // A node that already runs a newer release stays on it.
-        let release_for = |member: Option<&RegisteredNode>| {
-            member
+        let release_for = |registered: Option<&RegisteredNode>| {
+            registered
                 .and_then(RegisteredNode::release)
                 .filter(|_| is_upgrade)
                 .map_or(target, |running| running.max(target))

@@ -180,7 +180,7 @@ fn describe_outlook(assessment: &Assessment) -> Option<String> {
         return Some(start.map_or(agreement.clone(), |start| format!("{agreement} {start}")));
     }
     match diagnosis.situation {
-        Situation::NeverStarted | Situation::AwaitingLeader | Situation::FormatFile => {
+        Situation::NeverStarted | Situation::AwaitingLeader | Situation::BootstrapFileOnly => {
             let state = cluster.best_node().state();
             let mut records = vec![format!("metadata.version {}", level_name(bootstrap_level(state)?))];
             let bootstrap = state.image().log().open_bootstrap().map(|log| State::read(Arc::new(log)));

@@ -250,7 +250,7 @@ fn situation_matches_end_of_log() {
     let running = assess("brokers/flapping-registration").diagnosis.situation;
     assert!(matches!(running, Situation::Running { brokers: 2, .. }), "{running:?}");
     let gone = assess("disks/metadata-log-missing/without-its-log").diagnosis.situation;
-    assert_eq!(gone, Situation::LogGone);
+    assert_eq!(gone, Situation::LogMissing);
     assert_eq!(assess("disks/metadata-log-missing/just-formatted").diagnosis.situation, Situation::NeverStarted);
     assert_eq!(assess("segments/empty-segment-on-new-node/fresh").diagnosis.situation, Situation::AwaitingLeader);
 }
@@ -339,7 +339,7 @@ fn renamed_snapshot_is_not_never_started() {
     let copied = dir.path().join("monday.checkpoint");
     fs::copy(sample.join("00000000000000000158-0000000001.checkpoint"), &copied).unwrap();
     let diagnosis = assess_path(&copied).diagnosis;
-    assert!(matches!(diagnosis.situation, Situation::PartOfIt { .. }), "{:?}", diagnosis.situation);
+    assert!(matches!(diagnosis.situation, Situation::SingleFile { .. }), "{:?}", diagnosis.situation);
 }
 
 /// quorum-state or the log name one voter.

@@ -107,7 +107,7 @@ fn partial_copy_has_one_problem() {
         assess_changed(&node, |node| fs::write(log(node), "").unwrap()),
         assess_changed(&node, |node| fs::remove_dir_all(node.join(METADATA)).unwrap()),
     ] {
-        assert_eq!((codes(&answer), &answer.diagnosis.situation), (vec!["missing-end"], &Situation::LogGone));
+        assert_eq!((codes(&answer), &answer.diagnosis.situation), (vec!["missing-end"], &Situation::LogMissing));
     }
 }
 

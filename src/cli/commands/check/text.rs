@@ -87,7 +87,7 @@ fn no_problem_headline(report: &CheckReport<'_>, assessment: &Assessment) -> Str
     let (filter, situation) = (&report.request.filter, assessment.diagnosis.situation.describe());
     let is_empty = matches!(
         assessment.diagnosis.situation,
-        Situation::NeverStarted | Situation::AwaitingLeader | Situation::FormatFile
+        Situation::NeverStarted | Situation::AwaitingLeader | Situation::BootstrapFileOnly
     );
     match report.request.command {
         _ if !report.unreadable.is_empty() => "No problem found in the files that could be read.".to_owned(),

@@ -41,7 +41,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let stalled = if is_moving { find_stalled_reassignments(context) } else { Vec::new() };
     for (broker, placement, (verb, state)) in &down {
         let waits = stalled.first().map(|first| format!(", and the move of {} waits for it", first.name));
-        violations.set_sole_description(format!("broker {} {verb}{state}{}", broker.id, waits.unwrap_or_default()));
+        violations.set_summary_and_hide_detail(format!(
+            "broker {} {verb}{state}{}",
+            broker.id,
+            waits.unwrap_or_default()
+        ));
         violations.add(
             Id::Broker(broker.id),
             broker.fencing_record,

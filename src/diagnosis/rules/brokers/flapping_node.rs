@@ -32,7 +32,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             let hosts: BTreeSet<&str> = node.processes.iter().filter_map(|process| process.host.as_deref()).collect();
             let hosts: Vec<&str> = hosts.into_iter().take(MAX_LISTED).collect();
             let processes = counted(node.processes.len(), "process runs", "processes run");
-            violations.set_single_summary(format!("{processes} as {}, on {}", id.describe(None), join_and(&hosts)));
+            violations.set_summary_if_one(format!("{processes} as {}, on {}", id.describe(None), join_and(&hosts)));
             violations.add_fix("stop all but one, and give the others their own node.id");
         }
     }

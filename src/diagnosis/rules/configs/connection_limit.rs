@@ -35,7 +35,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             };
             let limit = image.config_value(record).and_then(|value| value.trim().parse::<usize>().ok());
             if let Some(limit) = limit.filter(|limit| *limit < needed) {
-                violations.set_single_summary(format!(
+                violations.set_summary_if_one(format!(
                     "{key}={limit} locks the nodes out: after a restart no broker comes up"
                 ));
                 let detail = format!("{limit} {}; the nodes alone need {needed} or more", context.format_since(record));

@@ -51,7 +51,7 @@ fn check(context: &Context<'_>, kept: &KeptChanges, violations: &mut Violations<
         }
         let (low, high) = (requested.div_ceil(2), requested.saturating_mul(2));
         let unless = if is_known { String::new() } else { format!(", unless its file sets {low} to {high}") };
-        violations.set_single_summary(format!("broker {broker} refuses {key}={requested} at its next start{unless}"));
+        violations.set_summary_if_one(format!("broker {broker} refuses {key}={requested} at its next start{unless}"));
         let detail =
             format!("{requested}, but broker {broker} starts with {start}; it drops the configs beside it, too");
         violations.add(id, setting.record, detail);

@@ -12,14 +12,14 @@ pub(crate) const RULE: Rule = rule!("open-ranges", Severity::Warning, Check::Sta
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for member in context.features().controllers.values() {
-        if member.decommissioned || !member.has_unbounded_ranges() {
+    for node in context.feature_state().controllers.values() {
+        if node.decommissioned || !node.has_unbounded_ranges() {
             continue;
         }
-        let open = member.ranges.iter().filter(|(_, range)| range.1 == i16::MAX);
+        let open = node.ranges.iter().filter(|(_, range)| range.1 == i16::MAX);
         let open: Vec<String> = open.map(|(name, (min, max))| format!("{name} {min} to {max}")).collect();
-        let key = Id::Controller(member.id);
-        violations.add(key, member.registration, open.join(", "));
+        let key = Id::Controller(node.id);
+        violations.add(key, node.registration, open.join(", "));
     }
     violations.add_fix_when("if it runs", "restart it: it registers what it supports");
     let when = if can_unregister_controllers(context) { IF_NODE_GONE } else { "if it has left (patched Kafka)" };

@@ -17,16 +17,16 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
     // The highest level that all brokers and voters support. A non-voter may block the upgrade to it.
-    let nodes = context.features();
-    let voter_members = nodes.controllers.values().filter(|member| voters.contains(&NodeId(member.id)));
-    let newest = nodes.brokers.values().chain(voter_members).map(|member| member.range(METADATA_VERSION).1).min();
+    let nodes = context.feature_state();
+    let voter_nodes = nodes.controllers.values().filter(|node| voters.contains(&NodeId(node.id)));
+    let newest = nodes.brokers.values().chain(voter_nodes).map(|node| node.range(METADATA_VERSION).1).min();
     let (mut blocking, mut gone) = (0, Vec::new());
     for controller in context.image().cluster().controllers().values() {
         // Decommissioned controllers have their own rules.
         if voters.contains(&NodeId(controller.id)) || controller.decommission.is_some() {
             continue;
         }
-        let own = nodes.controllers.get(&controller.id).map(|member| member.range(METADATA_VERSION).1);
+        let own = nodes.controllers.get(&controller.id).map(|node| node.range(METADATA_VERSION).1);
         blocking += usize::from(own < newest);
         let since = context.format_since(controller.registration);
         let voters: Vec<String> = voters.iter().map(ToString::to_string).collect();

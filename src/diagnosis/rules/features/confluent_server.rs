@@ -15,7 +15,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let unknown = context.state.defects().counts().filter(|(code, ..)| *code == Code::UnknownRecordType);
         let unknown = unknown.map(|(.., count)| count).sum();
         let detail = format!("{} of its own types", counted(Thousands(unknown), "record", "records"));
-        violations.set_single_summary("this cluster runs Confluent Server");
+        violations.set_summary_if_one("this cluster runs Confluent Server");
         violations.add(Id::Feature(name.clone()), record, detail);
     }
 }

@@ -11,13 +11,13 @@ pub(crate) const RULE: Rule = rule!("repeated-feature", Severity::Warning, Check
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let nodes = context.features();
+    let nodes = context.feature_state();
     let brokers = nodes.brokers.values().map(|m| (Id::Broker(m.id), m));
     let controllers = nodes.controllers.values();
     let controllers = controllers.map(|m| (Id::Controller(m.id), m));
-    for (key, member) in brokers.chain(controllers) {
-        if !member.repeated_features.is_empty() {
-            violations.add(key, member.registration, member.repeated_features.join(", "));
+    for (key, node) in brokers.chain(controllers) {
+        if !node.repeated_features.is_empty() {
+            violations.add(key, node.registration, node.repeated_features.join(", "));
         }
     }
 }

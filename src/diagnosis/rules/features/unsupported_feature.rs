@@ -15,13 +15,13 @@ pub(crate) const RULE: Rule = rule!("unsupported-feature", Severity::Warning, Ch
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let nodes = context.features();
+    let nodes = context.feature_state();
     if let (Some(release), Some((level, record))) =
         (context.overrides.release, context.image().features().metadata_version())
         && let Some(needed) = levels::first_production_release(level).filter(|needed| *needed > release)
     {
         violations
-            .set_single_summary(format!("Kafka {release} does not start on metadata.version {}", LevelText(level)));
+            .set_summary_if_one(format!("Kafka {release} does not start on metadata.version {}", LevelText(level)));
         violations.add(Id::Feature(METADATA_VERSION.into()), record, format!("raised {}", context.format_time(record)));
         violations.set_severity(Severity::Error);
         return violations.add_fix(format!("start the nodes with Kafka {needed} or later"));
@@ -30,12 +30,12 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let controllers = nodes.controllers.values();
     let controllers = controllers.filter(|m| nodes.checks_controllers() && !m.decommissioned);
     let controllers = controllers.map(|m| (Id::Controller(m.id), m));
-    for (id, member) in brokers.chain(controllers) {
+    for (id, node) in brokers.chain(controllers) {
         // kraft.version is decided by the voters, not by registrations.
         let finalized = nodes.finalized_levels().filter(|(name, _)| *name != KRAFT_VERSION);
-        let mismatches: Vec<_> = finalized.filter_map(|(name, level)| describe_mismatch(member, name, level)).collect();
+        let mismatches: Vec<_> = finalized.filter_map(|(name, level)| describe_mismatch(node, name, level)).collect();
         if !mismatches.is_empty() {
-            violations.add(id, member.registration, mismatches.join(", "));
+            violations.add(id, node.registration, mismatches.join(", "));
         }
     }
     violations.add_fix("upgrade the node before you start it");
@@ -45,15 +45,15 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 }
 
 /// Describes the mismatch if the node does not support `level`.
-fn describe_mismatch(member: &RegisteredNode, name: &str, level: i16) -> Option<String> {
-    let (min, max) = member.range(name);
+fn describe_mismatch(node: &RegisteredNode, name: &str, level: i16) -> Option<String> {
+    let (min, max) = node.range(name);
     if (min..=max).contains(&level) {
         return None;
     }
     // A registration that omits a feature of its release was not written by Kafka and proves nothing.
-    let release = levels::first_production_release(member.range(METADATA_VERSION).1);
+    let release = levels::first_production_release(node.range(METADATA_VERSION).1);
     let knows = release.and_then(|release| features::supported_range(name, release));
-    if !member.ranges.contains_key(name) && knows.is_some() {
+    if !node.ranges.contains_key(name) && knows.is_some() {
         return None;
     }
     let level = match name {

@@ -188,7 +188,7 @@ impl<'a> Context<'a> {
     }
 
     /// The nodes that are checked in a feature update, with their supported ranges.
-    pub(crate) fn features(&self) -> &FeatureState {
+    pub(crate) fn feature_state(&self) -> &FeatureState {
         self.features.get_or_init(|| FeatureState::from_image(self.image(), self.overrides))
     }
 

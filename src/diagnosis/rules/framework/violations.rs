@@ -62,7 +62,7 @@ pub struct Violations<'a> {
     consequences: Vec<Consequence>,
     fixes: Vec<Fix>,
     severity: Severity,
-    headline: Option<String>,
+    summary_if_one: Option<String>,
     summary_template: Summary,
     kafka_behavior: Option<&'static str>,
     /// The first objects.
@@ -89,7 +89,7 @@ impl<'a> Violations<'a> {
             consequences: Vec::new(),
             fixes: Vec::new(),
             severity: rule.code.severity,
-            headline: None,
+            summary_if_one: None,
             summary_template: rule.summary,
             kafka_behavior: None,
             first_ids: Vec::new(),
@@ -229,13 +229,13 @@ impl<'a> Violations<'a> {
     }
 
     /// Sets the summary to use instead of a count if exactly one object violates the rule.
-    pub(crate) fn set_single_summary(&mut self, summary: impl Into<String>) {
-        self.headline = Some(summary.into());
+    pub(crate) fn set_summary_if_one(&mut self, summary: impl Into<String>) {
+        self.summary_if_one = Some(summary.into());
     }
 
-    /// Like `set_single_summary`, for a summary that makes the object's description redundant.
-    pub(crate) fn set_sole_description(&mut self, summary: String) {
-        self.set_single_summary(summary);
+    /// Like `set_summary_if_one`, for a summary that makes the object's description redundant.
+    pub(crate) fn set_summary_and_hide_detail(&mut self, summary: String) {
+        self.set_summary_if_one(summary);
         self.affected.is_in_summary = true;
     }
 
@@ -287,7 +287,7 @@ impl<'a> Violations<'a> {
             return None;
         }
         self.affected.is_in_summary &= self.affected.count == 1;
-        let summary = self.headline.take().filter(|_| self.affected.count == 1).unwrap_or_else(|| self.summary());
+        let summary = self.summary_if_one.take().filter(|_| self.affected.count == 1).unwrap_or_else(|| self.summary());
         if self.fixes.is_empty() {
             self.add_general_advice();
         }

@@ -20,7 +20,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             let id = broker.id;
             violations.add(Id::Broker(id), broker.registration, format!("registered directory.id {directory}"));
             violations
-                .set_single_summary(format!("node {node} has a log directory of broker {id}, so it does not come up"));
+                .set_summary_if_one(format!("node {node} has a log directory of broker {id}, so it does not come up"));
             violations.add_fix(format!("put the disk back into the machine of broker {id}, or set node.id={id} here"));
         }
     }

@@ -17,7 +17,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     };
     if context.image().quorum().voter_ids().len() == 1 {
-        violations.set_single_summary(
+        violations.set_summary_if_one(
             "the log of the only voter ends before its own snapshot, so it was truncated or replaced",
         );
         violations.add_file(snapshot.path(), None, ahead.summary.clone());

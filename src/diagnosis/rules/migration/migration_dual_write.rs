@@ -20,7 +20,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
     report_migration_state(context, violations, ZkMigrationState::MIGRATION);
-    violations.set_single_summary("the metadata was copied from ZooKeeper, but the migration is not finished");
+    violations.set_summary_if_one("the metadata was copied from ZooKeeper, but the migration is not finished");
     violations.add_general_advice();
     violations.add_fix_when(TO_ROLL_BACK, "restart KRaft brokers in ZooKeeper mode, then stop the controllers");
     // Kafka: KAFKA-20488. Brokers ignore a ZooKeeper controller whose epoch is below the last one they saw.

@@ -69,7 +69,7 @@ pub(crate) fn report_migration_state(
     }
     if !reasons.is_empty() {
         violations
-            .set_single_summary(format!("the migration from ZooKeeper is not finished: {}", reasons.join(", and ")));
+            .set_summary_if_one(format!("the migration from ZooKeeper is not finished: {}", reasons.join(", and ")));
     }
     let in_zk_mode = brokers.values().filter(|broker| is_zk_broker(context, broker));
     let in_zk_mode: Vec<String> = in_zk_mode.map(|broker| broker.id.to_string()).collect();

@@ -25,7 +25,7 @@ fn check(context: &Context<'_>, kept: &KeptChanges, violations: &mut Violations<
         && ZkMigrationState(state) == ZkMigrationState::POST_MIGRATION
     {
         let detail = format!("finished {}, without the earlier steps", context.format_time(record));
-        violations.set_single_summary("the migration from ZooKeeper skipped some of its steps");
+        violations.set_summary_if_one("the migration from ZooKeeper skipped some of its steps");
         violations.add(Id::ZkMigration, record, detail);
         let fix = "keep ZooKeeper until you have compared its topics with those here: this cluster lacks what was not \
                    copied";
@@ -35,7 +35,7 @@ fn check(context: &Context<'_>, kept: &KeptChanges, violations: &mut Violations<
         && has_no_migrated_data(context)
     {
         let detail = format!("MIGRATION {}, but no topic, config or ACL was copied", context.format_since(record));
-        violations.set_single_summary("the migration is in dual-write mode, but nothing came from ZooKeeper");
+        violations.set_summary_if_one("the migration is in dual-write mode, but nothing came from ZooKeeper");
         violations.add(Id::ZkMigration, record, detail);
         violations.add_fix("unless the cluster really has no topics, stop the controllers, and do not finish it");
         violations.add_general_advice();

@@ -14,9 +14,9 @@ pub(crate) const RULE: Rule = rule!("offline-partition", Severity::Error, Check:
 });
 
 named! {
-    /// The outlook for an offline partition, best first.
+    /// What an election would do for an offline partition, best first.
     #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-    enum Outlook {
+    enum ElectionPrediction {
         /// An active controller elects a complete replica.
         CleanElection = "elected without loss",
         /// A complete replica is up, but Kafka does not consider it.
@@ -28,14 +28,14 @@ named! {
     }
 }
 
-impl Outlook {
-    fn predict(checked: &PartitionContext<'_>) -> Self {
-        let candidates = checked.candidates();
+impl ElectionPrediction {
+    fn predict(partition: &PartitionContext<'_>) -> Self {
+        let candidates = partition.candidates();
         if !candidates.electable.is_empty() {
             Self::CleanElection
-        } else if checked.unclean_leader_in_elr().is_some() {
+        } else if partition.unclean_leader_in_elr().is_some() {
             Self::ElectableFromElr
-        } else if checked.will_elect_unclean(&candidates.unclean) {
+        } else if partition.will_elect_unclean(&candidates.unclean) {
             Self::UncleanElection
         } else {
             Self::NoCompleteReplica
@@ -44,81 +44,81 @@ impl Outlook {
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let mut first: Vec<(Outlook, PartitionContext<'_>)> = Vec::new();
-    for &(topic, partition) in &context.unexplained_offline {
-        let checked = PartitionContext::new(context, topic, partition, context.min_isr.topic_override(topic));
+    let mut first: Vec<(ElectionPrediction, PartitionContext<'_>)> = Vec::new();
+    for &(topic, state) in &context.unexplained_offline {
+        let partition = PartitionContext::new(context, topic, state, context.min_isr.topic_override(topic));
         let object =
-            || (Id::Partition(topic.id(), partition.id()), Some(partition.leader_record()), describe_outlook(&checked));
+            || (Id::Partition(topic.id(), state.id()), Some(state.leader_record()), describe_prediction(&partition));
         if !violations.add_lazy(object) {
             continue;
         }
-        let outlook = Outlook::predict(&checked);
-        violations.count_consequence(ConsequenceKind::Custom(outlook.name()));
-        if first.iter().all(|(known, _)| *known != outlook) {
-            first.push((outlook, checked));
+        let prediction = ElectionPrediction::predict(&partition);
+        violations.count_consequence(ConsequenceKind::Custom(prediction.name()));
+        if first.iter().all(|(known, _)| *known != prediction) {
+            first.push((prediction, partition));
         }
     }
 
-    first.sort_by_key(|(outlook, _)| *outlook);
-    for (outlook, checked) in first {
-        violations.add_fix(fix_for(outlook, &checked));
+    first.sort_by_key(|(prediction, _)| *prediction);
+    for (prediction, partition) in first {
+        violations.add_fix(fix_for(prediction, &partition));
     }
 }
 
-/// The fix for the first partition with this outlook.
-fn fix_for(outlook: Outlook, checked: &PartitionContext<'_>) -> Fix {
-    let LeaderCandidates { electable: ready, last_known_leader: last_known, unclean, .. } = checked.candidates();
-    let name = checked.name();
+/// The fix for the first partition with this prediction.
+fn fix_for(prediction: ElectionPrediction, partition: &PartitionContext<'_>) -> Fix {
+    let LeaderCandidates { electable: ready, last_known_leader: last_known, unclean, .. } = partition.candidates();
+    let name = partition.name();
     let election =
-        checked.context.command(AdminCommand::ElectUnclean(checked.topic.name().to_string(), checked.state.id()));
-    let leader = match outlook {
-        Outlook::CleanElection => ready.first().copied(),
-        Outlook::ElectableFromElr => checked.unclean_leader_in_elr(),
-        Outlook::UncleanElection | Outlook::NoCompleteReplica => {
+        partition.context.command(AdminCommand::ElectUnclean(partition.topic.name().to_string(), partition.state.id()));
+    let leader = match prediction {
+        ElectionPrediction::CleanElection => ready.first().copied(),
+        ElectionPrediction::ElectableFromElr => partition.unclean_leader_in_elr(),
+        ElectionPrediction::UncleanElection | ElectionPrediction::NoCompleteReplica => {
             last_known.filter(|id| unclean.contains(id)).or_else(|| unclean.first().copied())
         }
     };
     let leader = leader.map_or_else(|| "another broker".to_owned(), |id| format!("broker {id}"));
-    match outlook {
-        Outlook::CleanElection => {
+    match prediction {
+        ElectionPrediction::CleanElection => {
             Fix::new(format!("check that a controller is active: it elects {leader} for {name} without loss"))
         }
-        Outlook::ElectableFromElr => {
+        ElectionPrediction::ElectableFromElr => {
             Fix::new(format!("elect {leader} for {name}, which loses no committed record")).command(election)
         }
-        Outlook::UncleanElection => {
+        ElectionPrediction::UncleanElection => {
             Fix::new(format!("wait: a controller elects {leader} for {name}, and any records it lacks are lost"))
         }
-        Outlook::NoCompleteReplica => {
+        ElectionPrediction::NoCompleteReplica => {
             Fix::new(format!("elect {leader} for {name}, which loses any records it lacks")).command(election)
         }
     }
 }
 
 /// Describes which replica can lead next, and whether records would be lost.
-fn describe_outlook(checked: &PartitionContext<'_>) -> String {
+fn describe_prediction(partition: &PartitionContext<'_>) -> String {
     let LeaderCandidates { electable: ready, inactive_complete: awaited, last_known_leader: last_known, unclean } =
-        checked.candidates();
-    let describe_ids = |ids: &[i32]| checked.context.brokers.describe_ids(ids.iter().copied());
+        partition.candidates();
+    let describe_ids = |ids: &[i32]| partition.context.brokers.describe_ids(ids.iter().copied());
     let membership =
-        |id: i32| if checked.view.isr.iter().any(|other| other == id) { "in the ISR" } else { "in the ELR" };
+        |id: i32| if partition.view.isr.iter().any(|other| other == id) { "in the ISR" } else { "in the ELR" };
     let complete = describe_ids(&awaited);
     let unless_none = |text: String| if awaited.is_empty() { String::new() } else { text };
     if let Some(first) = ready.first() {
         let (list, others) = (membership(*first), unless_none(format!("; {complete} has all records too")));
         return format!("{first} is up and {list}: an active controller elects it without loss{others}");
     }
-    if let Some(first) = checked.unclean_leader_in_elr() {
+    if let Some(first) = partition.unclean_leader_in_elr() {
         return format!("{first} is up and in the ELR, so it has all committed records; {complete} is in the ISR");
     }
-    if checked.will_elect_unclean(&unclean) {
+    if partition.will_elect_unclean(&unclean) {
         let (first, lost) = (unclean[0], unless_none(format!(": records that only {complete} has are lost")));
         return format!(
             "an active controller elects {first} although it lacks records, because unclean.leader.election.enable is \
              on{lost}"
         );
     }
-    let alive = match (unclean.is_empty(), checked.state.replica_count()) {
+    let alive = match (unclean.is_empty(), partition.state.replica_count()) {
         (false, _) => format!("up, but out of sync: {}", describe_ids(&unclean)),
         (true, 1) => "there is no other replica".to_owned(),
         (true, _) => "no other replica is up".to_owned(),

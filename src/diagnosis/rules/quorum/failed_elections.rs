@@ -43,7 +43,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if file.leader_id.0 >= 0 || failed < threshold {
         return;
     }
-    violations.set_single_summary(match last {
+    violations.set_summary_if_one(match last {
         0 => format!("this node was started, but has seen no leader in {failed} epochs"),
         _ => format!("this node has received nothing since epoch {last}, though {failed} more epochs have passed"),
     });

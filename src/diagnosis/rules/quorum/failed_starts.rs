@@ -49,11 +49,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let detail = format!("{count} starts from {} to {}", Utc(first.time), Utc(last.time));
     violations.add(Id::EpochLeader(last.epoch), record, detail);
     if last.active_until.is_none() {
-        violations.set_single_summary(format!(
+        violations.set_summary_if_one(format!(
             "node {node} stopped at once in its last {count} starts: its server log says why"
         ));
     } else {
-        violations.set_single_summary(format!("node {node} is a broker, too, and did not register in {count} starts"));
+        violations.set_summary_if_one(format!("node {node} is a broker, too, and did not register in {count} starts"));
         violations.add_fix("check that the address in controller.quorum.voters leads to the controller listener");
     }
 }

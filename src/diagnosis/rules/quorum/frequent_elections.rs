@@ -59,7 +59,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let (from, epoch) = (Utc(first.time), last.epoch);
         let detail =
             format!("{count} elections within {duration} from {from}, up to epoch {epoch}; leaders were {leaders}");
-        violations.set_single_summary(format!("the active controller changed {count} times within {duration}"));
+        violations.set_summary_if_one(format!("the active controller changed {count} times within {duration}"));
         let record = context.image().quorum().leader_of(first.epoch).map(|leadership| leadership.record);
         violations.add(Id::EpochLeader(first.epoch), record, detail);
     }

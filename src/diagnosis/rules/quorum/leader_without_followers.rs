@@ -29,7 +29,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let (Some(first), Some(last)) = (elections.first(), elections.last()) else { return };
     let (leader, since) = (last.leader, Utc(first.time));
     let won: Vec<_> = quorum.leaders().iter().filter(|won| won.epoch >= first.epoch && won.leader == leader).collect();
-    violations.set_single_summary(format!(
+    violations.set_summary_if_one(format!(
         "nothing has been committed since {since}: node {leader} is elected, but no voter follows it"
     ));
     let detail = format!("{} elections up to epoch {}, and no record from any winner", elections.len(), last.epoch);

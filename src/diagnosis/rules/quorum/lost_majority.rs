@@ -34,7 +34,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if has_no_leader && !down.contains(&own.0) && NodeExit::detect(context.log()) == NodeExit::RunningOrKilled {
         let (nodes, time) = (join_and(&down), context.format_time(last));
         let nodes = if down.len() == 1 { format!("node {nodes}") } else { format!("nodes {nodes}") };
-        violations.set_single_summary(format!(
+        violations.set_summary_if_one(format!(
             "the quorum lost its majority {time}: node {own} kept running without {nodes}"
         ));
         let detail = format!("no active controller in epoch {}", file.leader_epoch);

@@ -31,7 +31,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         context.image().quorum().leaders().last().filter(|_| failed_starts::failed_start_elections(context).is_empty())
     {
         let duration = HumanDuration(activity.active_ms());
-        violations.set_single_summary(format!("no controller and no broker has registered in {duration}"));
+        violations.set_summary_if_one(format!("no controller and no broker has registered in {duration}"));
         let detail = format!("leads as node {}, for {duration}", leader.leader);
         violations.add(Id::EpochLeader(leader.epoch), leader.record, detail);
     }

@@ -35,7 +35,7 @@ fn check(context: &Context<'_>, kept: &KeptChanges, violations: &mut Violations<
         };
         let mut deleted = kept.changes.iter().filter_map(|(_, change)| deleted_record(change));
         if image.scram().get(key).is_none() && !deleted.any(is_user) {
-            violations.set_single_summary(format!("formatting asked for the SCRAM user {user}, who does not exist"));
+            violations.set_summary_if_one(format!("formatting asked for the SCRAM user {user}, who does not exist"));
             violations.add(Id::Scram(*mechanism, user.clone()), None, "only in this node's bootstrap.checkpoint");
         }
     }

@@ -38,7 +38,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         check_super_users(context, file),
     ];
     for Misconfiguration { detail, fix } in all.into_iter().flatten() {
-        violations.set_sole_description(detail.clone());
+        violations.set_summary_and_hide_detail(detail.clone());
         violations.add_file(&file.path, None, detail);
         violations.add_fix(fix);
     }

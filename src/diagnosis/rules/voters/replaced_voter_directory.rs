@@ -33,17 +33,17 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let detail = format!("{own} here, {} among the voters", voter.directory_id);
         violations.add(Id::Voter(node.0), set.record, detail);
         if let Some(owner) = owner {
-            violations.set_single_summary(format!("node {node} has the disk of voter {}, so it has no vote", owner.id));
+            violations.set_summary_if_one(format!("node {node} has the disk of voter {}, so it has no vote", owner.id));
             let action =
                 format!("put the disk back into the machine of node {}, and find that of node {node}", owner.id);
             return violations.add_fix(action);
         }
         if directory.is_none() {
-            violations.set_single_summary(format!("node {node} has no directory.id, so it has no vote"));
+            violations.set_summary_if_one(format!("node {node} has no directory.id, so it has no vote"));
             let action = format!("write directory.id={} into its meta.properties before it starts", voter.directory_id);
             return violations.add_fix(action);
         }
-        violations.set_single_summary(format!(
+        violations.set_summary_if_one(format!(
             "node {node} does not have the disk that voter {node} registered, so it has no vote"
         ));
         violations.add_fix_when(Fix::WHEN_NO_LEADER, "start the other voters first");

@@ -143,7 +143,7 @@ fn large_zero_segment_is_error() {
 fn bootstrap_checkpoint_is_format_file() {
     assert_eq!(
         Situation::from_audit(&audit_case("security/bootstrap-user-never-created/user-created/bootstrap.checkpoint")),
-        Situation::FormatFile
+        Situation::BootstrapFileOnly
     );
 }
 
