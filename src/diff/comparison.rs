@@ -27,11 +27,11 @@ pub struct Totals {
 }
 
 impl Totals {
-    fn add(&mut self, verdict: &Verdict) {
-        match verdict {
-            Verdict::Unselected => self.unselected += 1,
-            Verdict::HiddenByDamage => self.hidden_by_damage += 1,
-            Verdict::Change(change) => {
+    fn add(&mut self, outcome: &DifferenceOutcome) {
+        match outcome {
+            DifferenceOutcome::Unselected => self.unselected += 1,
+            DifferenceOutcome::HiddenByDamage => self.hidden_by_damage += 1,
+            DifferenceOutcome::Change(change) => {
                 self.changes += 1;
                 *self.by_kind.entry((change.difference.kind(), change.difference.action)).or_default() += 1;
                 if let Some(level) = change.risk_level() {
@@ -46,7 +46,7 @@ impl Totals {
 }
 
 #[allow(clippy::large_enum_variant, reason = "most are changes, and only a thousand exist at a time")]
-enum Verdict {
+enum DifferenceOutcome {
     Change(Change),
     Unselected,
     HiddenByDamage,
@@ -89,9 +89,9 @@ impl<'a> Comparison<'a> {
             let is_change = self.selection.include_volatile || !difference.is_volatile();
             let is_doubtful = self.losses.is_some_and(|losses| losses.may_explain(&difference));
             match self.selection.narrow(difference, object) {
-                None => (is_change && !is_doubtful).then_some(Verdict::Unselected),
-                Some(_) if is_doubtful => Some(Verdict::HiddenByDamage),
-                Some(difference) => Some(Verdict::Change(self.assessor.assess(difference))),
+                None => (is_change && !is_doubtful).then_some(DifferenceOutcome::Unselected),
+                Some(_) if is_doubtful => Some(DifferenceOutcome::HiddenByDamage),
+                Some(difference) => Some(DifferenceOutcome::Change(self.assessor.assess(difference))),
             }
         };
         let mut totals = Totals::default();
@@ -101,9 +101,9 @@ impl<'a> Comparison<'a> {
             self.selection.is_cross_cluster,
             |_| true,
             assess,
-            &mut |verdict| {
-                totals.add(&verdict);
-                if let Verdict::Change(change) = verdict { emit(change) } else { Ok(()) }
+            &mut |outcome| {
+                totals.add(&outcome);
+                if let DifferenceOutcome::Change(change) = outcome { emit(change) } else { Ok(()) }
             },
         )?;
         Ok(totals)

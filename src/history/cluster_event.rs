@@ -4,7 +4,7 @@ use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::base::problem::Severity;
 use crate::base::text::named;
 use crate::diff::Action;
-use crate::model::analysis::RangeForm;
+use crate::model::analysis::FeatureRangeForm;
 use crate::model::{Id, ObjectKey, Value};
 use ClusterEventKind as K;
 use std::sync::Arc;
@@ -131,7 +131,7 @@ pub(crate) enum ControllerChange {
     VoterAdded,
     VoterRemoved,
     /// Patched Kafka marked it with the entry `__decommissioned_controller`, and left it these feature ranges.
-    Decommissioned(RangeForm),
+    Decommissioned(FeatureRangeForm),
     /// Patched Kafka gave it permissive feature ranges, without that entry.
     FeatureRangesOpened,
     /// It registered normally after it had been decommissioned.

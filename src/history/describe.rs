@@ -8,7 +8,7 @@ use super::{
 };
 use crate::base::text::{HumanDuration, ShortUtc, Thousands, counted, join_and};
 use crate::diff::{describe_setting, id_list};
-use crate::model::analysis::RangeForm;
+use crate::model::analysis::FeatureRangeForm;
 use crate::model::{self, Id};
 use std::collections::BTreeSet;
 use std::fmt;
@@ -60,10 +60,10 @@ impl ControllerChange {
             Self::Restarted => "restarted",
             Self::VoterAdded => "added to the voters",
             Self::VoterRemoved => "removed from the voters",
-            Self::Decommissioned(RangeForm::Kept) => "decommissioned (marked, feature ranges kept)",
-            Self::Decommissioned(RangeForm::Missing) => "decommissioned (marked, without feature ranges)",
+            Self::Decommissioned(FeatureRangeForm::Kept) => "decommissioned (marked, feature ranges kept)",
+            Self::Decommissioned(FeatureRangeForm::Missing) => "decommissioned (marked, without feature ranges)",
             Self::FeatureRangesOpened => "decommissioned (permissive ranges, not marked)",
-            Self::Decommissioned(RangeForm::Permissive) => "decommissioned (marked, with permissive ranges)",
+            Self::Decommissioned(FeatureRangeForm::Permissive) => "decommissioned (marked, with permissive ranges)",
             Self::Recommissioned => "back in service after being decommissioned",
             Self::Unregistered => "unregistered",
             Self::UnregisteredUnknown => "unregistered, but had no registration",

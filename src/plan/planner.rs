@@ -210,7 +210,7 @@ impl Planner<'_> {
         match election.newest_usable_node() {
             Some(source) => {
                 let mut restart = self.prepare_restart(&election, source, has_fork);
-                self.forget_former_leader(&mut restart);
+                self.remove_stale_quorum_state(&mut restart);
                 self.simulate_restart(&restart);
             }
             None => self.plan_without_usable_log(&election),
@@ -382,7 +382,7 @@ impl Planner<'_> {
 
     /// A voter without its quorum-state must not hear from the others that it is their leader.
     // Checked with Kafka 4.4.0: it stops, with "leader ... is inconsistent with current leader".
-    fn forget_former_leader(&mut self, restart: &mut Restart) {
+    fn remove_stale_quorum_state(&mut self, restart: &mut Restart) {
         let leader_of =
             |node: NodeRef| Some(self.simulation.node(node).log.side_files().quorum_state.as_ref()?.leader_id);
         let first = restart.first_voters.iter().copied();
@@ -419,8 +419,8 @@ impl Planner<'_> {
             loss = Loss::default();
         }
         self.plan.loss = self.add_replica_loss(&surviving, loss);
-        let mut rest = self.active_members();
-        rest.retain(|node| !restart.first_voters.contains(node));
+        let mut remaining_nodes = self.active_members();
+        remaining_nodes.retain(|node| !restart.first_voters.contains(node));
         let is_refused = self.forbid_lossy_start(&surviving);
         let has_work = !self.simulation.edits().is_empty()
             || !restart.to_stop.is_empty()
@@ -453,8 +453,8 @@ impl Planner<'_> {
         self.push_edits(&restart.refetching, condition.as_ref());
         // A broker that reaches a controller with the wrong log truncates its own, so the controllers go first.
         let waits = !restart.refetching.is_empty()
-            || !rest.is_empty() && copies_log
-            || rest.iter().any(|node| self.controllers().contains(node));
+            || !remaining_nodes.is_empty() && copies_log
+            || remaining_nodes.iter().any(|node| self.controllers().contains(node));
         let first = if waits { restart.first_voters.clone() } else { self.active_members() };
         self.push(Action::Start { nodes: first }, condition.clone());
         if waits {
@@ -462,7 +462,7 @@ impl Planner<'_> {
             let command = AdminCommand::DescribeQuorum.command(&admin_endpoints(surviving.image()));
             self.push(Action::WaitForLeader { offset, command }, condition.clone());
             self.push_refetch(&restart.refetching, condition.clone());
-            self.push(Action::Start { nodes: rest }, condition);
+            self.push(Action::Start { nodes: remaining_nodes }, condition);
         }
         self.handled_nodes = self.startable.clone();
     }

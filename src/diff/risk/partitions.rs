@@ -38,11 +38,11 @@ impl RiskAssessor<'_> {
         // A partition shares the risk of its topic, or a selection without the topic would pass as harmless.
         let Some(new) = PartitionState::find(self.after, topic, number) else {
             let topics = self.after.topics();
-            let has_namesake = difference.topic.as_ref().is_some_and(|name| topics.by_name(name).is_some());
-            if topics.by_id(topic).is_some() || (has_namesake && self.is_cross_cluster) {
+            let has_same_name_topic = difference.topic.as_ref().is_some_and(|name| topics.by_name(name).is_some());
+            if topics.by_id(topic).is_some() || (has_same_name_topic && self.is_cross_cluster) {
                 return found.add(R::PartitionRemoved);
             }
-            return found.add(if has_namesake { R::TopicRecreated } else { R::TopicRemoved });
+            return found.add(if has_same_name_topic { R::TopicRecreated } else { R::TopicRemoved });
         };
         found.add_if(difference.action == Action::Recreated, R::TopicRecreated);
         let former_topic = difference.former_id.as_ref().and_then(Id::topic).unwrap_or(topic);

@@ -8,7 +8,7 @@ use crate::history::{
 };
 use crate::image::{Broker, Change, Controller, EpochLeader};
 use crate::log::Batch;
-use crate::model::analysis::RangeForm;
+use crate::model::analysis::FeatureRangeForm;
 use crate::model::{Id, Object, ObjectData, Subject, TopicNames};
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet};
@@ -156,8 +156,8 @@ impl HistoryRecorder {
 
     /// How a registration shows that the controller is decommissioned, if it does.
     fn decommission_change(&self, controller: &Controller) -> Option<ControllerChange> {
-        let ranges = RangeForm::from_registration(&self.image.records().controller(controller.registration)?);
-        let unmarked = (ranges == RangeForm::Permissive).then_some(ControllerChange::FeatureRangesOpened);
+        let ranges = FeatureRangeForm::from_registration(&self.image.records().controller(controller.registration)?);
+        let unmarked = (ranges == FeatureRangeForm::Permissive).then_some(ControllerChange::FeatureRangesOpened);
         if controller.decommission.is_some() { Some(ControllerChange::Decommissioned(ranges)) } else { unmarked }
     }
 

@@ -36,7 +36,7 @@ named! {
 named! {
     /// The feature ranges with which patched Kafka rewrote a registration (KAFKA-20295).
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-    pub enum RangeForm {
+    pub enum FeatureRangeForm {
         /// The ranges that the controller registered.
         Kept = "kept",
         /// Ranges up to 32767, which block nothing, not even on stock Kafka.
@@ -46,7 +46,7 @@ named! {
     }
 }
 
-impl RangeForm {
+impl FeatureRangeForm {
     pub(crate) fn from_registration(registration: &RegisterControllerRecord<'_>) -> Self {
         let features = registration.features.iter().filter(|feature| feature.name != *DECOMMISSIONED_FEATURE);
         match features.map(|feature| feature.max_supported_version).max() {
@@ -69,7 +69,7 @@ pub struct ControllerLifecycle {
     /// What happened to it, in log order; at most the last 64 events.
     pub events: Vec<(ControllerEvent, EventTime)>,
     /// `None` if it has no registration.
-    pub range_form: Option<RangeForm>,
+    pub range_form: Option<FeatureRangeForm>,
     /// The highest metadata.version that its software supports, if a registration of its own shows that.
     pub max_metadata_version: Option<i16>,
     /// Whether the cluster's metadata.version lets Kafka delete a registration (KIP-1312).
@@ -108,7 +108,7 @@ impl ControllerLifecycle {
                 state,
                 since,
                 events,
-                range_form: registration.as_ref().map(RangeForm::from_registration),
+                range_form: registration.as_ref().map(FeatureRangeForm::from_registration),
                 max_metadata_version: registration
                     .as_ref()
                     .and_then(max_metadata_version)
@@ -132,15 +132,17 @@ impl ControllerLifecycle {
         Some(match (self.state, self.range_form?) {
             (ControllerState::Leader | ControllerState::Voter | ControllerState::Removed, _) => return None,
             (ControllerState::Registered | ControllerState::NotAVoter, form) => match form {
-                RangeForm::Kept => format!("blocks {blocked}"),
-                RangeForm::Permissive => "blocks nothing: it claims every level".to_owned(),
-                RangeForm::Missing => "blocks every upgrade".to_owned(),
+                FeatureRangeForm::Kept => format!("blocks {blocked}"),
+                FeatureRangeForm::Permissive => "blocks nothing: it claims every level".to_owned(),
+                FeatureRangeForm::Missing => "blocks every upgrade".to_owned(),
             },
             (ControllerState::Decommissioned | ControllerState::DecommissionedVoter, form) => match (form, &levels) {
-                (RangeForm::Kept, _) => format!("blocked {blocked}; on stock Kafka it still does"),
-                (RangeForm::Permissive, Some(levels)) => format!("blocked {levels}; now blocks nothing"),
-                (RangeForm::Permissive, None) => "blocks nothing, not even on stock Kafka".to_owned(),
-                (RangeForm::Missing, _) => "ignored by patched Kafka; blocks every upgrade on stock Kafka".to_owned(),
+                (FeatureRangeForm::Kept, _) => format!("blocked {blocked}; on stock Kafka it still does"),
+                (FeatureRangeForm::Permissive, Some(levels)) => format!("blocked {levels}; now blocks nothing"),
+                (FeatureRangeForm::Permissive, None) => "blocks nothing, not even on stock Kafka".to_owned(),
+                (FeatureRangeForm::Missing, _) => {
+                    "ignored by patched Kafka; blocks every upgrade on stock Kafka".to_owned()
+                }
             },
         })
     }

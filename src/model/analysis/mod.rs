@@ -15,7 +15,7 @@ pub(crate) use admin_endpoints::admin_endpoints;
 pub(crate) use availability::MIN_ISR;
 pub use availability::{AvailabilityCounts, MinIsr};
 pub(crate) use broker_configs::{BrokerConfigs, ConfigAgreement, ConfigLayer, ConfigValue, KeyComparison, ValueGroup};
-pub use controllers::{ControllerLifecycle, ControllerState, RangeForm};
+pub use controllers::{ControllerLifecycle, ControllerState, FeatureRangeForm};
 pub use effective_configs::{ConfigSource, EffectiveConfigs, Setting};
 pub(crate) use leader_candidates::LeaderCandidates;
 pub(crate) use node_history::EventTime;

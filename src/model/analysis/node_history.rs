@@ -65,7 +65,7 @@ named! {
         /// Patched Kafka rewrote its registration (KAFKA-20295).
         Decommissioned = "decommissioned",
         /// It registered again after it was decommissioned.
-        Returned = "back again",
+        Recommissioned = "back again",
         /// Its registration was deleted (KIP-1312).
         Unregistered = "unregistered",
     }
@@ -212,7 +212,7 @@ impl Observer for &mut NodeHistory {
                 let event = match (before, after) {
                     (None, Some(false)) => ControllerEvent::Registered,
                     (None | Some(false), Some(true)) => ControllerEvent::Decommissioned,
-                    (Some(true), Some(false)) => ControllerEvent::Returned,
+                    (Some(true), Some(false)) => ControllerEvent::Recommissioned,
                     (Some(_), None) => ControllerEvent::Unregistered,
                     _ => return,
                 };

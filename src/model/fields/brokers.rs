@@ -6,7 +6,7 @@ use crate::base::text::ByteSize;
 use crate::image::{Broker, Controller, METADATA_VERSION};
 use crate::kafka::decommission::{DECOMMISSIONED_FEATURE, DECOMMISSIONED_RANGE};
 use crate::kafka::levels;
-use crate::model::analysis::{ControllerLifecycle, ControllerState, EventTime, RangeForm};
+use crate::model::analysis::{ControllerLifecycle, ControllerState, EventTime, FeatureRangeForm};
 use crate::model::value::DirectoryId;
 use crate::model::{DerivedState, Object, ObjectData, Value, ValueSink};
 use crate::record::{MetadataRecord, Text};
@@ -124,9 +124,9 @@ pub(super) static CONTROLLER: &[Field] = &[
         to.put(decommissioned_at(o, d).and_then(|since| d.node_history().leader_at(since)))
     }),
     Field::text("decommissionedRanges", "feature ranges in that registration: kept, permissive or none")
-        .one_of(|| RangeForm::ALL.map(RangeForm::name).into())
+        .one_of(|| FeatureRangeForm::ALL.map(FeatureRangeForm::name).into())
         .compute(|o, to| match o.record().filter(|_| controller(o).is_some_and(|c| c.decommission.is_some())) {
-            Some(MetadataRecord::RegisterController(r)) => to.put(RangeForm::from_registration(r).name()),
+            Some(MetadataRecord::RegisterController(r)) => to.put(FeatureRangeForm::from_registration(r).name()),
             _ => to.null(),
         }),
     Field::flag("voter", "it is a voter; null if the files do not name the voters").derive_from_state(|o, d, to| {

@@ -69,7 +69,7 @@ pub(crate) struct VariantAnswer {
 
 impl Preflight {
     /// Whether the operator can go ahead.
-    pub(crate) fn is_yes(&self) -> bool {
+    pub(crate) fn can_proceed(&self) -> bool {
         self.accepted == Some(true) && self.safe
     }
 

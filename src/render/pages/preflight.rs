@@ -22,7 +22,7 @@ pub(crate) fn preflight(preflight: &Preflight, verbose: bool) -> Page {
     let Some((answer, others)) = preflight.variants.split_first() else { return page };
     let layout = PreflightPage { preflight, deciding_answer: answer };
     let (headline, is_about_nodes) = layout.headline();
-    page.line(headline, if preflight.is_yes() { Tone::Heading } else { Tone::Error });
+    page.line(headline, if preflight.can_proceed() { Tone::Heading } else { Tone::Error });
 
     let mut rows = Vec::new();
     match group_blockers(&answer.blockers).as_slice() {
@@ -39,7 +39,7 @@ pub(crate) fn preflight(preflight: &Preflight, verbose: bool) -> Page {
     rows.extend(numbered_steps(preflight.steps.iter().map(|fix| (describe(fix), fix.command.as_ref()))));
     let effects = preflight.retirements.iter().filter(|retirement| retirement.is_accepted() && !retirement.is_unsafe());
     rows.extend(effects.map(|retirement| Row::new("effect", &retirement.message)));
-    if preflight.is_yes() {
+    if preflight.can_proceed() {
         rows.extend(layout.effect_rows());
     }
     rows.extend(layout.notes());
@@ -225,7 +225,7 @@ impl PreflightPage<'_> {
     /// What else matters for the decision, and what could not be checked.
     fn notes(&self) -> Vec<Row> {
         let Preflight { cluster, configs, notes, request, retirements, .. } = self.preflight;
-        let is_pending = |condition: &&Condition| **condition != Condition::NoEffect || self.preflight.is_yes();
+        let is_pending = |condition: &&Condition| **condition != Condition::NoEffect || self.preflight.can_proceed();
         let conditions =
             self.deciding_answer.verdicts.iter().flat_map(|verdict| &verdict.conditions).filter(is_pending);
         let mut rows: Vec<Row> = conditions.map(|c| Row::new("condition", describe_condition(*c))).collect();

@@ -140,7 +140,7 @@ fn controller_lifecycle_lists_events_in_order() {
             (E::AddedAsVoter, 3),
             (E::RemovedAsVoter, 5),
             (E::Decommissioned, 6),
-            (E::Returned, 7),
+            (E::Recommissioned, 7),
             (E::Decommissioned, 8),
             (E::Unregistered, 9)
         ]
