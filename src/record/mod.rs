@@ -17,6 +17,7 @@ pub mod json;
 mod owned;
 mod reencode;
 pub mod schema;
+mod structs;
 mod tags;
 mod value;
 

@@ -90,17 +90,6 @@ impl TagReader {
         Ok(None)
     }
 
-    /// Reads the section of a struct whose schema defines no tagged fields.
-    #[inline(always)]
-    pub(super) fn read_unknown<'a, S: SpanSink>(
-        cursor: &mut Cursor<'a>,
-        spans: &mut S,
-    ) -> CursorResult<UnknownTags<'a>> {
-        let mut tags = Self::new(cursor, 0)?;
-        while tags.next(cursor, spans)?.is_some() {}
-        Ok(tags.finish(cursor))
-    }
-
     /// The fields that the schema does not know.
     #[inline(always)]
     pub(super) fn finish<'a>(self, cursor: &Cursor<'a>) -> UnknownTags<'a> {

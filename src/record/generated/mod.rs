@@ -1,4 +1,4 @@
-//! Typed records, generated from the schemas by `tests/it/codegen.rs`, which also tells when they are
+//! Typed records, generated from the schemas by `tests/it/record/codegen.rs`, which also tells when they are
 //! stale.
 
 pub(crate) mod control;
