@@ -4,155 +4,35 @@
 
 use super::{Scope, config, definition, valid_values};
 use crate::kafka::codes::ConfigResourceType;
+use serde::Deserialize;
 
-/// Keys that can be set as a cluster-wide default, sorted.
-const CLUSTER_WIDE_KEYS: &[&str] = &[
-    "background.threads",
-    "compression.gzip.level",
-    "compression.lz4.level",
-    "compression.type",
-    "compression.zstd.level",
-    "config.providers",
-    "errors.deadletterqueue.auto.create.topics.enable",
-    "errors.deadletterqueue.topic.name.prefix",
-    "follower.fetch.last.tiered.offset.enable",
-    "follower.replication.throttled.rate",
-    "group.consumer.assignment.interval.ms",
-    "group.consumer.assignor.offload.enable",
-    "group.coordinator.cached.buffer.max.bytes",
-    "group.share.assignment.interval.ms",
-    "group.share.assignor.offload.enable",
-    "group.streams.assignment.interval.ms",
-    "group.streams.assignor.offload.enable",
-    "leader.replication.throttled.rate",
-    "log.cleaner.backoff.ms",
-    "log.cleaner.dedupe.buffer.size",
-    "log.cleaner.delete.retention.ms",
-    "log.cleaner.io.buffer.load.factor",
-    "log.cleaner.io.buffer.size",
-    "log.cleaner.io.max.bytes.per.second",
-    "log.cleaner.max.compaction.lag.ms",
-    "log.cleaner.min.cleanable.ratio",
-    "log.cleaner.min.compaction.lag.ms",
-    "log.cleaner.threads",
-    "log.cleanup.policy",
-    "log.flush.interval.messages",
-    "log.flush.interval.ms",
-    "log.index.interval.bytes",
-    "log.index.size.max.bytes",
-    "log.local.retention.bytes",
-    "log.local.retention.ms",
-    "log.message.timestamp.after.max.ms",
-    "log.message.timestamp.before.max.ms",
-    "log.message.timestamp.type",
-    "log.preallocate",
-    "log.remote.copy.lag.bytes",
-    "log.remote.copy.lag.ms",
-    "log.retention.bytes",
-    "log.retention.ms",
-    "log.roll.jitter.ms",
-    "log.roll.ms",
-    "log.segment.bytes",
-    "log.segment.delete.delay.ms",
-    "max.connection.creation.rate",
-    "max.connections",
-    "max.connections.per.ip",
-    "max.connections.per.ip.overrides",
-    "max.decompressed.message.bytes",
-    "message.max.bytes",
-    "metric.reporters",
-    "min.insync.replicas",
-    "num.io.threads",
-    "num.network.threads",
-    "num.recovery.threads.per.data.dir",
-    "num.replica.fetchers",
-    "producer.id.expiration.ms",
-    "remote.fetch.max.wait.ms",
-    "remote.list.offsets.request.timeout.ms",
-    "remote.log.index.file.cache.total.size.bytes",
-    "remote.log.manager.copier.thread.pool.size",
-    "remote.log.manager.copy.max.bytes.per.second",
-    "remote.log.manager.expiration.thread.pool.size",
-    "remote.log.manager.fetch.max.bytes.per.second",
-    "remote.log.manager.follower.thread.pool.size",
-    "remote.log.reader.threads",
-    "replica.alter.log.dirs.io.max.bytes.per.second",
-    "share.coordinator.cached.buffer.max.bytes",
-    "transaction.partition.verification.enable",
-    "unclean.leader.election.enable",
-];
-
-/// Keys that only take effect when set per broker, sorted.
-const PER_BROKER_KEYS: &[&str] = &[
-    "cordoned.log.dirs",
-    "listener.security.protocol.map",
-    "listeners",
-    "principal.builder.class",
-    "sasl.enabled.mechanisms",
-    "sasl.jaas.config",
-    "sasl.kerberos.kinit.cmd",
-    "sasl.kerberos.min.time.before.relogin",
-    "sasl.kerberos.principal.to.local.rules",
-    "sasl.kerberos.service.name",
-    "sasl.kerberos.ticket.renew.jitter",
-    "sasl.kerberos.ticket.renew.window.factor",
-    "sasl.login.refresh.buffer.seconds",
-    "sasl.login.refresh.min.period.seconds",
-    "sasl.login.refresh.window.factor",
-    "sasl.login.refresh.window.jitter",
-    "sasl.mechanism.inter.broker.protocol",
-    "ssl.cipher.suites",
-    "ssl.client.auth",
-    "ssl.enabled.protocols",
-    "ssl.endpoint.identification.algorithm",
-    "ssl.engine.factory.class",
-    "ssl.key.password",
-    "ssl.keymanager.algorithm",
-    "ssl.keystore.certificate.chain",
-    "ssl.keystore.key",
-    "ssl.keystore.location",
-    "ssl.keystore.password",
-    "ssl.keystore.type",
-    "ssl.protocol",
-    "ssl.provider",
-    "ssl.secure.random.implementation",
-    "ssl.trustmanager.algorithm",
-    "ssl.truststore.certificates",
-    "ssl.truststore.location",
-    "ssl.truststore.password",
-    "ssl.truststore.type",
-];
-
-/// The per-broker keys that also need a listener prefix.
-// Kafka: DynamicBrokerConfig.DYNAMIC_SECURITY_CONFIGS.
-const PER_LISTENER_KEYS: &[&str] = &[
-    "ssl.key.password",
-    "ssl.keystore.certificate.chain",
-    "ssl.keystore.key",
-    "ssl.keystore.location",
-    "ssl.keystore.password",
-    "ssl.keystore.type",
-    "ssl.truststore.certificates",
-    "ssl.truststore.location",
-    "ssl.truststore.password",
-    "ssl.truststore.type",
-];
+/// The widest level at which a broker config can be set without a restart.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum DynamicLevel {
+    ClusterWide,
+    PerBroker,
+    /// Per broker, and with a listener prefix.
+    // Kafka: DynamicBrokerConfig.DYNAMIC_SECURITY_CONFIGS.
+    PerListener,
+}
 
 /// Returns why a broker of the newest release ignores a per-broker or cluster-wide dynamic config, or `None` if it
 /// accepts it. Unknown keys accept any value.
 pub(crate) fn ignore_reason(key: &str, value: &str, is_cluster_wide: bool) -> Option<String> {
     let exact_definition = config(Scope::Broker, key).filter(|definition| definition.is_in_latest_release());
-    let has_listener_prefix = key.starts_with("listener.name.");
-    let is_per_broker = PER_BROKER_KEYS.binary_search(&key).is_ok();
-    if exact_definition.is_some() && !is_per_broker && CLUSTER_WIDE_KEYS.binary_search(&key).is_err() {
-        return Some("it is read from the configuration file only".to_owned());
+    if let Some(exact) = exact_definition {
+        match exact.dynamic {
+            None => return Some("it is read from the configuration file only".to_owned()),
+            Some(DynamicLevel::PerListener) => {
+                return Some("it has to be set for a listener, as listener.name.LISTENER.KEY".to_owned());
+            }
+            Some(_) => {}
+        }
     }
-    if PER_LISTENER_KEYS.contains(&key) {
-        return Some("it has to be set for a listener, as listener.name.LISTENER.KEY".to_owned());
-    }
-    let bare_name = definition(ConfigResourceType::BROKER, key).map_or(key, |definition| definition.name);
-    if is_cluster_wide && (is_per_broker || (has_listener_prefix && PER_BROKER_KEYS.binary_search(&bare_name).is_ok()))
-    {
+    // This also finds a key behind a listener prefix.
+    let level = definition(ConfigResourceType::BROKER, key)?.dynamic;
+    if is_cluster_wide && matches!(level, Some(DynamicLevel::PerBroker | DynamicLevel::PerListener)) {
         return Some("it has to be set per broker".to_owned());
     }
     valid_values::dynamic_value_error(exact_definition?, value)
@@ -194,10 +74,5 @@ mod tests {
             let found = ignore_reason(key, value, is_cluster_wide);
             assert_eq!(found.is_none(), is_accepted, "{key}={value}: {found:?}");
         }
-    }
-
-    #[test]
-    fn names_are_sorted() {
-        assert!(CLUSTER_WIDE_KEYS.is_sorted() && PER_BROKER_KEYS.is_sorted());
     }
 }

@@ -88,6 +88,10 @@ pub struct Config {
     /// For a topic config, the broker configs that give its default, highest precedence first.
     #[serde(default)]
     pub broker_synonyms: Vec<&'static str>,
+    /// For a topic config, the range or the words that Kafka accepts, as it prints them: `[1,...]`.
+    accepts: Option<&'static str>,
+    /// For a broker config, where it can be set without a restart. `None` if it is only read at startup.
+    dynamic: Option<dynamic::DynamicLevel>,
 }
 
 /// The newest sampled release. For 4.5, only the new draft definitions (KIP-1279) are included.

@@ -1,7 +1,7 @@
 //! Which config values a broker accepts.
 //!
-//! Kafka: `ConfigDef.parseType`, the validators of `LogConfig` in 4.4.0, and in `validators.json` those of
-//! `AbstractKafkaConfig`, each under the first sampled release that has it.
+//! Kafka: `ConfigDef.parseType`, in `configs.json` the validators of `LogConfig` in 4.4.0, and in `validators.json`
+//! those of `AbstractKafkaConfig`, each under the first sampled release that has it.
 
 use super::{Config, Scope, Type, config};
 use crate::kafka::releases::Release;
@@ -9,47 +9,10 @@ use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-const UNBOUNDED: i64 = i64::MAX;
-
-/// The minimum and maximum of numeric topic configs with a narrower range than their type.
-const BOUNDS: &[(&str, i64, i64)] = &[
-    ("compression.gzip.level", -1, 9),
-    ("compression.lz4.level", 1, 17),
-    ("compression.zstd.level", -131_072, 22),
-    ("delete.retention.ms", 0, UNBOUNDED),
-    ("file.delete.delay.ms", 0, UNBOUNDED),
-    ("flush.messages", 1, UNBOUNDED),
-    ("flush.ms", 0, UNBOUNDED),
-    ("index.interval.bytes", 0, UNBOUNDED),
-    ("local.retention.bytes", -2, UNBOUNDED),
-    ("local.retention.ms", -2, UNBOUNDED),
-    ("max.compaction.lag.ms", 1, UNBOUNDED),
-    ("max.decompressed.message.bytes", 1, 2_147_483_639),
-    ("max.message.bytes", 0, UNBOUNDED),
-    ("message.timestamp.after.max.ms", 0, UNBOUNDED),
-    ("message.timestamp.before.max.ms", 0, UNBOUNDED),
-    ("min.compaction.lag.ms", 0, UNBOUNDED),
-    ("min.insync.replicas", 1, UNBOUNDED),
-    ("remote.copy.lag.bytes", -1, UNBOUNDED),
-    ("remote.copy.lag.ms", -1, UNBOUNDED),
-    ("retention.ms", -1, UNBOUNDED),
-    ("segment.bytes", MIN_SEGMENT_BYTES, UNBOUNDED),
-    ("segment.index.bytes", 4, UNBOUNDED),
-    ("segment.jitter.ms", 0, UNBOUNDED),
-    ("segment.ms", 1, UNBOUNDED),
-];
-
 /// The minimum segment.bytes from 4.1 on, and before 4.1.
 // Kafka: KAFKA-19080.
 const MIN_SEGMENT_BYTES: i64 = 1_048_576;
 const OLD_MIN_SEGMENT_BYTES: i64 = 14;
-
-/// The allowed values of a topic config, or of each item if it is a list.
-const ALLOWED_VALUES: &[(&str, &[&str])] = &[
-    ("cleanup.policy", &["compact", "delete"]),
-    ("compression.type", &["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"]),
-    ("message.timestamp.type", &["CreateTime", "LogAppendTime"]),
-];
 
 /// What a validator accepts beyond the config's type.
 #[derive(Clone, Debug, PartialEq)]
@@ -72,15 +35,7 @@ impl Validator {
     }
 
     fn for_topic(key: &str) -> Self {
-        if let Some((_, min, max)) = BOUNDS.iter().find(|(name, ..)| *name == key) {
-            Self::Range(*min as f64, if *max == UNBOUNDED { f64::INFINITY } else { *max as f64 })
-        } else if let Some((_, allowed)) = ALLOWED_VALUES.iter().find(|(name, _)| *name == key) {
-            Self::OneOf(allowed.to_vec())
-        } else if key.ends_with(".ratio") {
-            Self::Range(0.0, 1.0)
-        } else {
-            Self::Anything
-        }
+        config(Scope::Topic, key).and_then(|definition| Self::parse(definition.accepts?)).unwrap_or(Self::Anything)
     }
 
     /// `None` for `release` means the newest.
@@ -281,10 +236,7 @@ mod tests {
             if let Some(default) = config.default_value() {
                 assert_eq!(topic_value_error(name, default), None, "{name}");
             }
-            let known = BOUNDS.iter().any(|(bound, ..)| *bound == name)
-                || ALLOWED_VALUES.iter().any(|(listed_name, _)| *listed_name == name)
-                || name.ends_with(".throttled.replicas")
-                || config.kind == Type::Double;
+            let known = Validator::for_topic(name) != Validator::Anything || name.ends_with(".throttled.replicas");
             assert_eq!(config.validator, known, "{name}");
         }
     }
