@@ -1,7 +1,9 @@
 //! Builds and validates record schemas from their notation, so that later code can trust them. The input is untrusted,
 //! so its depth, size and field count are limited.
 
-use super::notation::{self, Document, NotationError, NotationResult, RawField, RawRecord, RawStruct, Token};
+use super::notation::{
+    self, Document, NotationError, NotationResult, RawField, RawRecord, RawStruct, TextPosition, Token,
+};
 use super::{Default, Field, Record, Struct, Type, Versions, kafka_name};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Uuid;
@@ -31,10 +33,10 @@ pub enum SchemaFile {
 /// contradicts itself.
 // Kafka: MessageGenerator, MessageSpec, StructSpec, FieldSpec, FieldType.
 pub fn load(text: &str) -> Result<SchemaFile> {
-    load_text(text).map_err(|error| {
-        let before = text.as_bytes().get(..error.position).unwrap_or(text.as_bytes());
-        let line = before.iter().filter(|b| **b == b'\n').count().saturating_add(1);
-        let message = format!("line {line}: {}", error.message);
+    // An oversized text is refused as it is, since blanking may shorten it.
+    let text = if text.len() > MAX_SCHEMA_BYTES { text.into() } else { notation::blank_comments(text) };
+    load_text(&text).map_err(|error| {
+        let message = format!("line {}: {}", error.position.line_in(&text), error.message);
         Error::new(ErrorKind::Schema(message), Location::default())
     })
 }
@@ -42,7 +44,7 @@ pub fn load(text: &str) -> Result<SchemaFile> {
 fn load_text(text: &str) -> NotationResult<SchemaFile> {
     if text.len() > MAX_SCHEMA_BYTES {
         let message = format!("{} bytes exceed the limit of {MAX_SCHEMA_BYTES}", text.len());
-        return Err(NotationError::new(0, message));
+        return Err(NotationError::new(TextPosition::of(text), message));
     }
     let raw = match notation::parse(text)? {
         Document::Records(raw) => raw,
@@ -65,11 +67,12 @@ fn load_text(text: &str) -> NotationResult<SchemaFile> {
 /// Builds a record schema. Returns `None` if it has no valid versions left.
 fn record(raw: RawRecord) -> NotationResult<Option<Record>> {
     let RawRecord { name, api_key, valid_versions, .. } = &raw;
+    let api_key: i16 = api_key.number("apiKey")?;
     let versions = parse_versions(valid_versions, &name.text)?;
     if versions.is_empty() {
         return Ok(None);
     }
-    if versions.highest() == i16::MAX || *api_key < 0 {
+    if versions.highest() == i16::MAX || api_key < 0 {
         let message = format!("{} needs a key and a closed range of versions", name.text);
         return Err(NotationError::new(valid_versions.position, message));
     }
@@ -81,7 +84,7 @@ fn record(raw: RawRecord) -> NotationResult<Option<Record>> {
     let mut builder =
         LayoutBuilder { common_structs: &raw.common_structs, remaining_fields: MAX_FIELDS, record_versions: versions };
     let layout = builder.layout(name, &name.text, &raw.fields, 0)?;
-    Ok(Some(Record { key: *api_key, versions, kafka_name: kafka_name(&layout.name), layout }))
+    Ok(Some(Record { key: api_key, versions, kafka_name: kafka_name(&layout.name), layout }))
 }
 
 /// Makes the structs of one record.
@@ -135,9 +138,10 @@ impl LayoutBuilder<'_> {
         let versions = parse_versions(&raw.versions, path)?;
         let nullable = optional(&raw.nullable_versions)?.intersect(&versions);
         let tagged = optional(&raw.tagged_versions)?;
+        let tag = raw.tag.as_ref().map(|tag| tag.number("tag")).transpose()?;
         let valid_versions_of_field = versions.intersect(&self.record_versions);
         let error = |message: &str| Err(NotationError::new(raw.name.position, format!("{path} {message}")));
-        if tagged.is_empty() == raw.tag.is_some() {
+        if tagged.is_empty() == tag.is_some() {
             return error("needs both a tag and tagged versions, or none");
         }
         if !versions.covers(&tagged) {
@@ -173,10 +177,8 @@ impl LayoutBuilder<'_> {
             versions,
             nullable_versions: nullable,
             tagged_versions: tagged,
-            tag: raw.tag,
+            tag,
             default,
-            entity_type: raw.entity_type.clone(),
-            is_map_key: raw.is_map_key,
         }))
     }
 
@@ -317,7 +319,7 @@ mod tests {
     #[test]
     fn invalid_fields_are_rejected_by_name() {
         for (field, expected) in [
-            (r#"{"name":"A","type":"int32","versions":"0+","abuot":"x"}"#, "key \"abuot\""),
+            (r#"{"name":"A","type":"int32","versions":"0+","abuot":"x"}"#, "unknown field `abuot`"),
             (r#"{"name":"A","type":"int33","versions":"0+"}"#, "OneRecord.A has the type \"int33\""),
             (r#"{"name":"A","type":"Other","versions":"0+"}"#, "OneRecord.A has the type \"Other\""),
             (r#"{"name":"A","type":"[][]int8","versions":"0+"}"#, "a list of lists"),
@@ -338,6 +340,14 @@ mod tests {
             let error = one_field(field).expect_err(field).to_string();
             assert!(error.contains(expected), "{error}");
         }
+    }
+
+    #[test]
+    fn comments_end_at_strings_and_keep_line_numbers() {
+        let field = "/* \"\n */ {\"name\":\"A\", // \"\n\"type\":\"a//b/*\",\"versions\":\"0+\"}";
+        let error = one_field(field).expect_err(field).to_string();
+        assert!(error.contains("line 4: OneRecord.A has the type \"a//b/*\""), "{error}");
+        assert!(load("{} /* not closed").is_err());
     }
 
     #[test]

@@ -205,10 +205,6 @@ pub struct Field {
     pub tag: Option<u32>,
     /// The value of an absent field.
     pub default: Default,
-    /// Kafka's entity type for an int or string, such as `brokerId` or `topicName`.
-    pub entity_type: Option<String>,
-    /// Whether the field identifies its struct within a list.
-    pub is_map_key: bool,
 }
 
 impl Field {

@@ -1,65 +1,133 @@
 //! Parses the JSON notation of Kafka's message generator (`MessageSpec`, `FieldSpec`, `StructSpec`) and the simpler
 //! lists of the built-in schemas. The result is uninterpreted and keeps each part's source position.
+//!
+//! Fields that begin with `_` are keys that Kafka allows and decoding does not need.
 
-use jsonc_parser::ast::{Array, Object, Value};
-use jsonc_parser::common::Ranged as _;
-use jsonc_parser::{CollectOptions, ParseOptions, parse_to_ast};
+use regex::{Captures, Regex};
+use serde::de::{Error as _, IgnoredAny};
+use serde::{Deserialize, Deserializer};
+use serde_json::Value;
+use serde_json::value::RawValue;
+use std::borrow::Cow;
+use std::sync::LazyLock;
 
-/// An error in the schema text, with its byte position.
+/// A place in the schema text. It is a memory address, because serde gives slices of the text but no offsets.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct TextPosition(usize);
+
+impl TextPosition {
+    /// Where a slice of the text begins.
+    pub(super) fn of(slice: &str) -> Self {
+        Self(slice.as_ptr().addr())
+    }
+
+    /// The number of its line in the whole text, from 1.
+    pub(super) fn line_in(self, text: &str) -> usize {
+        text.split('\n').take_while(|line| Self::of(line).0 <= self.0).count()
+    }
+}
+
+/// An error in the schema text, with its position.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct NotationError {
-    pub(super) position: usize,
+    pub(super) position: TextPosition,
     pub(super) message: String,
 }
 
 impl NotationError {
-    pub(super) fn new(position: usize, message: impl Into<String>) -> Self {
-        let message = message.into();
-        Self { position, message }
+    pub(super) fn new(position: TextPosition, message: impl Into<String>) -> Self {
+        Self { position, message: message.into() }
+    }
+
+    fn from_json(text: &str, prefix: &str, error: &serde_json::Error) -> Self {
+        let line = text.split('\n').nth(error.line().saturating_sub(1)).unwrap_or(text);
+        let message = error.to_string();
+        let message = message.rsplit_once(" at line ").map_or(message.as_str(), |(message, _)| message);
+        Self::new(TextPosition::of(line), format!("{prefix}{message}"))
     }
 }
 
 pub(super) type NotationResult<T> = Result<T, NotationError>;
 
-/// A string from the schema text, with its byte position.
+/// A single value as text, because Kafka accepts numbers and booleans with or without quotes.
 #[derive(Clone, Debug)]
 pub(super) struct Token {
-    pub(super) position: usize,
+    pub(super) position: TextPosition,
     pub(super) text: String,
 }
 
+impl Token {
+    /// The number that is the value of `key`.
+    pub(super) fn number<T: std::str::FromStr>(&self, key: &str) -> NotationResult<T> {
+        let message = || format!("{key:?} is {:?}, which is not a valid number here", self.text);
+        self.text.parse().map_err(|_| NotationError::new(self.position, message()))
+    }
+}
+
+impl<'de> Deserialize<'de> for Token {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let json = <&RawValue>::deserialize(deserializer)?.get();
+        let text = match json.as_bytes() {
+            [b'"', ..] => serde_json::from_str(json).map_err(D::Error::custom)?,
+            [b'[' | b'{', ..] | b"null" => return Err(D::Error::custom("expected a string, a number or a boolean")),
+            _ => json.to_owned(),
+        };
+        Ok(Self { position: TextPosition::of(json), text })
+    }
+}
+
 /// A record as written, before validation.
-#[derive(Debug)]
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase", expecting = "a record")]
 pub(super) struct RawRecord {
-    pub(super) api_key: i16,
+    pub(super) api_key: Token,
     pub(super) name: Token,
     pub(super) valid_versions: Token,
     pub(super) flexible_versions: Token,
+    #[serde(default)]
     pub(super) fields: Vec<RawField>,
+    #[serde(default)]
     pub(super) common_structs: Vec<RawStruct>,
+    _about: Option<IgnoredAny>,
+    _deprecated_versions: Option<IgnoredAny>,
+    _latest_version_unstable: Option<IgnoredAny>,
+    _listeners: Option<IgnoredAny>,
+    _type: Option<IgnoredAny>,
 }
 
 /// A struct that several fields share.
-#[derive(Debug)]
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase", expecting = "a struct")]
 pub(super) struct RawStruct {
     pub(super) name: Token,
+    #[serde(default)]
     pub(super) fields: Vec<RawField>,
+    _about: Option<IgnoredAny>,
+    _deprecated_versions: Option<IgnoredAny>,
+    _versions: Option<IgnoredAny>,
 }
 
 /// A field as written, before validation.
-#[derive(Debug)]
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase", expecting = "a field")]
 pub(super) struct RawField {
     pub(super) name: Token,
+    #[serde(rename = "type")]
     pub(super) kind: Token,
     pub(super) versions: Token,
     pub(super) nullable_versions: Option<Token>,
     pub(super) tagged_versions: Option<Token>,
     pub(super) flexible_versions: Option<Token>,
-    pub(super) tag: Option<u32>,
+    pub(super) tag: Option<Token>,
     pub(super) default: Option<Token>,
-    pub(super) entity_type: Option<String>,
-    pub(super) is_map_key: bool,
+    #[serde(default)]
     pub(super) fields: Vec<RawField>,
+    _about: Option<IgnoredAny>,
+    _deprecated_versions: Option<IgnoredAny>,
+    _entity_type: Option<IgnoredAny>,
+    _ignorable: Option<IgnoredAny>,
+    _map_key: Option<IgnoredAny>,
+    _zero_copy: Option<IgnoredAny>,
 }
 
 /// The contents of a schema file.
@@ -71,236 +139,53 @@ pub(super) enum Document {
     NotASchema(String),
 }
 
-/// Parses a schema file.
+/// Replaces comments with spaces, and keeps the line breaks in them.
+// Kafka: MessageGenerator.JSON_SERDE allows comments and nothing else beyond plain JSON.
+pub(super) fn blank_comments(text: &str) -> Cow<'_, str> {
+    // A string or comment that is not closed matches to the end, so that no part of the text is searched twice.
+    static STRING_OR_COMMENT: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r#"(?s)"(?:[^"\\]|\\.)*"?|//[^\n]*|/\*.*?(?:\*/|\z)"#).expect("the pattern is valid")
+    });
+    if !text.contains('/') {
+        return Cow::Borrowed(text);
+    }
+    STRING_OR_COMMENT.replace_all(text, |found: &Captures<'_>| {
+        let found = found.get(0).map_or("", |found| found.as_str());
+        let is_comment = found.starts_with("//") || (found.starts_with("/*") && found.ends_with("*/"));
+        if is_comment { found.replace(|c| c != '\n', " ") } else { found.to_owned() }
+    })
+}
+
+/// Parses a schema file without comments.
 ///
 /// # Errors
 /// When the text is not JSON, or is a malformed record schema.
 pub(super) fn parse(text: &str) -> NotationResult<Document> {
-    // Kafka: MessageGenerator.JSON_SERDE allows comments and nothing else beyond plain JSON.
-    let options = ParseOptions {
-        allow_comments: true,
-        allow_loose_object_property_names: false,
-        allow_trailing_commas: false,
-        allow_missing_commas: false,
-        allow_single_quoted_strings: false,
-        allow_hexadecimal_numbers: false,
-        allow_unary_plus_numbers: false,
-        allow_bare_decimal_point_numbers: false,
-        allow_non_finite_numbers: false,
-        allow_extended_string_escapes: false,
+    // Every run parses the built-in lists, so a valid list takes only one pass.
+    let list = match serde_json::from_str::<Vec<RawRecord>>(text) {
+        Ok(records) if !records.is_empty() => return Ok(Document::Records(records)),
+        _ if text.trim().is_empty() => return Ok(Document::NotASchema("nothing".to_owned())),
+        list => list,
     };
-    let parsed = parse_to_ast(text, &CollectOptions::default(), &options).map_err(|error| {
-        let message = error.kind().to_string();
-        let mut chars = message.chars();
-        let first = chars.next().into_iter().flat_map(char::to_lowercase);
-        let message: String = first.chain(chars).collect();
-        NotationError::new(error.range().start, format!("no JSON: {message}"))
-    })?;
-    match parsed.value {
-        Some(Value::Object(object)) => match describe_non_schema(&object) {
-            Some(message) => Ok(Document::NotASchema(message)),
-            None => Ok(Document::Records(vec![parse_record(&object)?])),
+    let json = serde_json::from_str(text).map_err(|error| NotationError::from_json(text, "no JSON: ", &error))?;
+    if let Some(description) = describe_non_schema(&json) {
+        return Ok(Document::NotASchema(description));
+    }
+    let records = if json.is_array() { list } else { serde_json::from_str(text).map(|record| vec![record]) };
+    records.map(Document::Records).map_err(|error| NotationError::from_json(text, "", &error))
+}
+
+/// Describes JSON that is neither a metadata record schema nor a list of them. Returns `None` if it is one.
+fn describe_non_schema(json: &Value) -> Option<String> {
+    let is_record = |json: &Value| ["apiKey", "validVersions", "fields"].iter().all(|key| json.get(key).is_some());
+    match json {
+        Value::Array(items) => (items.is_empty() || !items.iter().all(is_record)).then(|| "a list".to_owned()),
+        Value::Object(object) => match object.get("type") {
+            Some(Value::String(kind)) if kind == "metadata" => None,
+            Some(Value::String(kind)) if object.contains_key("fields") => Some(format!("a schema of type {kind}")),
+            None if is_record(json) => None,
+            _ => Some("JSON about something else".to_owned()),
         },
-        Some(Value::Array(list)) => {
-            let is_record_object = |item: &Value<'_>| matches!(item, Value::Object(o) if is_record(o));
-            if list.elements.is_empty() || !list.elements.iter().all(is_record_object) {
-                return Ok(Document::NotASchema("a list".to_owned()));
-            }
-            let mut records = Vec::with_capacity(list.elements.len());
-            for item in &list.elements {
-                records.push(parse_record(as_object(item)?)?);
-            }
-            Ok(Document::Records(records))
-        }
-        Some(_) => Ok(Document::NotASchema("a single value".to_owned())),
-        None => Ok(Document::NotASchema("nothing".to_owned())),
+        _ => Some("a single value".to_owned()),
     }
-}
-
-/// Describes an object that is not a metadata record schema. Returns `None` if it is one.
-fn describe_non_schema(object: &Object<'_>) -> Option<String> {
-    match object.get("type").map(|prop| &prop.value) {
-        Some(Value::StringLit(kind)) if kind.value == "metadata" => None,
-        Some(Value::StringLit(kind)) if object.get("fields").is_some() => {
-            Some(format!("a schema of type {}", kind.value))
-        }
-        None if is_record(object) => None,
-        _ => Some("JSON about something else".to_owned()),
-    }
-}
-
-fn is_record(object: &Object<'_>) -> bool {
-    ["apiKey", "validVersions", "fields"].iter().all(|key| object.get(key).is_some())
-}
-
-fn as_object<'v, 't>(value: &'v Value<'t>) -> NotationResult<&'v Object<'t>> {
-    match value {
-        Value::Object(object) => Ok(object),
-        other => Err(NotationError::new(other.start(), "expected an object")),
-    }
-}
-
-fn as_array<'v, 't>(value: &'v Value<'t>) -> NotationResult<&'v Array<'t>> {
-    match value {
-        Value::Array(list) => Ok(list),
-        other => Err(NotationError::new(other.start(), "expected a list")),
-    }
-}
-
-/// An object with no unknown or duplicate keys.
-struct CheckedObject<'v, 't>(&'v Object<'t>);
-
-impl<'v, 't> CheckedObject<'v, 't> {
-    fn new(object: &'v Object<'t>, known: &[&str]) -> NotationResult<Self> {
-        let mut seen: Vec<&str> = Vec::new();
-        for property in &object.properties {
-            let (position, name) = (property.start(), property.name.as_str());
-            if !known.contains(&name) {
-                let message = format!("unknown key {name:?}");
-                return Err(NotationError::new(position, message));
-            }
-            if seen.contains(&name) {
-                return Err(NotationError::new(position, format!("duplicate key {name:?}")));
-            }
-            seen.push(name);
-        }
-        Ok(Self(object))
-    }
-
-    fn get(&self, key: &str) -> Option<&'v Value<'t>> {
-        self.0.get(key).map(|property| &property.value)
-    }
-
-    fn missing(&self, key: &str) -> NotationError {
-        NotationError::new(self.0.start(), format!("the key {key:?} is missing"))
-    }
-
-    /// Returns a scalar as text, because Kafka accepts numbers and booleans with or without quotes.
-    fn optional(&self, key: &str) -> NotationResult<Option<Token>> {
-        let Some(value) = self.get(key) else {
-            return Ok(None);
-        };
-        let text = match value {
-            Value::StringLit(lit) => lit.value.to_string(),
-            Value::NumberLit(lit) => lit.value.to_owned(),
-            Value::BooleanLit(lit) => lit.value.to_string(),
-            Value::NullKeyword(_) => return Ok(None),
-            Value::Object(_) | Value::Array(_) => {
-                let message = format!("{key:?} must be a single value");
-                return Err(NotationError::new(value.start(), message));
-            }
-        };
-        let position = value.start();
-        Ok(Some(Token { position, text }))
-    }
-
-    fn required(&self, key: &str) -> NotationResult<Token> {
-        self.optional(key)?.ok_or_else(|| self.missing(key))
-    }
-
-    fn number<T: std::str::FromStr>(&self, key: &str) -> NotationResult<Option<T>> {
-        let Some(token) = self.optional(key)? else {
-            return Ok(None);
-        };
-        match token.text.parse() {
-            Ok(number) => Ok(Some(number)),
-            Err(_) => Err(NotationError::new(
-                token.position,
-                format!("{key:?} is {:?}, which is not a valid number here", token.text),
-            )),
-        }
-    }
-
-    fn flag(&self, key: &str) -> NotationResult<bool> {
-        match self.optional(key)? {
-            None => Ok(false),
-            Some(token) => token.text.parse().map_err(|_| {
-                let message = format!("{key:?} is {:?}, neither true nor false", token.text);
-                NotationError::new(token.position, message)
-            }),
-        }
-    }
-
-    fn fields(&self) -> NotationResult<Vec<RawField>> {
-        let Some(list) = self.get("fields") else {
-            return Ok(Vec::new());
-        };
-        let items = as_array(list)?.elements.iter();
-        items.map(|item| parse_field(as_object(item)?)).collect()
-    }
-}
-
-fn parse_record(object: &Object<'_>) -> NotationResult<RawRecord> {
-    let keys = CheckedObject::new(
-        object,
-        &[
-            "about",
-            "apiKey",
-            "commonStructs",
-            "deprecatedVersions",
-            "fields",
-            "flexibleVersions",
-            "latestVersionUnstable",
-            "listeners",
-            "name",
-            "type",
-            "validVersions",
-        ],
-    )?;
-    let mut common_structs = Vec::new();
-    if let Some(list) = keys.get("commonStructs") {
-        for item in &as_array(list)?.elements {
-            common_structs.push(parse_struct(as_object(item)?)?);
-        }
-    }
-    Ok(RawRecord {
-        api_key: keys.number("apiKey")?.ok_or_else(|| keys.missing("apiKey"))?,
-        name: keys.required("name")?,
-        valid_versions: keys.required("validVersions")?,
-        flexible_versions: keys.required("flexibleVersions")?,
-        fields: keys.fields()?,
-        common_structs,
-    })
-}
-
-fn parse_struct(object: &Object<'_>) -> NotationResult<RawStruct> {
-    let known = ["about", "deprecatedVersions", "fields", "name", "versions"];
-    let keys = CheckedObject::new(object, &known)?;
-    Ok(RawStruct { name: keys.required("name")?, fields: keys.fields()? })
-}
-
-fn parse_field(object: &Object<'_>) -> NotationResult<RawField> {
-    let keys = CheckedObject::new(
-        object,
-        &[
-            "about",
-            "default",
-            "deprecatedVersions",
-            "entityType",
-            "fields",
-            "flexibleVersions",
-            "ignorable",
-            "mapKey",
-            "name",
-            "nullableVersions",
-            "tag",
-            "taggedVersions",
-            "type",
-            "versions",
-            "zeroCopy",
-        ],
-    )?;
-    Ok(RawField {
-        name: keys.required("name")?,
-        kind: keys.required("type")?,
-        versions: keys.required("versions")?,
-        nullable_versions: keys.optional("nullableVersions")?,
-        tagged_versions: keys.optional("taggedVersions")?,
-        flexible_versions: keys.optional("flexibleVersions")?,
-        tag: keys.number("tag")?,
-        default: keys.optional("default")?,
-        entity_type: keys.optional("entityType")?.map(|token| token.text),
-        is_map_key: keys.flag("mapKey")?,
-        fields: keys.fields()?,
-    })
 }

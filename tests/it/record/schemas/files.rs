@@ -28,7 +28,7 @@ fn other_files_are_skipped_with_note() {
 fn invalid_schema_reports_file_line_and_hint() {
     for (text, line, facts) in [
         ("{\n  \"apiKey\": 1,,\n}", 2, &["JSON"][..]),
-        ("{\n \"type\": \"metadata\", \"name\": \"A\"\n}", 1, &["apiKey", "missing"]),
+        ("{\n \"type\": \"metadata\", \"name\": \"A\"\n}", 3, &["missing", "apiKey"]),
         (&TOPIC_SCHEMA.replace("uuid", "guid"), 7, &["TopicRecord.TopicId", "guid"]),
         (&TOPIC_SCHEMA.replace("\"entityType\"", "\"entitiType\""), 5, &["entitiType"]),
         (
