@@ -137,6 +137,18 @@ impl<'a> Cursor<'a> {
         }
     }
 
+    /// Checks that `wanted` bytes remain for the items whose count is at `position`. This bounds loops over them.
+    ///
+    /// # Errors
+    /// When fewer remain.
+    #[inline(always)]
+    pub(crate) fn require(&self, wanted: u64, position: usize) -> CursorResult<()> {
+        if wanted > self.remaining() as u64 {
+            return Err(CursorError { position, ..self.unexpected_end(wanted) });
+        }
+        Ok(())
+    }
+
     /// Creates an error at the current position.
     #[inline]
     pub(crate) fn error(&self, kind: CursorErrorKind) -> CursorError {

@@ -60,11 +60,7 @@ impl TagReader {
         let position = cursor.position();
         let left = cursor.uvarint()?;
         // Each field takes at least two bytes: tag and size.
-        let wanted = u64::from(left).saturating_mul(2);
-        if wanted > cursor.remaining() as u64 {
-            let kind = CursorErrorKind::UnexpectedEnd { wanted, left: cursor.remaining() as u64 };
-            return Err(CursorError { position, kind });
-        }
+        cursor.require(u64::from(left).saturating_mul(2), position)?;
         Ok(Self { remaining_tags: left, start: cursor.position(), known_mask: known, unknown_count: 0 })
     }
 
@@ -112,16 +108,10 @@ impl<'a> Tag<'a> {
         name: &'static str,
     ) -> CursorResult<T> {
         let (position, size) = (self.value.position(), self.value.remaining());
-        let used = match field(&mut self.value, version, spans, name) {
-            Ok(value) if self.value.remaining() == 0 => return Ok(value),
-            Ok(_) => size.saturating_sub(self.value.remaining()) as u64,
-            Err(CursorError { kind: CursorErrorKind::UnexpectedEnd { wanted, left }, .. }) => {
-                (size as u64).saturating_sub(left).saturating_add(wanted)
-            }
-            Err(error) => return Err(error),
-        };
-        let size = u32::try_from(size).unwrap_or(u32::MAX);
-        Err(CursorError { position, kind: CursorErrorKind::TagSizeMismatch { tag: self.number, size, used } })
+        match field(&mut self.value, version, spans, name) {
+            Ok(value) if self.value.remaining() == 0 => Ok(value),
+            result => Err(tagged_value_error(self.number, position, size, result.map(|_| self.value.remaining()))),
+        }
     }
 
     /// The error for a known tag that this version does not have.
@@ -130,4 +120,18 @@ impl<'a> Tag<'a> {
     pub(super) fn not_in_version_error(&self) -> CursorError {
         self.value.error(CursorErrorKind::TagNotInVersion(self.number))
     }
+}
+
+/// The error for a tagged value of `size` bytes at `position`, whose reading failed or left some bytes unread.
+#[inline(always)]
+pub(super) fn tagged_value_error(tag: u32, position: usize, size: usize, unread: CursorResult<usize>) -> CursorError {
+    let used = match unread {
+        Ok(unread) => size.saturating_sub(unread) as u64,
+        Err(CursorError { kind: CursorErrorKind::UnexpectedEnd { wanted, left }, .. }) => {
+            (size as u64).saturating_sub(left).saturating_add(wanted)
+        }
+        Err(error) => return error,
+    };
+    let size = u32::try_from(size).unwrap_or(u32::MAX);
+    CursorError { position, kind: CursorErrorKind::TagSizeMismatch { tag, size, used } }
 }

@@ -108,10 +108,23 @@ pub(super) fn compact_length(cursor: &mut Cursor<'_>) -> CursorResult<Option<u32
     Ok(cursor.uvarint()?.checked_sub(1))
 }
 
-#[inline(always)]
-fn not_null<T>(value: Option<T>, position: usize) -> CursorResult<T> {
-    value.ok_or(CursorError { position, kind: CursorErrorKind::UnexpectedNull })
+/// Implements [`Wire`] for a type by reading it as an `Option` and refusing null.
+macro_rules! not_null {
+    (#[$inline:meta] $type:ty $(, for $item:ident)?) => {
+        impl<'a $(, $item: Wire<'a>)?> Wire<'a> for $type {
+            #[$inline]
+            fn read<S: SpanSink>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> CursorResult<Self> {
+                let position = cursor.position();
+                let value = <Option<Self>>::read(cursor, version, spans)?;
+                value.ok_or(CursorError { position, kind: CursorErrorKind::UnexpectedNull })
+            }
+        }
+    };
 }
+
+not_null! { #[inline] &'a [u8] }
+not_null! { #[inline] Text<'a> }
+not_null! { #[inline(always)] Array<'a, T>, for T }
 
 impl<'a> Wire<'a> for Option<&'a [u8]> {
     #[inline]
@@ -120,14 +133,6 @@ impl<'a> Wire<'a> for Option<&'a [u8]> {
             return Ok(None);
         };
         cursor.take(length as usize).map(Some)
-    }
-}
-
-impl<'a> Wire<'a> for &'a [u8] {
-    #[inline]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> CursorResult<Self> {
-        let position = cursor.position();
-        not_null(Wire::read(cursor, version, spans)?, position)
     }
 }
 
@@ -205,14 +210,6 @@ impl<'a> Wire<'a> for Option<Text<'a>> {
             spans.invalid_utf8(position);
         }
         Ok(Some(text))
-    }
-}
-
-impl<'a> Wire<'a> for Text<'a> {
-    #[inline]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> CursorResult<Self> {
-        let position = cursor.position();
-        not_null(Wire::read(cursor, version, spans)?, position)
     }
 }
 
@@ -303,10 +300,7 @@ impl<'a, T: Wire<'a>> Wire<'a> for Option<Array<'a, T>> {
             cursor.take(usize::try_from(wanted).unwrap_or(usize::MAX))?
         } else {
             // Every item takes at least one byte, so the remaining input bounds the loop.
-            if len as usize > cursor.remaining() {
-                let kind = CursorErrorKind::UnexpectedEnd { wanted: len.into(), left: cursor.remaining() as u64 };
-                return Err(CursorError { position, kind });
-            }
+            cursor.require(len.into(), position)?;
             let start = cursor.position();
             for _ in 0..len {
                 T::read(cursor, version, spans)?;
@@ -314,14 +308,6 @@ impl<'a, T: Wire<'a>> Wire<'a> for Option<Array<'a, T>> {
             cursor.bytes_since(start)
         };
         Ok(Some(Array { bytes, len, version, items: PhantomData }))
-    }
-}
-
-impl<'a, T: Wire<'a>> Wire<'a> for Array<'a, T> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> CursorResult<Self> {
-        let position = cursor.position();
-        not_null(Wire::read(cursor, version, spans)?, position)
     }
 }
 

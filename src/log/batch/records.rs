@@ -299,12 +299,7 @@ impl RecordParser {
             .map_err(|_| cursor.error(CursorErrorKind::BadLength(i64::from(header_count))))?;
         let headers = cursor.rest();
         // A header takes two bytes at least.
-        let min_size = u64::from(header_count).saturating_mul(2);
-        if min_size > cursor.remaining() as u64 {
-            return Err(
-                cursor.error(CursorErrorKind::UnexpectedEnd { wanted: min_size, left: cursor.remaining() as u64 })
-            );
-        }
+        cursor.require(u64::from(header_count).saturating_mul(2), cursor.position())?;
         for _ in 0..header_count {
             read_header(cursor)?;
         }

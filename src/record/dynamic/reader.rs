@@ -3,6 +3,7 @@
 use super::{List, Struct, Value};
 use crate::base::bytes::{Cursor, CursorError, CursorErrorKind, CursorResult};
 use crate::record::schema::{self, Record, Type};
+use crate::record::tags::tagged_value_error;
 use crate::record::value::{MAX_STRING_BYTES, Text};
 use std::ops::Range;
 
@@ -63,7 +64,7 @@ impl Reader {
         Ok(Struct { layout, reader: self, record_bytes: value, start, tags_start, end })
     }
 
-    /// Walks a section of tagged fields. If `check` is set, also validates their values.
+    /// Walks a section of tagged fields. If `validate` is set, also validates their values.
     pub(super) fn read_tags<'a>(
         self,
         layout: &'a schema::Struct,
@@ -74,11 +75,7 @@ impl Reader {
     ) -> CursorResult<()> {
         let position = cursor.position();
         let count = cursor.uvarint()?;
-        let min_bytes = u64::from(count).saturating_mul(2);
-        if min_bytes > cursor.remaining() as u64 {
-            let kind = CursorErrorKind::UnexpectedEnd { wanted: min_bytes, left: cursor.remaining() as u64 };
-            return Err(CursorError { position, kind });
-        }
+        cursor.require(u64::from(count).saturating_mul(2), position)?;
         for _ in 0..count {
             let tag = cursor.uvarint()?;
             let size = cursor.uvarint()?;
@@ -113,17 +110,9 @@ impl Reader {
         value: &'a [u8],
     ) -> CursorResult<()> {
         let (position, size) = (cursor.position(), cursor.remaining());
-        let size_error = |used: u64| {
-            let size = u32::try_from(size).unwrap_or(u32::MAX);
-            CursorError { position, kind: CursorErrorKind::TagSizeMismatch { tag, size, used } }
-        };
         match self.read_field(field, cursor, value) {
             Ok(_) if cursor.remaining() == 0 => Ok(()),
-            Ok(_) => Err(size_error(size.saturating_sub(cursor.remaining()) as u64)),
-            Err(CursorError { kind: CursorErrorKind::UnexpectedEnd { wanted, left }, .. }) => {
-                Err(size_error((size as u64).saturating_sub(left).saturating_add(wanted)))
-            }
-            Err(error) => Err(error),
+            result => Err(tagged_value_error(tag, position, size, result.map(|_| cursor.remaining()))),
         }
     }
 
@@ -216,10 +205,7 @@ impl Reader {
         value: &'a [u8],
     ) -> CursorResult<()> {
         // Every item takes at least one byte, so the remaining input bounds the loop.
-        if len as usize > cursor.remaining() {
-            let kind = CursorErrorKind::UnexpectedEnd { wanted: len.into(), left: cursor.remaining() as u64 };
-            return Err(CursorError { position, kind });
-        }
+        cursor.require(len.into(), position)?;
         for _ in 0..len {
             self.read_item(item, cursor, value)?;
         }
