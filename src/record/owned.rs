@@ -74,64 +74,30 @@ impl Fields {
     }
 }
 
-macro_rules! owned_int {
-    ($($type:ty),*) => {$(
+macro_rules! impl_from {
+    ($(|$value:ident: $type:ty| $owned:expr;)*) => {$(
         impl From<$type> for OwnedValue {
-            fn from(value: $type) -> Self {
-                Self::Int(value.into())
+            fn from($value: $type) -> Self {
+                $owned
             }
         }
     )*};
 }
 
-owned_int!(i8, i16, u16, i32, i64);
-
-impl From<bool> for OwnedValue {
-    fn from(value: bool) -> Self {
-        Self::Bool(value)
-    }
-}
-
-impl From<f64> for OwnedValue {
-    fn from(value: f64) -> Self {
-        Self::Float(value)
-    }
-}
-
-impl From<Uuid> for OwnedValue {
-    fn from(value: Uuid) -> Self {
-        Self::Uuid(value)
-    }
-}
-
-impl From<&str> for OwnedValue {
-    fn from(value: &str) -> Self {
-        Self::Text(value.as_bytes().to_vec())
-    }
-}
-
-impl From<String> for OwnedValue {
-    fn from(value: String) -> Self {
-        Self::Text(value.into_bytes())
-    }
-}
-
-impl From<&String> for OwnedValue {
-    fn from(value: &String) -> Self {
-        value.as_str().into()
-    }
-}
-
-impl From<&[u8]> for OwnedValue {
-    fn from(value: &[u8]) -> Self {
-        Self::Bytes(value.to_vec())
-    }
-}
-
-impl From<Fields> for OwnedValue {
-    fn from(value: Fields) -> Self {
-        Self::Struct(value)
-    }
+impl_from! {
+    |number: i8| Self::Int(number.into());
+    |number: i16| Self::Int(number.into());
+    |number: u16| Self::Int(number.into());
+    |number: i32| Self::Int(number.into());
+    |number: i64| Self::Int(number);
+    |number: f64| Self::Float(number);
+    |flag: bool| Self::Bool(flag);
+    |id: Uuid| Self::Uuid(id);
+    |text: &str| Self::Text(text.as_bytes().to_vec());
+    |text: &String| Self::Text(text.as_bytes().to_vec());
+    |text: String| Self::Text(text.into_bytes());
+    |bytes: &[u8]| Self::Bytes(bytes.to_vec());
+    |fields: Fields| Self::Struct(fields);
 }
 
 impl<T: Into<OwnedValue>> From<Option<T>> for OwnedValue {
