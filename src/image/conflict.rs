@@ -11,34 +11,21 @@ pub(crate) struct Conflict(Box<ConflictDetails>);
 
 #[derive(Clone, Debug)]
 struct ConflictDetails {
-    code: Code,
+    /// Without locations, which only the log knows.
+    defect: Defect,
     record: RecordRef,
-    summary: String,
-    expected_found: Option<(String, String)>,
     conflicting_record: Option<(RecordRef, String)>,
     is_applied: bool,
-    severity: Option<Severity>,
-    kafka_behavior: Option<&'static str>,
-    controller_continues: bool,
 }
 
 impl Conflict {
     pub(super) fn new(code: Code, record: RecordRef, summary: impl Into<String>) -> Self {
-        Self(Box::new(ConflictDetails {
-            code,
-            record,
-            summary: summary.into(),
-            expected_found: None,
-            conflicting_record: None,
-            is_applied: false,
-            severity: None,
-            kafka_behavior: None,
-            controller_continues: false,
-        }))
+        let defect = Defect { loads_without_record: Some(true), ..Defect::new(code, Location::default(), summary) };
+        Self(Box::new(ConflictDetails { defect, record, conflicting_record: None, is_applied: false }))
     }
 
     pub(super) fn expected_found(mut self, expected: impl Into<String>, found: impl Into<String>) -> Self {
-        self.0.expected_found = Some((expected.into(), found.into()));
+        self.0.defect = self.0.defect.expected_found(expected.into(), found.into());
         self
     }
 
@@ -55,24 +42,24 @@ impl Conflict {
     }
 
     pub(super) fn severity(mut self, severity: Severity) -> Self {
-        self.0.severity = Some(severity);
+        self.0.defect.severity = severity;
         self
     }
 
     pub(super) fn kafka_behavior(mut self, behavior: &'static str) -> Self {
-        self.0.kafka_behavior = Some(behavior);
+        self.0.defect = self.0.defect.kafka_behavior(behavior);
         self
     }
 
     /// Notes that a controller does not stop at this record.
     pub(super) fn controller_continues(mut self) -> Self {
-        self.0.controller_continues = true;
+        self.0.defect.loads_without_record = None;
         self
     }
 
     /// Whether missing records from before the first offset read could explain the conflict.
     pub(super) fn may_be_missing_history(&self) -> bool {
-        match self.0.code {
+        match self.0.defect.code {
             Code::UnknownTopic
             | Code::UnknownPartition
             | Code::UnknownBroker
@@ -97,24 +84,17 @@ impl Conflict {
 
     /// Converts the conflict to a defect, resolving its records to file locations.
     pub(crate) fn into_defect(self, log: &Log) -> Defect {
-        let details = *self.0;
-        let mut defect = Defect::new(details.code, record_location(log, details.record), details.summary);
-        if let Some(severity) = details.severity {
-            defect = defect.severity(severity);
-        }
-        if let Some((expected, found)) = details.expected_found {
-            defect = defect.expected_found(expected, found);
-        }
-        if let Some((record, description)) = details.conflicting_record {
+        let ConflictDetails { mut defect, record, conflicting_record, is_applied } = *self.0;
+        defect.location = record_location(log, record);
+        if let Some((record, description)) = conflicting_record {
             defect = defect.conflicts_with(record_location(log, record), description);
         }
-        defect.loads_without_record = (!details.controller_continues).then_some(true);
-        let default = if details.is_applied {
+        let default = if is_applied {
             "the controller stops at this record; brokers apply it"
         } else {
             "the controller stops at this record; brokers skip it"
         };
-        defect.kafka_behavior(details.kafka_behavior.unwrap_or(default))
+        if defect.kafka_behavior.is_some() { defect } else { defect.kafka_behavior(default) }
     }
 }
 
