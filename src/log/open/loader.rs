@@ -257,34 +257,18 @@ impl Log {
         let mut entries = Vec::with_capacity(files.iter().map(|file| file.entries.len()).sum());
         let mut owners = Vec::new();
         // Each file's table is dropped once it is merged: tiny batches make for large tables.
-        for ScannedFile {
-            path,
-            kind,
-            size,
-            buffer,
-            tail_start: scanned_to,
-            last_contained_time: header_time,
-            has_footer,
-            entries: added,
-            ..
-        } in files
-        {
+        for file in files {
+            let ScannedFile { path, kind, size, buffer, tail_start, last_contained_time, has_footer, .. } = file;
+            let added = file.entries;
             let start = self.batch_entries.len() + entries.len();
-            let batches = start..start + added.len();
+            let batch_range = start..start + added.len();
             if let Some(file) = self.files.last_mut().filter(|file| file.buffer == buffer) {
-                (file.size, file.tail_start, file.batch_range.end) = (size, scanned_to, batches.end);
+                (file.size, file.tail_start, file.batch_range.end) = (size, tail_start, batch_range.end);
             } else {
                 owners.push((buffer, BufferOwner::File(self.files.len())));
-                self.files.push(LogFile {
-                    path,
-                    kind,
-                    size,
-                    buffer,
-                    batch_range: batches,
-                    tail_start: scanned_to,
-                    last_contained_time: header_time,
-                    has_footer,
-                });
+                let file =
+                    LogFile { path, kind, size, buffer, batch_range, tail_start, last_contained_time, has_footer };
+                self.files.push(file);
             }
             let decompressed = added.iter().zip(start..).filter(|(entry, _)| entry.has_flag(BatchEntry::DECOMPRESSED));
             owners.extend(decompressed.map(|(entry, index)| (entry.record_buffer, BufferOwner::Batch(index))));
