@@ -280,11 +280,6 @@ pub fn crc32c(bytes: &[u8]) -> u32 {
     crc32c::crc32c_combine(one, other, second.len())
 }
 
-/// Extends the CRC-32C `before` with more bytes.
-pub(crate) fn crc32c_append(before: u32, bytes: &[u8]) -> u32 {
-    crc32c::crc32c_append(before, bytes)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -7,7 +7,7 @@ use crate::evidence::checks::{check_epochs, check_startup_files};
 use crate::evidence::log_dirs::LogDir;
 use crate::image::State;
 use crate::log::{Batch, FileKind, Log, LogOptions, METADATA_DIR, MetaProperties, Record, ServerProperties};
-use crate::record::{Frame, NoOpRecord};
+use crate::record::NoOpRecord;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
@@ -225,7 +225,7 @@ pub(crate) fn state_changing_records(log: &Log, from: Offset) -> impl Iterator<I
     let batches = batches.filter(move |batch| batch.header().next_offset() > from && !batch.header().is_control());
     let records =
         batches.filter(Batch::is_applicable).flat_map(|batch| batch.records().map_while(std::result::Result::ok));
-    records.filter(move |record| record.offset() >= from && !is_no_op(record))
+    records.filter(move |record| record.offset() >= from && !record.is_no_op())
 }
 
 /// Normalizes a cluster.id: some installations of 3.7 wrote `Some(id)`.
@@ -233,8 +233,4 @@ pub(crate) fn normalize_cluster_id(id: &str) -> Option<&str> {
     let id = id.trim();
     let id = id.strip_prefix("Some(").and_then(|id| id.strip_suffix(')')).unwrap_or(id);
     (!id.is_empty()).then_some(id)
-}
-
-pub(super) fn is_no_op(record: &Record<'_>) -> bool {
-    Frame::parse(record.value().unwrap_or_default()).is_ok_and(|frame| frame.api_key == NoOpRecord::API_KEY)
 }

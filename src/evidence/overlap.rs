@@ -1,6 +1,5 @@
 //! Compares two logs record by record, up to the first difference.
 
-use super::node::is_no_op;
 use crate::base::ids::{Epoch, Offset};
 use crate::kafka::secrets::MASK_BYTE;
 use crate::log::{Batch, Log, Record, Records};
@@ -75,7 +74,7 @@ pub fn overlap(left: &Log, right: &Log) -> Overlap {
                 left: left_record,
                 right: right_record,
             });
-            let is_idle = |record, batch: &Batch<'_>| batch.header().is_control() || is_no_op(record);
+            let is_idle = |record: &Record<'_>, batch: &Batch<'_>| batch.header().is_control() || record.is_no_op();
             if epochs.0 != epochs.1 || !is_idle(&x, &batch_x) || !is_idle(&y, &batch_y) {
                 let last = left.log_end().min(right.log_end()).unwrap_or_default().plus(-1);
                 let batches = left.batch_at_offset(last).zip(right.batch_at_offset(last));

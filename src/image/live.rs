@@ -12,12 +12,11 @@ use std::time::Duration;
 
 /// The state of a log that a node writes to.
 ///
-/// [`poll_and_apply`](Self::poll_and_apply) polls once for new records and applies them; it never waits. To show a live state, call
-/// it every `POLL_INTERVAL`.
+/// To show a live state, call [`poll`](Self::poll) every `POLL_INTERVAL`; it never waits. After an update, call
+/// [`apply_new_records`](Self::apply_new_records), whose [`Observer`] sees each change.
 ///
 /// Each returned [`State`] is independent and immutable, like one from [`State::read`], and shares unchanged data with
-/// the previous one. To observe each change, call [`poll`](Self::poll) and then [`apply_new_records`](Self::apply_new_records) with an
-/// [`Observer`] instead of `advance`.
+/// the previous one.
 #[derive(Debug)]
 pub struct LiveState {
     follower: Follower,
@@ -55,20 +54,10 @@ impl LiveState {
     /// (`metadata.max.idle.interval.ms`).
     pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-    /// Opens a log and reads its state.
-    ///
-    /// # Errors
-    /// Fails like [`Log::open`], or if the input cannot grow; see [`Follower::new`].
-    pub fn open(path: &Path, options: LogOptions) -> Result<Self> {
-        let mut live = Self::new(path, options)?;
-        live.apply_new_records(NoObserver);
-        Ok(live)
-    }
-
     /// Opens a log without replaying it. The next [`apply_new_records`](Self::apply_new_records) replays all of it.
     ///
     /// # Errors
-    /// As [`open`](Self::open).
+    /// Fails like [`Log::open`], or if the input cannot grow; see [`Follower::new`].
     pub fn new(path: &Path, options: LogOptions) -> Result<Self> {
         let options = LogOptions { follow: true, ..options };
         let log = Arc::new(Log::open(path, &options)?);
@@ -100,22 +89,11 @@ impl LiveState {
         self.paused.clone().resume(&self.log, NoObserver).finish()
     }
 
-    /// Polls for new records and applies them. Returns `None` if nothing changed.
+    /// Polls for new records, which the next [`apply_new_records`](Self::apply_new_records) applies. Returns `None` if
+    /// nothing changed.
     ///
     /// # Errors
     /// On an I/O error, or if the directory no longer exists.
-    pub fn poll_and_apply(&mut self) -> Result<Option<LiveUpdate>> {
-        let update = self.poll()?;
-        if update.is_some() {
-            self.apply_new_records(NoObserver);
-        }
-        Ok(update)
-    }
-
-    /// Polls for new records. They are applied by the next [`apply_new_records`](Self::apply_new_records).
-    ///
-    /// # Errors
-    /// As [`poll_and_apply`](Self::poll_and_apply).
     pub fn poll(&mut self) -> Result<Option<LiveUpdate>> {
         let Some(update) = self.follower.poll(&self.log)? else {
             return Ok(None);

@@ -38,8 +38,9 @@ pub(crate) use objects::quotas::{Quota, QuotaEntity, Quotas};
 pub(crate) use objects::record_map::RecordMap;
 pub use objects::topics::{Topic, Topics};
 pub(crate) use records::RecordResolver;
+pub(crate) use replay::observer::EventFilter;
+pub use replay::observer::NoObserver;
 pub use replay::observer::Observer;
-pub(crate) use replay::observer::{EventFilter, NoObserver};
 
 pub(crate) use objects::transaction::{Transaction, TransactionEnd};
 pub use progress::Progress;

@@ -303,8 +303,6 @@ impl SpanSink for FieldSpans {
         }
         self.complete.push((name, start..end));
     }
-
-    fn unknown_tag(&mut self, _: u32, _: usize, _: usize) {}
 }
 
 #[cfg(test)]

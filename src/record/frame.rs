@@ -7,8 +7,6 @@ use std::fmt;
 /// The frame of a value, with its body not yet read.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Frame<'a> {
-    /// Always 1, also for a masked record.
-    pub frame_version: u32,
     /// The record type.
     pub api_key: i16,
     /// The version of the record's layout.
@@ -70,10 +68,10 @@ impl<'a> Frame<'a> {
         // The three numbers nearly always take a byte each.
         if let &[1, api_key @ ..0x80, version @ ..0x80, ref body @ ..] = value {
             let (api_key, version) = (i16::from(api_key), i16::from(version));
-            return Ok(Self { frame_version: 1, api_key, version, body, body_start: 3 });
+            return Ok(Self { api_key, version, body, body_start: 3 });
         }
         let (api_key, version, body_start) = Self::parse_long(value)?;
-        Ok(Self { frame_version: 1, api_key, version, body: value.get(body_start..).unwrap_or_default(), body_start })
+        Ok(Self { api_key, version, body: value.get(body_start..).unwrap_or_default(), body_start })
     }
 
     #[cold]

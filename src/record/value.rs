@@ -13,24 +13,20 @@ pub trait SpanSink {
     /// Whether to call [`SpanSink::invalid_utf8`]. The check costs time, so it is skipped by default.
     const CHECKS_UTF8: bool = false;
 
-    /// A field was read from `start..end` of the value. Nested fields are reported before their parent. For a tagged
+    /// A field was read from a range of the value. Nested fields are reported before their parent. For a tagged
     /// field, the range covers only its value.
-    fn field(&mut self, name: &'static str, start: usize, end: usize);
+    #[inline(always)]
+    fn field(&mut self, _name: &'static str, _start: usize, _end: usize) {}
 
     /// A tagged field that the schema does not know was skipped: its tag and its bytes.
-    fn unknown_tag(&mut self, tag: u32, start: usize, end: usize);
+    #[inline(always)]
+    fn unknown_tag(&mut self, _tag: u32, _start: usize, _end: usize) {}
 
     /// Byte `position` of the value starts a string that is not UTF-8. Kafka decodes it with replacement characters.
     fn invalid_utf8(&mut self, _position: usize) {}
 }
 
-impl SpanSink for () {
-    #[inline(always)]
-    fn field(&mut self, _: &'static str, _: usize, _: usize) {}
-
-    #[inline(always)]
-    fn unknown_tag(&mut self, _: u32, _: usize, _: usize) {}
-}
+impl SpanSink for () {}
 
 /// Counts unknown tagged fields and forwards all events to `inner`.
 pub(super) struct UnknownTagCounter<'s, S> {

@@ -1,11 +1,12 @@
 //! The log directories as a repair finds them: their partitions, and a checksum that shows later changes.
 
 use super::notes::{NoteCode, Notes, Reason, Refusal};
-use crate::base::bytes::{crc32c, crc32c_append};
+use crate::base::bytes::crc32c;
 use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::evidence::log_dirs::{IdentityError, LogDir, PartitionDir, PartitionSummary, TopicIdFile};
 use crate::evidence::{Evidence, Node};
 use crate::log::{BACKUP_DIR_PREFIX, LogOptions, METADATA_DIR};
+use crc32c::crc32c_append;
 use rayon::prelude::*;
 use std::collections::BTreeMap;
 use std::fmt::Display;

@@ -4,10 +4,11 @@
 
 use super::disk::META_PROPERTIES;
 use super::notes::{Reason, Refusal};
-use crate::base::bytes::{crc32c, crc32c_append};
+use crate::base::bytes::crc32c;
 use crate::base::ids::{Epoch, Offset};
 use crate::evidence::log_dirs::DirName;
 use crate::log::writer::snapshot_name;
+use crc32c::crc32c_append;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 

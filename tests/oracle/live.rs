@@ -2,9 +2,9 @@
 //! be if it was read at that moment, and at the end what Kafka makes of the files.
 
 use crate::harness;
+use crate::support::live::{open_live, poll_and_apply};
 use crate::support::tree_diff::{open, our_tree, parse_kafka_tree};
-use kraftlens::internal::image::{LiveState, LiveUpdate};
-use kraftlens::internal::log::LogOptions;
+use kraftlens::internal::image::LiveUpdate;
 use std::fs;
 use std::time::{Duration, Instant};
 
@@ -22,7 +22,7 @@ fn live_node_is_followed() {
     };
     let begun = Instant::now();
     let mut followed = loop {
-        match LiveState::open(&log, LogOptions::default()) {
+        match open_live(&log) {
             Ok(followed) => break followed,
             Err(_) if begun.elapsed() < Duration::from_secs(300) && !node.is_finished() => {
                 std::thread::sleep(Duration::from_millis(5));
@@ -33,7 +33,7 @@ fn live_node_is_followed() {
     let (mut steps, mut snapshots_taken) = (0, 0);
     loop {
         let over = node.is_finished();
-        match followed.poll_and_apply().unwrap() {
+        match poll_and_apply(&mut followed).unwrap() {
             Some(LiveUpdate::Appended { snapshots, .. }) => snapshots_taken += snapshots.len(),
             Some(LiveUpdate::Diverged(parted)) => assert!(!parted.has_lost_records(), "{parted:?}"),
             None if over => break,

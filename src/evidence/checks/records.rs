@@ -2,7 +2,7 @@
 
 use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, Defects};
-use crate::image::{DecodedRecord, parse_error_defect, unknown_tags_defect};
+use crate::image::{DecodedRecord, parse_error_defect, type_name, unknown_tags_defect};
 use crate::log::{Batch, Log, LogFile, Record};
 use crate::record::schema::Schemas;
 use crate::record::{self, Frame, LeaderChangeMessage, SnapshotFooterRecord, SnapshotHeaderRecord, SpanSink};
@@ -139,19 +139,11 @@ fn belongs_in_snapshot(api_key: i16) -> bool {
     matches!(api_key, 0 | 2..=4 | 10..=12 | 14 | 15 | 18 | 21 | 23..=25 | 26 | 27)
 }
 
-fn type_name(api_key: i16) -> &'static str {
-    Schemas::builtin().metadata(api_key).map_or("record", |schema| schema.name())
-}
-
 /// The position of the first string in a record that is not UTF-8.
 struct InvalidUtf8(Option<usize>);
 
 impl SpanSink for InvalidUtf8 {
     const CHECKS_UTF8: bool = true;
-
-    fn field(&mut self, _: &'static str, _: usize, _: usize) {}
-
-    fn unknown_tag(&mut self, _: u32, _: usize, _: usize) {}
 
     fn invalid_utf8(&mut self, position: usize) {
         self.0.get_or_insert(position);

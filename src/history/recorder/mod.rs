@@ -13,7 +13,6 @@ use crate::image::{Change, EventFilter, Image, Observer, Partition, Progress, Re
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::{BaseSnapshot, Batch, Log};
 use crate::model::{Id, Kind, Subject, TopicNames, Value};
-use crate::record::{Frame, NoOpRecord};
 use crate::source::RecordRef;
 use nodes::NodeTracker;
 use partitions::PartitionTracker;
@@ -290,10 +289,7 @@ fn is_replayed(batch: &Batch<'_>) -> bool {
 }
 
 fn is_no_op_batch(batch: &Batch<'_>) -> bool {
-    let first = batch.records().next().and_then(Result::ok).filter(|_| !batch.header().is_control());
-    first
-        .and_then(|record| Frame::parse(record.value()?).ok())
-        .is_some_and(|frame| frame.api_key == NoOpRecord::API_KEY)
+    !batch.header().is_control() && matches!(batch.records().next(), Some(Ok(record)) if record.is_no_op())
 }
 
 impl Observer for HistoryRecorder {

@@ -98,8 +98,6 @@ pub struct Controller {
 pub struct Decommission {
     /// The first decommissioning record after the last normal registration.
     pub first_record: RecordRef,
-    /// The registration that it replaced, if the files contain it.
-    pub replaced_registration: Option<RecordRef>,
 }
 
 /// PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL.
@@ -298,10 +296,8 @@ impl Cluster {
         let old = self.controllers.get(&record.controller_id);
         let is_decommissioned =
             record.features.iter().any(|f| f.name.bytes() == decommission::DECOMMISSIONED_FEATURE.as_bytes());
-        let decommission = is_decommissioned.then(|| match old.and_then(|c| c.decommission) {
-            Some(decommission) => decommission,
-            None => Decommission { first_record: handle, replaced_registration: old.map(|c| c.registration) },
-        });
+        let decommission = is_decommissioned
+            .then(|| old.and_then(|c| c.decommission).unwrap_or(Decommission { first_record: handle }));
         let controller = Arc::new(Controller {
             id: record.controller_id,
             incarnation: record.incarnation_id,

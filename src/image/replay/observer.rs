@@ -58,7 +58,7 @@ pub enum EventFilter {
 
 /// Ignores all events.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct NoObserver;
+pub struct NoObserver;
 
 impl Observer for NoObserver {
     fn event_filter(&self) -> EventFilter {

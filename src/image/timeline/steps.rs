@@ -4,7 +4,7 @@ use super::Timeline;
 use crate::base::ids::Offset;
 use crate::image::Progress;
 use crate::log::{Batch, Log, Record};
-use crate::record::{Frame, NoOpRecord};
+use crate::record::NoOpRecord;
 
 /// How far a step goes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -101,9 +101,5 @@ pub(super) fn stride_start(log: &Log, end: Offset, stride: Stride) -> Offset {
 /// The records of a batch, except NoOpRecords.
 fn non_noop_records(batch: Batch<'_>) -> impl Iterator<Item = Record<'_>> {
     let control = batch.header().is_control();
-    let records = batch.records().filter_map(Result::ok);
-    records.filter(move |record| {
-        let value = record.value().unwrap_or_default();
-        control || !Frame::parse(value).is_ok_and(|frame| frame.api_key == NoOpRecord::API_KEY)
-    })
+    batch.records().filter_map(Result::ok).filter(move |record| control || !record.is_no_op())
 }

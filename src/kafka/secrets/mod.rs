@@ -15,9 +15,7 @@ use crate::record::schema::{self, Schemas, Struct};
 use std::collections::HashSet;
 use std::sync::OnceLock;
 
-/// The placeholder for a hidden value.
-// Kafka: RecordRedactor, MetadataNode.
-pub(crate) const REDACTED: &str = "[redacted]";
+pub(crate) use crate::record::json::REDACTED;
 
 /// What a masked bundle has in place of each byte of a secret: ASCII DEL, which no real value consists of.
 pub(crate) const MASK_BYTE: u8 = 0x7f;

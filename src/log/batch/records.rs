@@ -4,6 +4,7 @@ use super::header::{BatchHeader, TimestampType};
 use crate::base::bytes::{Cursor, CursorError, CursorErrorKind};
 use crate::base::ids::{Offset, Position, Timestamp};
 use crate::base::text::counted;
+use crate::record::{Frame, NoOpRecord};
 use crate::source::{BufferId, RecordRef};
 use std::fmt;
 
@@ -64,6 +65,12 @@ impl<'a> Record<'a> {
     /// The value; `None` if it is null.
     pub fn value(&self) -> Option<&'a [u8]> {
         self.value
+    }
+
+    /// Whether it is a NoOpRecord. Only meaningful outside control batches.
+    #[inline]
+    pub(crate) fn is_no_op(&self) -> bool {
+        Frame::parse(self.value.unwrap_or_default()).is_ok_and(|frame| frame.api_key == NoOpRecord::API_KEY)
     }
 
     /// The headers: key, and value or null.

@@ -3,7 +3,8 @@
 //! CRCs are linear, so a range's CRC follows from the prefix CRCs at its start and end. These are cached per block in
 //! one pass, after which a long range costs at most two blocks.
 
-use crate::base::bytes::{crc32c, crc32c_append};
+use crate::base::bytes::crc32c;
+use crc32c::crc32c_append;
 use std::ops::Range;
 use std::sync::OnceLock;
 

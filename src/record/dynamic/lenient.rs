@@ -60,7 +60,7 @@ pub fn decode_as_kafka<'a>(schemas: &'a Schemas, value: &'a [u8]) -> Result<Dyna
     let api_key = read_frame_field(&mut cursor, FrameField::ApiKey)?;
     let version = read_frame_field(&mut cursor, FrameField::Version)?;
     let (body, body_start) = (cursor.rest(), cursor.position());
-    let frame = Frame { frame_version: 1, api_key, version, body, body_start };
+    let frame = Frame { api_key, version, body, body_start };
     let schema = schemas.metadata(api_key).filter(|_| api_key != RETIRED_API_KEY);
     let schema = schema.ok_or(KafkaDecodeError::UnknownType(api_key))?;
     let record =

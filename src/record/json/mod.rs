@@ -11,6 +11,7 @@ use crate::record::schema::{Field, Record};
 pub(crate) type RedactFn = fn(&Struct<'_>, usize) -> bool;
 
 /// The placeholder for a hidden value.
+// Kafka: RecordRedactor, MetadataNode.
 pub(crate) const REDACTED: &str = "[redacted]";
 
 /// Appends records to a string as JSON.

@@ -1,5 +1,6 @@
 //! Following: a log that a writer appends to, in whatever pieces, is the log that it comes to be.
 
+use crate::support::live::{open_live, poll_and_apply};
 use crate::support::samples;
 use kraftlens::internal::base::ids::Offset;
 use kraftlens::internal::base::problem::Code;
@@ -67,18 +68,18 @@ fn partial_log(first: usize) -> (tempfile::TempDir, PathBuf, Vec<u8>) {
 fn appends_of_any_length_give_same_state() {
     for length in [61, 1000, 4099] {
         let (dir, path, rest) = partial_log(2000);
-        let mut followed = LiveState::open(dir.path(), LogOptions::default()).unwrap();
+        let mut followed = open_live(dir.path()).unwrap();
         let mut grown = 0;
         for chunk in rest.chunks(length) {
             append(&path, chunk);
-            let update = followed.poll_and_apply().unwrap();
+            let update = poll_and_apply(&mut followed).unwrap();
             grown += u32::from(update.is_some());
             assert!(!matches!(update, Some(LiveUpdate::Diverged(_))), "{update:?}");
             // A batch that is not whole yet is no damage.
             assert_eq!(followed.state().defects().stored(), []);
         }
         assert!(grown > 3, "{grown} steps of {length} bytes");
-        assert_eq!(followed.poll_and_apply().unwrap(), None);
+        assert_eq!(poll_and_apply(&mut followed).unwrap(), None);
         assert_equals_fresh_read(&followed, dir.path());
     }
 }
@@ -105,7 +106,7 @@ fn new_segments_and_snapshots_are_reported() {
     let (dir, path, rest) = partial_log(0);
     let all = batches(&rest);
     append(&path, all[0]);
-    let mut followed = LiveState::open(dir.path(), LogOptions::default()).unwrap();
+    let mut followed = open_live(dir.path()).unwrap();
     let mut path = path;
     for (n, batch) in all.iter().enumerate().skip(1) {
         if n % 7 == 0 {
@@ -113,34 +114,34 @@ fn new_segments_and_snapshots_are_reported() {
             // A new segment is there before it holds anything.
             append(&path, b"");
             if n % 2 == 0 {
-                followed.poll_and_apply().unwrap();
+                poll_and_apply(&mut followed).unwrap();
             }
         }
         append(&path, batch);
         // Now and then several batches, and a segment with all of its own, come at once.
         if n % 11 < 8 {
-            let update = followed.poll_and_apply().unwrap();
+            let update = poll_and_apply(&mut followed).unwrap();
             assert!(matches!(update, Some(LiveUpdate::Appended { .. })), "{n}: {update:?}");
         }
     }
-    followed.poll_and_apply().unwrap();
+    poll_and_apply(&mut followed).unwrap();
     assert_equals_fresh_read(&followed, dir.path());
     assert_eq!(followed.log().segments().len(), all.len().div_ceil(7));
 
     let name = "00000000000000000080-0000000001.checkpoint";
     let sample = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
     std::fs::copy(sample.join(name), dir.path().join(name)).unwrap();
-    let Some(LiveUpdate::Appended { batches, snapshots }) = followed.poll_and_apply().unwrap() else {
+    let Some(LiveUpdate::Appended { batches, snapshots }) = poll_and_apply(&mut followed).unwrap() else {
         panic!("the snapshot is not told");
     };
     assert!(batches.is_empty());
     let reported = &followed.log().ignored_files()[snapshots];
     assert_eq!((reported.len(), reported[0].path.file_name().unwrap()), (1, name.as_ref()));
-    assert_eq!(followed.poll_and_apply().unwrap(), None);
+    assert_eq!(poll_and_apply(&mut followed).unwrap(), None);
 
     // Kafka deletes segments that a snapshot covers.
     std::fs::remove_file(dir.path().join(segment_name(Offset(0)))).unwrap();
-    assert_eq!(followed.poll_and_apply().unwrap(), None);
+    assert_eq!(poll_and_apply(&mut followed).unwrap(), None);
 }
 
 #[test]
@@ -149,7 +150,7 @@ fn truncated_log_is_reopened() {
     let all = batches(&rest);
     let total: usize = all.iter().map(|batch| batch.len()).sum();
     append(&path, &rest[..total]);
-    let mut followed = LiveState::open(dir.path(), LogOptions::default()).unwrap();
+    let mut followed = open_live(dir.path()).unwrap();
     let (last, retained) = all.split_last().unwrap();
     let offset = base(last);
     let end = total - last.len();
@@ -160,15 +161,15 @@ fn truncated_log_is_reopened() {
     let mut bytes = rest[..total].to_vec();
     bytes[end + 12..end + 16].copy_from_slice(&99i32.to_be_bytes());
     std::fs::write(&path, &bytes).unwrap();
-    assert_eq!(followed.poll_and_apply().unwrap(), Some(divergence.clone()));
+    assert_eq!(poll_and_apply(&mut followed).unwrap(), Some(divergence.clone()));
     assert_equals_fresh_read(&followed, dir.path());
 
     // Shorter.
     std::fs::write(&path, &bytes[..end]).unwrap();
-    assert_eq!(followed.poll_and_apply().unwrap(), Some(divergence));
+    assert_eq!(poll_and_apply(&mut followed).unwrap(), Some(divergence));
     assert_equals_fresh_read(&followed, dir.path());
     assert_eq!(followed.log().batch_count(), retained.len());
-    assert_eq!(followed.poll_and_apply().unwrap(), None);
+    assert_eq!(poll_and_apply(&mut followed).unwrap(), None);
 
     // Another log in its place, which a snapshot covers that was fetched.
     std::fs::remove_file(&path).unwrap();
@@ -180,13 +181,13 @@ fn truncated_log_is_reopened() {
         Some(LiveUpdate::Diverged(Divergence { previous_end, diverges_at: offset, new_start }))
     };
     let fetched = Offset(158);
-    assert_eq!(followed.poll_and_apply().unwrap(), diverged(offset, fetched, None));
+    assert_eq!(poll_and_apply(&mut followed).unwrap(), diverged(offset, fetched, None));
     assert_equals_fresh_read(&followed, dir.path());
 
     // And one that begins later than all that was known.
     std::fs::remove_file(dir.path().join(segment_name(Offset(158)))).unwrap();
     append(&dir.path().join(segment_name(Offset(500))), b"");
-    let update = followed.poll_and_apply().unwrap();
+    let update = poll_and_apply(&mut followed).unwrap();
     assert_eq!(update, diverged(fetched, fetched, Some(Offset(500))));
 }
 
@@ -200,10 +201,10 @@ fn new_cluster_is_followed_from_first_record() {
     std::fs::copy(sample.join(name), dir.path().join(name)).unwrap();
     let path = dir.path().join(segment_name(Offset(0)));
     append(&path, b"");
-    let mut followed = LiveState::open(dir.path(), LogOptions::default()).unwrap();
+    let mut followed = open_live(dir.path()).unwrap();
     for batch in batches(&bytes) {
         append(&path, batch);
-        match followed.poll_and_apply().unwrap() {
+        match poll_and_apply(&mut followed).unwrap() {
             Some(LiveUpdate::Diverged(diverged)) => assert!(!diverged.has_lost_records(), "{diverged:?}"),
             update => assert!(update.is_some()),
         }
@@ -217,13 +218,13 @@ fn damage_is_reported_once_it_persists() {
     let (dir, path, rest) = partial_log(0);
     let all = batches(&rest);
     append(&path, all[0]);
-    let mut followed = LiveState::open(dir.path(), LogOptions::default()).unwrap();
+    let mut followed = open_live(dir.path()).unwrap();
     let mut bad = all[1].to_vec();
     *bad.last_mut().unwrap() ^= 1;
     append(&path, &bad);
     // Its last bytes may be on their way.
-    assert_eq!(followed.poll_and_apply().unwrap(), None);
-    assert!(followed.poll_and_apply().unwrap().is_some());
+    assert_eq!(poll_and_apply(&mut followed).unwrap(), None);
+    assert!(poll_and_apply(&mut followed).unwrap().is_some());
     let codes = |followed: &LiveState| -> Vec<Code> {
         let found = followed.log().defects().stored();
         found.iter().map(|problem| problem.code).collect()
@@ -232,10 +233,10 @@ fn damage_is_reported_once_it_persists() {
 
     // Half a batch is waited for until the log goes on elsewhere.
     append(&path, &all[2][..all[2].len() / 2]);
-    assert_eq!(followed.poll_and_apply().unwrap(), None);
+    assert_eq!(poll_and_apply(&mut followed).unwrap(), None);
     let next = dir.path().join(segment_name(base(all[3])));
     append(&next, all[3]);
-    assert!(followed.poll_and_apply().unwrap().is_some());
+    assert!(poll_and_apply(&mut followed).unwrap().is_some());
     assert_eq!(codes(&followed), [Code::CrcMismatch, Code::TruncatedBatch]);
     assert_eq!(followed.log().log_end(), Some(base(all[4])));
 }
@@ -271,7 +272,7 @@ fn changes_are_reported_once_and_after_commit() {
 #[test]
 fn snapshot_cannot_be_followed() {
     let rejection = |path: &str| {
-        let error = LiveState::open(&samples().join(path), LogOptions::default()).unwrap_err();
+        let error = open_live(&samples().join(path)).unwrap_err();
         error.to_string()
     };
     let node = "kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0";

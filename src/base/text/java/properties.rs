@@ -36,8 +36,8 @@ fn unescape_until(text: &str, is_terminator: impl Fn(char) -> bool) -> Result<(S
     loop {
         let rest = chars.as_str();
         match chars.next() {
-            None => return Ok((utf16(&out), "")),
-            Some(c) if is_terminator(c) => return Ok((utf16(&out), rest)),
+            None => return Ok((String::from_utf16_lossy(&out), "")),
+            Some(c) if is_terminator(c) => return Ok((String::from_utf16_lossy(&out), rest)),
             Some('\\') => match chars.next() {
                 Some('u') => {
                     let (hex, after) = chars.as_str().split_at_checked(4).ok_or("a cut \\u escape")?;
@@ -55,10 +55,6 @@ fn unescape_until(text: &str, is_terminator: impl Fn(char) -> bool) -> Result<(S
             Some(c) => out.extend(c.encode_utf16(&mut [0; 2]).iter()),
         }
     }
-}
-
-fn utf16(units: &[u16]) -> String {
-    String::from_utf16_lossy(units)
 }
 
 #[cfg(test)]

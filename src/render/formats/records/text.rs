@@ -6,7 +6,7 @@ use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Code, Defect, Severity};
 use crate::base::text::{Append as _, ByteSize, Escaped, Rfc3339, Thousands};
 use crate::log::{Batch, Divergence, LogFile, RecordError, TimestampType};
-use crate::record::{Frame, MetadataRecord, NoOpRecord, ParsedRecord};
+use crate::record::{MetadataRecord, ParsedRecord};
 use crate::render::Tone;
 use crate::render::formats::paint::Paint;
 use crate::render::records::{RecordContent, RecordContext, RecordLine};
@@ -217,9 +217,8 @@ fn is_applied_and_trusted(batch: &Batch<'_>) -> bool {
 
 /// Whether the batch is non-empty and contains only NoOp records.
 fn holds_only_noops(batch: &Batch<'_>) -> bool {
-    let is_noop = |value: &[u8]| Frame::parse(value).is_ok_and(|frame| frame.api_key == NoOpRecord::API_KEY);
     let mut records = batch.records().peekable();
-    records.peek().is_some() && records.all(|record| record.is_ok_and(|r| is_noop(r.value().unwrap_or_default())))
+    records.peek().is_some() && records.all(|record| record.is_ok_and(|record| record.is_no_op()))
 }
 
 /// Whether a record has nothing but its value.
