@@ -112,8 +112,8 @@ impl Seeds {
                 self.compressed.push((codec, batch.bytes()[61..].to_vec()));
             }
             for record in batch.records().filter_map(Result::ok) {
-                let value = record.value().unwrap_or_default().to_vec();
-                let key_and_value = [record.key().unwrap_or_default(), &value].concat();
+                let value = record.value.unwrap_or_default().to_vec();
+                let key_and_value = [record.key.unwrap_or_default(), &value].concat();
                 let kind = ..if batch.header().is_control() { 4 } else { 2 };
                 if key_and_value.len() < 400
                     && history.iter().filter(|other| other.get(kind) == key_and_value.get(kind)).count() < 2
@@ -121,7 +121,7 @@ impl Seeds {
                     history.push(key_and_value);
                 }
                 if batch.header().is_control() {
-                    let key = record.key().unwrap_or_default().to_vec();
+                    let key = record.key.unwrap_or_default().to_vec();
                     controls.insert((key.clone(), value.len()), (key, value));
                 } else if value.len() < 2048 {
                     let kind = value.iter().take(3).copied().collect();

@@ -153,8 +153,8 @@ fn read_frames(path: &Path, options: &LogOptions) {
     for batch in log.batches() {
         for record in batch.records().filter_map(Result::ok) {
             assert_eq!(
-                log.record(record.reference()).map(|r| r.offset()),
-                Some(record.offset()),
+                log.record(record.reference).map(|r| r.offset),
+                Some(record.offset),
                 "a record is found again where it stands"
             );
             for header in record.headers() {

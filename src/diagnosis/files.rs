@@ -19,7 +19,7 @@ pub(super) fn open_earliest(log: &Log) -> Option<Arc<Log>> {
     if log.dir().is_none() || log.has_earliest_base() || has_damaged_records(log.defects()) {
         return None;
     }
-    let base = |log: &Log| log.snapshot().map(|file| Arc::clone(file.path()));
+    let base = |log: &Log| log.snapshot().map(|file| Arc::clone(&file.path));
     let earliest = log.reopen(log.until(), BaseSnapshot::Earliest).ok()?;
     (base(&earliest) != base(log) && !has_damaged_records(earliest.defects())).then(|| Arc::new(earliest))
 }
@@ -107,7 +107,7 @@ pub(super) fn rank_problems(problems: &Problems, election: &Election<'_>, node: 
         let mut problem = all.remove(index).severity(Severity::Error).startup_effect(event.effect, &event.description);
         problem.lost = problem.lost.take().or_else(|| event.lost.clone());
         // Of several unfinished snapshots Kafka takes the newest, and the reader the fullest.
-        let used = election.cluster.nodes[node].log.snapshot().map(|file| file.path());
+        let used = election.cluster.nodes[node].log.snapshot().map(|file| &file.path);
         let is_unfinished =
             |path| all.iter().any(|other| other.code == Code::NoFooter && other.location.file.as_ref() == Some(path));
         if let Some(path) = used.filter(|path| problem.code == Code::NoFooter && is_unfinished(path)) {

@@ -6,7 +6,7 @@ use crate::base::problem::Code;
 use crate::base::text::{Utc, counted};
 use crate::diagnosis::audit::Audit;
 use crate::history::activity::{NodeExit, StopKind};
-use crate::log::{FileKind, Log, LogFile, METADATA_DIR};
+use crate::log::{FileKind, Log, METADATA_DIR};
 use serde::Serialize;
 use std::path::Path;
 
@@ -82,7 +82,7 @@ impl Situation {
             return Self::NoLeader { last: known };
         }
         // The end offset of a renamed snapshot is unknown.
-        let is_unnamed = matches!(log.snapshot().map(LogFile::kind), Some(FileKind::UnnamedSnapshot { .. }));
+        let is_unnamed = matches!(log.snapshot().map(|file| file.kind), Some(FileKind::UnnamedSnapshot { .. }));
         if provenance.offset < Offset(0) && !is_unnamed {
             let has_log = |dir: &Path| dir.ends_with(METADATA_DIR) || log.storage().is_dir(&dir.join(METADATA_DIR));
             if log.dir().is_none() && log.segments().is_empty() && log.path().parent().is_some_and(has_log) {

@@ -53,7 +53,7 @@ impl LossEffect {
             let first = offsets.map(|(first, _)| first).or(defect.location.offset);
             if log.apply_from() == other_log.apply_from() && other.defects().stored().contains(defect) {
                 Self::Harmless
-            } else if log.snapshot().is_some_and(|snapshot| Some(snapshot.path()) == file) {
+            } else if log.snapshot().is_some_and(|snapshot| Some(&snapshot.path) == file) {
                 Self::MissingObjects
             } else if file.and_then(|file| file.extension()).is_some_and(|extension| extension == "checkpoint")
                 || offsets.is_some_and(|(_, last)| last < log.apply_from())

@@ -114,10 +114,9 @@ impl Collector<'_> {
         self.discovery.configs.append(&mut found.configs);
         // A single file, or an error that says what it is instead.
         match Log::open(path, self.options) {
-            Ok(log) => self
-                .discovery
-                .standalone_snapshots
-                .push(log.files().first().map_or(path, |file| file.path()).to_owned()),
+            Ok(log) => {
+                self.discovery.standalone_snapshots.push(log.files().first().map_or(path, |file| &file.path).to_owned())
+            }
             Err(error) if is_not_kafka_data(&error, &files, path) => self.evidence.ignored.push(error),
             Err(error) => self.evidence.unreadable.push(error),
         }

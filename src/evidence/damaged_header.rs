@@ -16,9 +16,9 @@ pub(super) fn find_damaged_header(node: NodeRef, all_nodes: &[Arc<Node>]) -> Opt
     let log = &all_nodes[node].log;
     suspect_batches(&all_nodes[node]).into_iter().filter_map(|index| log.batch(index)).find_map(|batch| {
         let neighbor =
-            |step| batch.index().checked_add_signed(step).filter(|index| batch.file().batch_range().contains(index));
+            |step| batch.index().checked_add_signed(step).filter(|index| batch.file().batch_range.contains(index));
         let [before, after] = [-1, 1].map(|step| log.batch(neighbor(step)?));
-        let FileKind::Segment { base_offset: base } = batch.file().kind() else { return None };
+        let FileKind::Segment { base_offset: base } = batch.file().kind else { return None };
         let offset = before.map_or(base, |before| before.header().next_offset());
         let is_same =
             |a: &Batch<'_>, b: &Batch<'_>| a.bytes().get(BYTES_OUTSIDE_CRC..) == b.bytes().get(BYTES_OUTSIDE_CRC..);

@@ -7,7 +7,6 @@ use crate::evidence::checks::{check_epochs, check_startup_files};
 use crate::evidence::log_dirs::LogDir;
 use crate::image::State;
 use crate::log::{Batch, FileKind, Log, LogOptions, METADATA_DIR, MetaProperties, Record, ServerProperties};
-use crate::record::NoOpRecord;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
@@ -156,13 +155,13 @@ impl Node {
     /// The end of its readable records, damage notwithstanding.
     pub fn log_end(&self) -> LogEnd {
         let last = self.batches().next_back().map(|batch| batch.header().epoch);
-        let snapshot = self.log.snapshot().and_then(|file| file.kind().epoch());
+        let snapshot = self.log.snapshot().and_then(|file| file.kind.epoch());
         (last.max(snapshot).unwrap_or(Epoch(-1)), self.log.end().unwrap_or(Offset(0)))
     }
 
     /// The offset after the records that follow each other without a missing one.
     pub(crate) fn contiguous_end(&self) -> Offset {
-        let mut end = self.log.segments().first().and_then(|file| match file.kind() {
+        let mut end = self.log.segments().first().and_then(|file| match file.kind {
             FileKind::Segment { base_offset: base } => Some(base),
             _ => None,
         });
@@ -178,7 +177,7 @@ impl Node {
 
     /// Where its newest complete snapshot ends.
     pub(crate) fn snapshot_end(&self) -> Option<Offset> {
-        self.log.snapshot()?.kind().snapshot_end()
+        self.log.snapshot()?.kind.snapshot_end()
     }
 
     /// The number of errors and of warnings about damaged files.
@@ -225,7 +224,7 @@ pub(crate) fn state_changing_records(log: &Log, from: Offset) -> impl Iterator<I
     let batches = batches.filter(move |batch| batch.header().next_offset() > from && !batch.header().is_control());
     let records =
         batches.filter(Batch::is_applicable).flat_map(|batch| batch.records().map_while(std::result::Result::ok));
-    records.filter(move |record| record.offset() >= from && !record.is_no_op())
+    records.filter(move |record| record.offset >= from && !record.is_no_op())
 }
 
 /// Normalizes a cluster.id: some installations of 3.7 wrote `Some(id)`.

@@ -58,19 +58,19 @@ pub fn overlap(left: &Log, right: &Log) -> Overlap {
         let (Some((x, batch_x)), Some((y, batch_y))) = (a.peek(), b.peek()) else {
             return overlap;
         };
-        if x.offset() != y.offset() {
+        if x.offset != y.offset {
             // One log starts earlier, or the other is damaged here.
-            let behind = if x.offset() < y.offset() { &mut a } else { &mut b };
+            let behind = if x.offset < y.offset { &mut a } else { &mut b };
             behind.skip();
             continue;
         }
         let epochs = (batch_x.header().epoch, batch_y.header().epoch);
         if records_equal(&x, &batch_x, &y, &batch_y) {
-            overlap.add_common(1, x.offset(), epochs.0);
+            overlap.add_common(1, x.offset, epochs.0);
         } else {
-            let (left_record, right_record) = ((x.reference(), epochs.0), (y.reference(), epochs.1));
+            let (left_record, right_record) = ((x.reference, epochs.0), (y.reference, epochs.1));
             overlap.difference.get_or_insert(RecordDifference {
-                offset: x.offset(),
+                offset: x.offset,
                 left: left_record,
                 right: right_record,
             });
@@ -104,11 +104,11 @@ pub(crate) fn first_difference(left: &Log, right: &Log) -> Option<Offset> {
 fn records_equal(x: &Record<'_>, batch_x: &Batch<'_>, y: &Record<'_>, batch_y: &Batch<'_>) -> bool {
     batch_x.header().epoch == batch_y.header().epoch
         && batch_x.header().is_control() == batch_y.header().is_control()
-        && x.timestamp() == y.timestamp()
-        && x.key() == y.key()
-        && (x.value() == y.value()
+        && x.timestamp == y.timestamp
+        && x.key == y.key
+        && (x.value == y.value
             || (batch_x.header().is_masked() || batch_y.header().is_masked())
-                && are_equal_unless_masked(x.value().unwrap_or_default(), y.value().unwrap_or_default()))
+                && are_equal_unless_masked(x.value.unwrap_or_default(), y.value.unwrap_or_default()))
 }
 
 /// Masking replaces bytes in place, and a mask matches any byte.
@@ -160,7 +160,7 @@ impl<'a> LogCursor<'a> {
 
     /// Consumes the peeked record.
     fn skip(&mut self) {
-        let is_last = self.record.take().zip(self.batch).is_some_and(|(r, b)| r.offset() == b.header().last_offset());
+        let is_last = self.record.take().zip(self.batch).is_some_and(|(r, b)| r.offset == b.header().last_offset());
         // Back at a batch boundary, whole batches can be compared again.
         if is_last {
             self.next_batch();

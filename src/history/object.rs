@@ -97,13 +97,13 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         }
         let batches = log.batches().filter(|b| !b.in_snapshot() && b.is_applicable() && !b.header().is_control());
         for record in batches.flat_map(|batch| batch.records().map_while(Result::ok)) {
-            if record.offset() >= log.apply_from() {
+            if record.offset >= log.apply_from() {
                 break;
             }
             if let Some(decoded) = DecodedRecord::decode(log, &record).parsed() {
                 self.names.insert(&decoded.record);
                 let note = "older than the snapshot that this history starts from";
-                self.emit_record(ObjectEventKind::BeforeSnapshot, record.reference(), &decoded.record, note);
+                self.emit_record(ObjectEventKind::BeforeSnapshot, record.reference, &decoded.record, note);
             }
         }
         self
@@ -245,7 +245,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
             if let Some(decoded) = DecodedRecord::decode(self.log, &record).parsed() {
                 self.names.insert_if_absent(&decoded.record);
                 let note = "its batch is damaged, and is not applied";
-                self.emit_record(ObjectEventKind::InDamagedBatch, record.reference(), &decoded.record, note);
+                self.emit_record(ObjectEventKind::InDamagedBatch, record.reference, &decoded.record, note);
             }
         }
     }
@@ -286,7 +286,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
 
     fn undecodable(&mut self, record_ref: RecordRef, defect: &Defect) {
         // Only the bytes before the leftover show what the record is about.
-        let record = self.log.record(record_ref).map(|record| record::read(record.value().unwrap_or_default()));
+        let record = self.log.record(record_ref).map(|record| record::read(record.value.unwrap_or_default()));
         if let Some(Err(record::ParseError::TrailingBytes(_, partial, _))) = record {
             let note = format!("{} [{}]", defect.summary, defect.code);
             self.emit_record(ObjectEventKind::Undecoded, record_ref, &partial, &note);
@@ -304,9 +304,9 @@ pub(crate) fn schema_name(log: &Log, record_ref: RecordRef) -> Option<&'static s
     let control = log.batch_of_record(record_ref)?.header().is_control();
     let record = log.record(record_ref)?;
     if control {
-        let kind = crate::log::control_type(record.key().unwrap_or_default())?;
+        let kind = crate::log::control_type(record.key.unwrap_or_default())?;
         return Schemas::builtin().control(kind).map(|schema| schema.name());
     }
-    let frame = Frame::parse(record.value().unwrap_or_default()).ok()?;
+    let frame = Frame::parse(record.value.unwrap_or_default()).ok()?;
     Schemas::builtin().metadata(frame.api_key).map(|schema| schema.name())
 }

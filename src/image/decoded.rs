@@ -36,7 +36,7 @@ pub(crate) enum DecodedRecord<'a> {
 impl<'a> DecodedRecord<'a> {
     /// Decodes a record with the log's schemas.
     pub(crate) fn decode(log: &'a Log, record: &Record<'a>) -> Self {
-        let value = record.value().unwrap_or_default();
+        let value = record.value.unwrap_or_default();
         if log.has_only_built_in_schemas() {
             return Self::typed(value);
         }
@@ -62,7 +62,7 @@ impl<'a> DecodedRecord<'a> {
             Err(_) if assumed.is_some() => return Self::typed(value),
             Err(error) => return Self::Undecodable(error),
         };
-        let handle = record.reference();
+        let handle = record.reference;
         let reencoded = match log.reencoded_value(handle) {
             Some(reencoded) => reencoded,
             None => match reencode_as_builtin(schemas, &decoded) {

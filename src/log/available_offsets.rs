@@ -66,8 +66,8 @@ impl Log {
     /// Returns the end offset and header time of the snapshot in use and of the directory's other complete snapshots,
     /// unordered. Reads only the first and last bytes of the others.
     pub(crate) fn snapshot_ends(&self) -> Vec<(Offset, Option<Timestamp>)> {
-        let has_log = self.segments().iter().any(|file| !file.batch_range().is_empty());
-        let used = self.snapshot().and_then(|file| Some((file.kind().snapshot_end()?, file.last_contained_time())));
+        let has_log = self.segments().iter().any(|file| !file.batch_range.is_empty());
+        let used = self.snapshot().and_then(|file| Some((file.kind.snapshot_end()?, file.last_contained_time)));
         let others = self.ignored_files().iter().filter_map(|file| {
             let kind = FileKind::from_finished_snapshot_path(&file.path)?;
             // The 0-0 snapshot counts only while the log is empty, and `bootstrap.checkpoint` never does.

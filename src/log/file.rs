@@ -164,61 +164,21 @@ pub(crate) fn parse_snapshot_id(name: &str) -> Option<Result<(Offset, Epoch), ()
 /// A segment or snapshot of a [`Log`](super::Log).
 #[derive(Clone, Debug)]
 pub struct LogFile {
-    pub(crate) path: Arc<Path>,
-    pub(crate) kind: FileKind,
-    pub(crate) size: u64,
-    pub(crate) buffer: BufferId,
-    pub(crate) batch_range: std::ops::Range<usize>,
-    pub(crate) tail_start: Position,
-    pub(crate) last_contained_time: Option<Timestamp>,
-
-    pub(crate) has_footer: bool,
-}
-
-impl LogFile {
     /// The file's path, derived from the path that was opened.
-    pub fn path(&self) -> &Arc<Path> {
-        &self.path
-    }
-
+    pub path: Arc<Path>,
     /// Whether it is a segment or a snapshot, and its offsets.
-    pub fn kind(&self) -> FileKind {
-        self.kind
-    }
-
+    pub kind: FileKind,
     /// Size in bytes.
-    pub fn size(&self) -> u64 {
-        self.size
-    }
-
+    pub size: u64,
     /// The buffer that holds its bytes.
-    pub(crate) fn buffer(&self) -> BufferId {
-        self.buffer
-    }
-
+    pub(crate) buffer: BufferId,
     /// Its index range in the batch table.
-    pub(crate) fn batch_range(&self) -> std::ops::Range<usize> {
-        self.batch_range.clone()
-    }
-
+    pub(crate) batch_range: std::ops::Range<usize>,
     /// The position after its last batch. The rest of the file has no batch reachable through trusted lengths.
-    pub(crate) fn tail_start(&self) -> Position {
-        self.tail_start
-    }
-
+    pub(crate) tail_start: Position,
     /// LastContainedLogTimestamp of a snapshot's header: the append time of the last log record in
     /// it. 0 in `bootstrap.checkpoint`, the time of formatting in the 0-0 snapshot.
-    pub fn last_contained_time(&self) -> Option<Timestamp> {
-        self.last_contained_time
-    }
-
-    /// Whether it begins with a snapshot header.
-    pub fn has_header(&self) -> bool {
-        self.last_contained_time.is_some()
-    }
-
+    pub last_contained_time: Option<Timestamp>,
     /// Whether it ends with a snapshot footer.
-    pub fn has_footer(&self) -> bool {
-        self.has_footer
-    }
+    pub has_footer: bool,
 }

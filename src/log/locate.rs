@@ -64,7 +64,7 @@ impl Log {
             last.remaining_steps = last.remaining_steps.checked_sub(1)?;
             let (position, index) = records.resume_point();
             let record = records.next()?.ok()?;
-            if record.offset() == offset {
+            if record.offset == offset {
                 *last = LastLookup { batch: batch.index(), offset, position, index, ..*last };
                 return Some(record);
             }

@@ -274,7 +274,7 @@ impl Log {
     /// The finished snapshots of the directory, the base first.
     pub fn snapshot_paths(&self) -> impl Iterator<Item = &Arc<Path>> {
         let all =
-            self.snapshot().map(LogFile::path).into_iter().chain(self.ignored_files.iter().map(|file| &file.path));
+            self.snapshot().map(|file| &file.path).into_iter().chain(self.ignored_files.iter().map(|file| &file.path));
         all.filter(|path| matches!(FileKind::from_finished_snapshot_path(path), Some(FileKind::Snapshot { .. })))
     }
 
@@ -286,7 +286,7 @@ impl Log {
     /// Whether [`BaseSnapshot::Earliest`] is certain to select the same base.
     pub(crate) fn has_earliest_base(&self) -> bool {
         let from_start = FileKind::Segment { base_offset: Offset(0) };
-        let first = self.segments().first().map(LogFile::kind);
+        let first = self.segments().first().map(|file| file.kind);
         self.snapshot().is_none() || (!self.has_other_snapshots() && first != Some(from_start))
     }
 
@@ -364,7 +364,7 @@ impl Log {
     /// Returns the index of the first segment batch that extends past `offset`, and the indexes from there on of
     /// batches that start at or before it. There is at most one such batch, unless offsets are out of order.
     pub(crate) fn split_batches_at(&self, offset: Offset) -> (usize, Vec<usize>) {
-        let first = self.segments().first().map(|file| file.batch_range().start);
+        let first = self.segments().first().map(|file| file.batch_range.start);
         let all = first.unwrap_or(self.batch_entries.len())..self.batch_entries.len();
         let is_included = |entry: &BatchEntry| entry.next_offset() <= offset.plus(1);
         let straddles = |index: &usize| self.batch_entries.get(*index).is_some_and(|entry| entry.base_offset <= offset);
@@ -408,7 +408,7 @@ impl Log {
 
     /// The batches of one of its files.
     pub fn file_batches(&self, file: &LogFile) -> impl DoubleEndedIterator<Item = Batch<'_>> {
-        file.batch_range().filter_map(|index| self.batch(index))
+        file.batch_range.clone().filter_map(|index| self.batch(index))
     }
 
     /// The exclusive end offset of the log, or of a snapshot ahead of it. `None` for a standalone snapshot whose end is
@@ -424,7 +424,7 @@ impl Log {
         let last = segments
             .iter()
             .rev()
-            .find_map(|file| self.batch_entries.range(file.batch_range()).rev().find(|e| e.is_applicable()));
+            .find_map(|file| self.batch_entries.range(file.batch_range.clone()).rev().find(|e| e.is_applicable()));
         last.map(BatchEntry::next_offset).or_else(|| segments.last()?.kind.base_offset())
     }
 
@@ -442,7 +442,7 @@ impl Log {
 
     /// The trusted batch of the segments that holds an offset.
     pub(crate) fn batch_at_offset(&self, offset: Offset) -> Option<Batch<'_>> {
-        let first = self.segments().first()?.batch_range().start;
+        let first = self.segments().first()?.batch_range.start;
         let after = self.batch_entries.partition_point(first..self.batch_entries.len(), |e| e.base_offset <= offset);
         let batch = self.batch(after.checked_sub(1).filter(|index| *index >= first)?)?;
         (batch.is_trusted() && batch.header().last_offset() >= offset).then_some(batch)
@@ -451,7 +451,7 @@ impl Log {
     /// The index of the batch that contains `position`.
     #[inline]
     fn batch_index_at(&self, file: &LogFile, position: Position) -> Option<usize> {
-        let range = file.batch_range();
+        let range = file.batch_range.clone();
         let first = range.start;
         let after = self.batch_entries.partition_point(range, |e| e.position <= position);
         let index = after.checked_sub(1).filter(|index| *index >= first)?;
@@ -472,7 +472,7 @@ impl Log {
         batch::records::read_value_fast(bytes, position).or_else(|| {
             let parser = batch::records::RecordParser::without_header(reference.buffer());
             let read = parser.read(bytes, position, 0);
-            read.ok().and_then(|(record, _)| record.value())
+            read.ok().and_then(|(record, _)| record.value)
         })
     }
 

@@ -253,7 +253,9 @@ impl Log {
     /// Simulates recovery of its directory; `None` if a single file was opened.
     pub fn simulate_recovery(&self) -> Option<Result<RecoveredLog, RecoveryFailure>> {
         let summarize = |path: &Path, base| match self.file(path) {
-            Some(file) => SegmentSummary::from_entries(base, file.size, self.batch_entries.range(file.batch_range())),
+            Some(file) => {
+                SegmentSummary::from_entries(base, file.size, self.batch_entries.range(file.batch_range.clone()))
+            }
             None => SegmentSummary::from_file(&self.storage, path, base),
         };
         Some(RecoveredLog::from_dir(&self.storage, self.dir()?, summarize))

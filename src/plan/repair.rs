@@ -50,8 +50,7 @@ fn propose_edit(problem: &Problem, node: &Node) -> Option<FileEdit> {
     let is_dispensable = match FileKind::from_name(&name) {
         _ if !problem.fixes.is_empty() || !node.log.storage().is_file(path) => false,
         Some(FileKind::Segment { .. }) if problem.code != Code::MisnamedFile => {
-            let is_empty =
-                node.log.segments().iter().any(|file| **file.path() == *path && file.batch_range().is_empty());
+            let is_empty = node.log.segments().iter().any(|file| *file.path == *path && file.batch_range.is_empty());
             is_empty && matches!(problem.code, Code::OffsetGap | Code::OffsetOverlap)
                 || problem.code == Code::NameMismatch && problem.effect == Some(StartupEffect::Refuses)
         }
@@ -83,10 +82,10 @@ fn loses_nothing(before: &Node, after: &Node) -> bool {
 /// The last resort for a log on which no node starts: going back to the snapshot before it.
 pub(super) fn fall_back_to_snapshot(simulation: &Simulation, node: NodeRef) -> Option<Simulation> {
     let log = &simulation.node(node).log;
-    let snapshot = log.snapshot().filter(|file| !file.kind().is_bootstrap())?.path();
+    let snapshot = &log.snapshot().filter(|file| !file.kind.is_bootstrap())?.path;
     let newer = log.snapshot_paths().filter(|path| path.file_name() > snapshot.file_name());
     let paths: Vec<PathBuf> =
-        newer.chain(log.segments().iter().map(|file| file.path())).map(|path| path.to_path_buf()).collect();
+        newer.chain(log.segments().iter().map(|file| &file.path)).map(|path| path.to_path_buf()).collect();
     let next = simulation.with_edit(node, FileEdit::MoveAway { paths })?;
     (!Startup::predict(next.node(node)).is_log_unusable()).then_some(next)
 }

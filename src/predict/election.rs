@@ -7,7 +7,7 @@ use crate::base::ids::Offset;
 use crate::evidence::{Cluster, NodeRef, Voters, first_difference, state_changing_records};
 use crate::history::activity::Shutdown;
 use crate::image::DecodedRecord;
-use crate::log::{FileKind, LogFile, Record};
+use crate::log::{FileKind, Record};
 use std::cmp::Reverse;
 
 /// The nodes of a cluster as they enter an election.
@@ -74,7 +74,7 @@ impl<'a> Election<'a> {
         if from >= end {
             return None;
         }
-        let has_records_from = match log.segments().first().map(LogFile::kind) {
+        let has_records_from = match log.segments().first().map(|file| file.kind) {
             Some(FileKind::Segment { base_offset: base }) => base <= from && log.log_end() >= Some(end),
             _ => false,
         };
@@ -86,8 +86,7 @@ impl<'a> Election<'a> {
                     .record_even_if_trailing()
                     .is_some_and(|record| Shutdown::explains_record(record)))
         };
-        let lacks_changes =
-            || state_changing_records(log, from).take_while(|record| record.offset() < end).any(matters);
+        let lacks_changes = || state_changing_records(log, from).take_while(|record| record.offset < end).any(matters);
         (!own.has_records() || !has_records_from || lacks_changes()).then_some(from)
     }
 

@@ -91,7 +91,7 @@ impl Loss {
             let own_end = if has_damaged_header { node.contiguous_end() } else { node.log_end().1 };
             let unread = unreadable_ranges(node, has_damaged_header).filter(|(_, last)| *last >= from);
             let unread: Vec<_> = unread.map(|(first, last)| (first.max(from), last)).collect();
-            let has_changes = state_changing_records(&node.log, from).any(|record| record.offset() < own_end);
+            let has_changes = state_changing_records(&node.log, from).any(|record| record.offset < own_end);
             if from < own_end && (has_changes || !unread.is_empty() || node.snapshot_end() > Some(from)) {
                 self.offsets.push((from, own_end.plus(-1)));
                 self.endangers_new_messages |= has_allocated_lost_ids(node, from, surviving);

@@ -12,9 +12,9 @@ use crate::log::{Batch, Log};
 pub(super) fn find_read_loop(log: &Log) -> Option<StartupEvent> {
     let truncation = log.truncation().and_then(|truncation| truncation.location.file.as_ref());
     let later = log.segments().iter().skip(1);
-    let mut pairs = log.segments().iter().zip(later.filter_map(|file| file.kind().base_offset()));
+    let mut pairs = log.segments().iter().zip(later.filter_map(|file| file.kind.base_offset()));
     pairs.find_map(|(file, next)| {
-        if next <= log.apply_from() || truncation.is_some_and(|truncation| file.path() >= truncation) {
+        if next <= log.apply_from() || truncation.is_some_and(|truncation| file.path >= *truncation) {
             return None;
         }
         let end = |batch: &Batch<'_>| batch.header().last_offset().plus(1);
@@ -22,7 +22,7 @@ pub(super) fn find_read_loop(log: &Log) -> Option<StartupEvent> {
         let next_read: Offset = end(&last);
         let reread = log.file_batches(file).find(|batch| end(batch) > next_read);
         let reread = reread.filter(|_| next_read < next)?;
-        let name = file.path().file_name().unwrap_or_default().to_string_lossy();
+        let name = file.path.file_name().unwrap_or_default().to_string_lossy();
         let description = format!(
             "reads the end of {name} in a loop, and does not come up: its last batch ends at offset {}, and the \
              one at byte {} at {}",

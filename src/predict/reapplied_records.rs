@@ -49,7 +49,7 @@ pub(super) fn find_reapplied_record(log: &Log) -> Option<StartupEvent> {
         .filter(|batch| end <= batch.header().last_offset() && !batch.header().is_control())?;
     let records = || {
         let all = batch.records().filter_map(Result::ok);
-        all.take_while(|record| record.offset() < end).filter_map(|record| {
+        all.take_while(|record| record.offset < end).filter_map(|record| {
             let decoded = DecodedRecord::decode(log, &record);
             let parsed = decoded.parsed()?;
             Some((record, object_effect(&parsed.record)?, parsed.frame.api_key))
@@ -76,7 +76,7 @@ pub(super) fn find_reapplied_record(log: &Log) -> Option<StartupEvent> {
         let name = schema.map_or("record", |schema| schema.name());
         let description = format!(
             "stops as a controller at offset {}: it applies offsets {} to {} again, and a {name} cannot apply twice",
-            record.offset(),
+            record.offset,
             batch.header().base_offset,
             end.plus(-1),
         );

@@ -157,7 +157,7 @@ fn predict_empty_start(log: &Log, defects: &Defects) -> Option<StartupEvent> {
     let missing = defects.stored().iter().find(|defect| defect.code == Code::MissingEnd)?;
     let description = match log.snapshot() {
         Some(snapshot) => {
-            let end = snapshot.kind().snapshot_end()?;
+            let end = snapshot.kind.snapshot_end()?;
             format!("silently begins an empty log at offset {end}; what came after the snapshot is lost")
         }
         None => "silently starts an empty cluster".to_owned(),
@@ -239,7 +239,7 @@ fn file_name(location: &Location) -> String {
 
 /// The snapshot that Kafka would load. It chooses by name and does not check for a footer.
 fn latest_snapshot(log: &Log) -> Option<(Epoch, Offset, Arc<Path>)> {
-    let start = log.segments().first().and_then(|file| file.kind().base_offset());
+    let start = log.segments().first().and_then(|file| file.kind.base_offset());
     log.snapshot_paths()
         .cloned()
         .filter_map(|path| match FileKind::from_finished_snapshot_path(&path)? {

@@ -68,7 +68,7 @@ impl SplitBrain<'_> {
 /// Whether a defect keeps records out of a node's state, or is a record that was left out.
 fn affects_state(node: &Node, defect: &Defect) -> bool {
     let file = defect.location.file.as_deref();
-    let is_in_base = file.is_some() && file == node.log.snapshot().map(|snapshot| &**snapshot.path());
+    let is_in_base = file.is_some() && file == node.log.snapshot().map(|snapshot| &*snapshot.path);
     let last = defect.lost.as_ref().and_then(|lost| lost.offsets).map(|(_, last)| last);
     let is_replayed = file.is_some_and(|file| node.log.has_segment(file))
         && (last.is_none() && defect.code < Code::BadFrame
@@ -96,7 +96,7 @@ impl<'a> Candidate<'a> {
         } else {
             let end = node.contiguous_end();
             let epoch = node.log.batch_at_offset(end.plus(-1)).map(|batch| batch.header().epoch);
-            (epoch.max(node.log.snapshot().and_then(|file| file.kind().epoch())).unwrap_or(Epoch(-1)), end)
+            (epoch.max(node.log.snapshot().and_then(|file| file.kind.epoch())).unwrap_or(Epoch(-1)), end)
         };
         Self { node, has_damaged_header, complete_until, deleted: BTreeMap::new(), known_topics: 0 }
     }

@@ -119,7 +119,7 @@ fn sample_moments() -> Vec<Vec<(PathBuf, i64)>> {
             .map(|last| last + 1)
             .collect();
         ends.extend(log.end().map(|end| end.0));
-        let dir = state.image().log().files()[0].path().parent().unwrap();
+        let dir = state.image().log().files()[0].path.parent().unwrap();
         let dir = dir.to_path_buf();
         all.push(ends.into_iter().map(|end| (dir.clone(), end)).collect());
     }

@@ -87,7 +87,7 @@ impl EpochTracker {
     // Kafka: LeaderEpochFileCache. Entries below the log's start may linger, and one at its end belongs
     // to a leader that has not written yet.
     fn check_leader_epochs(&self, file: &LeaderEpochs, log: &Log, defects: &mut Defects) {
-        let first_batch = log.segments().first().and_then(|segment| log.batch(segment.batch_range().start));
+        let first_batch = log.segments().first().and_then(|segment| log.batch(segment.batch_range.start));
         let Some((start, end)) = first_batch.map(|batch| batch.header().base_offset).zip(log.log_end()) else { return };
         let first = file.entries.first().map_or(start, |entry| entry.1);
         let mut wrong = Vec::new();
@@ -193,11 +193,11 @@ fn leader_change(batch: &Batch<'_>) -> Option<NodeId> {
         return None;
     }
     let first = batch.records().next()?.ok()?;
-    let key = first.key()?;
+    let key = first.key?;
     if record::control_type(key) != Ok(LeaderChangeMessage::TYPE) {
         return None;
     }
-    match record::read_control(key, first.value()?) {
+    match record::read_control(key, first.value?) {
         Ok(ControlRecord::LeaderChange(change)) => Some(NodeId(change.leader_id)),
         _ => None,
     }

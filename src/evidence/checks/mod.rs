@@ -14,7 +14,7 @@ pub use snapshot_content::check_snapshot;
 use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, Defects, Severity};
 use crate::image::State;
-use crate::log::{Log, LogFile, LogOptions};
+use crate::log::{Log, LogOptions};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -29,7 +29,7 @@ pub(crate) fn check_startup_files(log: &Log) -> Defects {
     // Opening does not report an empty log, because a new log is empty too.
     let is_empty = log.batch_count() == 0 && log.defects().max_severity() <= Some(Severity::Info);
     if let Some(file) = log.files().first().filter(|_| is_empty) {
-        let location = Location::file(Arc::clone(file.path()));
+        let location = Location::file(Arc::clone(&file.path));
         defects.push(Defect::new(Code::EmptyLog, location, "no record in any file: no controller has led yet"));
     }
     defects
@@ -40,7 +40,7 @@ fn check_unfinished_snapshot(log: &Log) -> Defects {
     use Code::{CrcMismatch, NoFooter, NoHeader, NotABatch, UnsupportedMagic, ZeroTail};
     let unfinished = log.defects().stored().iter().filter(|defect| defect.code == NoFooter);
     let newest = unfinished.filter_map(|defect| defect.location.file.as_ref()).max();
-    let Some(path) = newest.filter(|path| log.snapshot().is_none_or(|used| used.path() < *path)) else {
+    let Some(path) = newest.filter(|path| log.snapshot().is_none_or(|used| used.path < **path)) else {
         return Defects::default();
     };
     let mut defects = check_snapshot_file(path, log);
@@ -51,11 +51,11 @@ fn check_unfinished_snapshot(log: &Log) -> Defects {
 /// The size in bytes of all that [`check_every_record`] reads.
 pub(crate) fn total_size(log: &Log) -> u64 {
     let unused = unused_snapshots(log).filter_map(|path| log.storage().size(path));
-    log.files().iter().map(LogFile::size).chain(unused).fold(0, u64::saturating_add)
+    log.files().iter().map(|file| file.size).chain(unused).fold(0, u64::saturating_add)
 }
 
 fn unused_snapshots(log: &Log) -> impl Iterator<Item = &Arc<Path>> {
-    log.snapshot_paths().filter(|path| log.snapshot().is_none_or(|used| used.path() != *path))
+    log.snapshot_paths().filter(|path| log.snapshot().is_none_or(|used| used.path != **path))
 }
 
 /// Decodes every record, including those of older snapshots and of the log before the newest one. Kafka loads none of

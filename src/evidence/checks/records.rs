@@ -4,7 +4,6 @@ use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, Defects};
 use crate::image::{DecodedRecord, parse_error_defect, type_name, unknown_tags_defect};
 use crate::log::{Batch, Log, LogFile, Record};
-use crate::record::schema::Schemas;
 use crate::record::{self, Frame, LeaderChangeMessage, SnapshotFooterRecord, SnapshotHeaderRecord, SpanSink};
 use rayon::prelude::*;
 use std::sync::Arc;
@@ -61,9 +60,9 @@ pub(super) fn check_records(log: &Log) -> Defects {
 }
 
 fn check_data_record(log: &Log, batch: &Batch<'_>, record: &Record<'_>, defects: &mut Defects) {
-    let value = record.value().unwrap_or_default();
+    let value = record.value.unwrap_or_default();
     // Defects in replayed records are already reported.
-    let is_reported = batch.in_snapshot() || record.offset() >= log.apply_from();
+    let is_reported = batch.in_snapshot() || record.offset >= log.apply_from();
     if !log.has_only_built_in_schemas() {
         let decoded = DecodedRecord::decode(log, record);
         if !matches!(decoded, DecodedRecord::Typed(_) | DecodedRecord::Undecodable(_)) {
@@ -102,9 +101,9 @@ fn check_data_record(log: &Log, batch: &Batch<'_>, record: &Record<'_>, defects:
 // Kafka: RecordsIterator throws on control records that Raft does not write; ControlRecordType treats every key
 // version as 0.
 fn check_control_record(batch: &Batch<'_>, record: &Record<'_>, defects: &mut Defects) {
-    let key = record.key().unwrap_or_default();
+    let key = record.key.unwrap_or_default();
     let mut strings = InvalidUtf8(None);
-    let Ok(parsed) = record::read_control_with(key, record.value().unwrap_or_default(), &mut strings) else {
+    let Ok(parsed) = record::read_control_with(key, record.value.unwrap_or_default(), &mut strings) else {
         return;
     };
     let location = || batch.record_location(record);
@@ -163,5 +162,5 @@ impl InvalidUtf8 {
 }
 
 pub(super) fn file_location(file: &LogFile) -> Location {
-    Location::file(Arc::clone(file.path()))
+    Location::file(Arc::clone(&file.path))
 }

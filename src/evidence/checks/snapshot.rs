@@ -10,9 +10,9 @@ use crate::record::{SnapshotFooterRecord, SnapshotHeaderRecord};
 pub(super) fn check_structure(file: &LogFile, log: &Log, defects: &mut Defects) {
     for batch in log.file_batches(file).filter(|batch| batch.is_trusted() && batch.header().is_control()) {
         for (index, record) in (0..).zip(batch.records()).filter_map(|(index, record)| Some((index, record.ok()?))) {
-            let is_first = batch.index() == file.batch_range().start && index == 0;
-            let is_last = batch.index() + 1 == file.batch_range().end && index + 1 == i64::from(batch.header().count);
-            let message = match record.key().and_then(control_type) {
+            let is_first = batch.index() == file.batch_range.start && index == 0;
+            let is_last = batch.index() + 1 == file.batch_range.end && index + 1 == i64::from(batch.header().count);
+            let message = match record.key.and_then(control_type) {
                 Some(SnapshotHeaderRecord::TYPE) if !is_first => "a header inside the snapshot",
                 Some(SnapshotFooterRecord::TYPE) if !is_last => "a footer before the end of the snapshot",
                 _ => continue,
@@ -27,8 +27,8 @@ pub(super) fn check_structure(file: &LogFile, log: &Log, defects: &mut Defects) 
 // Kafka: KafkaRaftLog.createNewSnapshot rejects an id whose epoch differs from the log's at that offset, or that is not
 // on a batch boundary.
 pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects) {
-    let FileKind::Snapshot { snapshot_end: end, epoch } = file.kind() else { return };
-    let Some(batch) = log.batch_at_offset(end.plus(-1)).filter(|_| !file.kind().is_bootstrap()) else { return };
+    let FileKind::Snapshot { snapshot_end: end, epoch } = file.kind else { return };
+    let Some(batch) = log.batch_at_offset(end.plus(-1)).filter(|_| !file.kind.is_bootstrap()) else { return };
     // A snapshot from a different history is reported when the log is opened.
     let last = log.segments().last();
     let last = last.and_then(|file| log.file_batches(file).next_back());
@@ -51,8 +51,7 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
     let is_on_boundary = batch.header().last_offset().plus(1) == end;
     let time = batch.header().max_timestamp;
     // A leader of Kafka 3.5 writes a slightly later time than its batch has.
-    if let Some(header) =
-        file.last_contained_time().filter(|header| header.0.abs_diff(time.0) > 60_000 && is_on_boundary)
+    if let Some(header) = file.last_contained_time.filter(|header| header.0.abs_diff(time.0) > 60_000 && is_on_boundary)
     {
         let message = format!(
             "the snapshot says that its last record was appended at {}, but the log says {}",
@@ -68,7 +67,7 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
         );
     }
     // The snapshot in use was already checked when the log was opened.
-    let is_used = log.snapshot().is_some_and(|used| used.path() == file.path());
+    let is_used = log.snapshot().is_some_and(|used| used.path == file.path);
     if !is_on_boundary && !is_used {
         let (from, to) = (batch.header().base_offset, batch.header().last_offset());
         let message = format!("the snapshot ends at {end}, inside the batch of offsets {from} to {to}");

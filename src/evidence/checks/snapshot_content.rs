@@ -19,7 +19,7 @@ pub fn check_snapshot(replayed: &State, loaded: &State) -> Defects {
     let mut defects = Defects::default();
     let has_same_end = replayed.image().provenance().offset == loaded.image().provenance().offset;
     if let Some(snapshot) = loaded.image().log().snapshot().filter(|_| has_same_end) {
-        let (limits, location) = (SnapshotWriterLimits::new(replayed), Location::file(Arc::clone(snapshot.path())));
+        let (limits, location) = (SnapshotWriterLimits::new(replayed), Location::file(Arc::clone(&snapshot.path)));
         let Ok(()) = diff(replayed, loaded, &Selection::snapshot_contents(), &mut |difference: Difference| {
             defects.push(defect(&difference, limits.explain(&difference), replayed, location.clone()));
             Ok::<_, Infallible>(())

@@ -88,10 +88,10 @@ impl Contents {
             (Some(dir), _) => self.add(Part::MetadataDir, dir),
             (None, Some(file)) if node.log_dirs.is_empty() => {
                 // Standard input has no name, and a search finds a single file by its extension.
-                let mut place = absolute(file.path()).into_os_string();
-                let extension = if file.kind().is_snapshot() { ".checkpoint" } else { ".log" };
-                place.push(if may_be_log_file(file.path()) { "" } else { extension });
-                self.parts.insert((Part::LogFile, place.into()), file.path().to_path_buf());
+                let mut place = absolute(&file.path).into_os_string();
+                let extension = if file.kind.is_snapshot() { ".checkpoint" } else { ".log" };
+                place.push(if may_be_log_file(&file.path) { "" } else { extension });
+                self.parts.insert((Part::LogFile, place.into()), file.path.to_path_buf());
             }
             _ => {}
         }

@@ -138,7 +138,7 @@ impl Masker<'_> {
     }
 
     fn mask_record(&mut self, record: &Record<'_>, is_control: bool) {
-        let (key, value) = (record.key().unwrap_or_default(), record.value().unwrap_or_default());
+        let (key, value) = (record.key.unwrap_or_default(), record.value.unwrap_or_default());
         for (name, value) in record.headers() {
             self.fill(name, MASK_BYTE);
             self.fill(value.unwrap_or_default(), MASK_BYTE);

@@ -69,11 +69,11 @@ pub(super) fn tally_batch(batch: &Batch<'_>) -> BTreeMap<RecordType, TypeTally> 
 
     for record in batch.records().map_while(Result::ok) {
         let kind = if header.is_control() {
-            control_type(record.key().unwrap_or_default()).map(RecordType::Control)
+            control_type(record.key.unwrap_or_default()).map(RecordType::Control)
         } else {
-            Frame::parse(record.value().unwrap_or_default()).ok().map(|frame| RecordType::Metadata(frame.api_key))
+            Frame::parse(record.value.unwrap_or_default()).ok().map(|frame| RecordType::Metadata(frame.api_key))
         };
-        types.entry(kind.unwrap_or(RecordType::Unknown)).or_default().add(record.length().into());
+        types.entry(kind.unwrap_or(RecordType::Unknown)).or_default().add(record.length.into());
     }
     if types.is_empty() {
         types.insert(RecordType::Unknown, TypeTally::default());

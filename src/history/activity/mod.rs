@@ -171,13 +171,13 @@ impl LogActivity {
         }
         for record in batch.records().map_while(Result::ok) {
             if header.is_control() {
-                let read = record::read_control(record.key().unwrap_or_default(), record.value().unwrap_or_default());
+                let read = record::read_control(record.key.unwrap_or_default(), record.value.unwrap_or_default());
                 if let Ok(ControlRecord::LeaderChange(change)) = read {
                     self.elections.push(LeaderElection {
                         epoch: header.epoch,
                         leader: NodeId(change.leader_id),
-                        offset: record.offset(),
-                        time: record.timestamp(),
+                        offset: record.offset,
+                        time: record.timestamp,
                         active_until: None,
                     });
                 }
@@ -252,7 +252,7 @@ fn span<'a>(batches: impl Iterator<Item = Batch<'a>>) -> Option<LogSpan> {
 }
 
 fn snapshots(log: &Log) -> Vec<SnapshotInfo> {
-    let used = log.snapshot().map(|file| &**file.path());
+    let used = log.snapshot().map(|file| &*file.path);
     let others = log.ignored_files().iter().map(|file| &*file.path);
     let snapshot = |path: &Path| {
         let name = path.file_name()?.to_string_lossy();

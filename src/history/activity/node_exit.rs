@@ -28,7 +28,7 @@ impl NodeExit {
         if log.has_records_past_until() {
             return Self::Unknown;
         }
-        let last_entry = log.storage().tail(&segment.path().with_extension("index"), 8).ok();
+        let last_entry = log.storage().tail(&segment.path.with_extension("index"), 8).ok();
         let has_file_at_end = |extension| log.storage().is_file(&dir.join(format!("{:020}.{extension}", end.0)));
         if last_entry.is_some_and(|entry| entry == [0; 8]) {
             Self::RunningOrKilled

@@ -110,7 +110,7 @@ impl RegistrationCollector {
     /// Adds a metadata record if it is a registration. No other record is decoded.
     pub(super) fn add(&mut self, batch: &Batch<'_>, record: &Record<'_>) {
         const API_KEYS: [i16; 2] = [RegisterBrokerRecord::API_KEY, RegisterControllerRecord::API_KEY];
-        if !Frame::parse(record.value().unwrap_or_default()).is_ok_and(|frame| API_KEYS.contains(&frame.api_key)) {
+        if !Frame::parse(record.value.unwrap_or_default()).is_ok_and(|frame| API_KEYS.contains(&frame.api_key)) {
             return;
         }
         let decoded = DecodedRecord::decode(batch.log(), record);
@@ -131,7 +131,7 @@ impl RegistrationCollector {
             node.processes.len() - 1
         });
         node.processes[process_index].registration_count += 1;
-        node.registrations.push(Registration { offset: record.offset(), time: record.timestamp(), process_index });
+        node.registrations.push(Registration { offset: record.offset, time: record.timestamp, process_index });
     }
 
     pub(super) fn finish(self) -> Vec<NodeRegistrations> {

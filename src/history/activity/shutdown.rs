@@ -376,7 +376,7 @@ fn first_fencing_batch(log: &Log, last: usize) -> usize {
     let time = |batch: &Batch<'_>| batch.header().max_timestamp.0;
     let Some(fenced_at) = log.batch(last).as_ref().map(time) else { return last };
     let is_part = |batch: &Batch<'_>| {
-        let mut values = batch.records().map_while(Result::ok).filter_map(|record| record.value());
+        let mut values = batch.records().map_while(Result::ok).filter_map(|record| record.value);
         let is_change = |value| Frame::parse(value).is_ok_and(|frame| frame.api_key == PartitionChangeRecord::API_KEY);
         let is_recent = fenced_at.saturating_sub(time(batch)) <= 1000;
         !batch.in_snapshot() && batch.is_applicable() && is_recent && values.all(is_change)
@@ -400,14 +400,14 @@ fn broker_events(batch: &Batch<'_>, has_seen_no_op: &mut bool, include_elections
         return events;
     }
     let records = batch.records().map_while(Result::ok);
-    for record in records.take_while(|record| batch.log().includes_offset(record.offset())) {
-        let Ok(frame) = Frame::parse(record.value().unwrap_or_default()) else { continue };
+    for record in records.take_while(|record| batch.log().includes_offset(record.offset)) {
+        let Ok(frame) = Frame::parse(record.value.unwrap_or_default()) else { continue };
         *has_seen_no_op |= frame.api_key == NoOpRecord::API_KEY;
         let is_wanted = include_elections && frame.api_key == PartitionChangeRecord::API_KEY;
         if !is_wanted && !BROKER_RECORD_KEYS.contains(&frame.api_key) {
             continue;
         }
-        let mut add = |event| events.push((record.offset(), event));
+        let mut add = |event| events.push((record.offset, event));
         match DecodedRecord::decode(batch.log(), &record).record_even_if_trailing() {
             Some(MetadataRecord::RegisterBroker(r)) if r.fenced => add(E::Registered(r.broker_id)),
             Some(MetadataRecord::RegisterBroker(_) | MetadataRecord::UnfenceBroker(_)) => add(E::Unfenced),

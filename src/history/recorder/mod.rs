@@ -73,7 +73,7 @@ impl HistoryRecorder {
     /// Creates an observer for a pass over `log`.
     pub(crate) fn new(log: &Arc<Log>, options: HistoryOptions) -> Self {
         let first = log.batches().find(|batch| is_replayed(batch)).map(|batch| batch.header().max_timestamp);
-        let time = first.or_else(|| log.snapshot()?.last_contained_time()).unwrap_or(Timestamp(-1));
+        let time = first.or_else(|| log.snapshot()?.last_contained_time).unwrap_or(Timestamp(-1));
         Self {
             image: Image::empty(Arc::clone(log)),
             options,

@@ -46,7 +46,7 @@ fn open_transaction(image: &Image, open: &Transaction) -> Defect {
 }
 
 fn no_metadata_version(image: &Image, in_transaction: bool) -> Defect {
-    let (snapshot, damage) = (image.log().snapshot().map(|file| file.path()), image.log().defects());
+    let (snapshot, damage) = (image.log().snapshot().map(|file| &file.path), image.log().defects());
     let truncates_snapshot = |defect: &Defect| {
         matches!(defect.code, Code::NoFooter | Code::EmptySnapshot) && defect.location.file.as_ref() == snapshot
     };

@@ -54,7 +54,7 @@ fn name_removed_topics(defects: &mut Defects, log: &Log) {
                 }
                 MetadataRecord::RemoveTopic(topic) if wanted.contains(&topic.topic_id) => {
                     let location = batch.record_location(&record);
-                    removals.entry(topic.topic_id).or_insert((location, record.offset()));
+                    removals.entry(topic.topic_id).or_insert((location, record.offset));
                 }
                 _ => {}
             }
@@ -87,7 +87,7 @@ fn read_position(log: &Log, location: &Location) -> Option<ReadPosition> {
 }
 
 fn is_in_snapshot(log: &Log, position: ReadPosition) -> bool {
-    log.files().get(position.0).is_some_and(|file| file.kind().is_snapshot())
+    log.files().get(position.0).is_some_and(|file| file.kind.is_snapshot())
 }
 
 /// Flags defects that Kafka never reaches, because it truncates the log or stops loading the snapshot earlier.
@@ -105,8 +105,8 @@ fn mark_unreachable(defects: &mut Defects, log: &Log) {
     let Some(cut) = log.truncation() else { return };
     let from = read_position(log, &cut.location);
     // The truncated file may not be among the log's segments, so fall back to the next one.
-    let next = log.segments().iter().find(|segment| Some(segment.path()) > cut.location.file.as_ref());
-    let next = next.and_then(|segment| read_position(log, &Location::file(Arc::clone(segment.path()))));
+    let next = log.segments().iter().find(|segment| Some(&segment.path) > cut.location.file.as_ref());
+    let next = next.and_then(|segment| read_position(log, &Location::file(Arc::clone(&segment.path))));
     defects.update_each(|defect| {
         let Some(here) = read_position(log, &defect.location) else {
             return;
@@ -127,7 +127,7 @@ fn mark_unreachable(defects: &mut Defects, log: &Log) {
 
 /// Where Kafka stops loading the snapshot that the state is based on.
 fn snapshot_load_failure(defects: &Defects, log: &Log) -> Option<Location> {
-    let path = log.snapshot()?.path();
+    let path = &log.snapshot()?.path;
     let may_stop_controller = |defect: &&Defect| {
         let code = matches!(defect.code, Code::CrcMismatch | Code::ZeroTail | Code::NotABatch | Code::UnsupportedMagic);
         code && defect.location.file.as_ref() == Some(path)
@@ -344,7 +344,7 @@ fn skipped_range(defect: &Defect, log: &Log) -> Option<SkippedRange> {
         return None;
     }
     let api_key = if is_one_record {
-        let value = raw_record_at(log, &defect.location)?.value()?;
+        let value = raw_record_at(log, &defect.location)?.value?;
         record::Frame::parse(value).ok().map(|frame| frame.api_key)
     } else {
         None
@@ -390,11 +390,11 @@ fn untrusted_objects(log: &Log) -> BTreeMap<ObjectKey, (ReadPosition, Location, 
 fn raw_record_at<'a>(log: &'a Log, location: &Location) -> Option<Record<'a>> {
     let path = location.file.as_ref()?;
     let file = log.file(path)?;
-    let direct = RecordRef::new(file.buffer(), location.position?).and_then(|r| log.record(r));
+    let direct = RecordRef::new(file.buffer, location.position?).and_then(|r| log.record(r));
     // The records of a compressed batch are in a buffer of their own.
     let record = direct.or_else(|| log.locate(location)?.1)?;
-    let in_log = matches!(file.kind(), FileKind::Segment { .. });
-    (!in_log || Some(record.offset()) == location.offset).then_some(record)
+    let in_log = matches!(file.kind, FileKind::Segment { .. });
+    (!in_log || Some(record.offset) == location.offset).then_some(record)
 }
 
 fn record_at<'a>(log: &'a Log, location: &Location) -> Option<MetadataRecord<'a>> {

@@ -151,7 +151,7 @@ fn read_batch<'a>(log: &'a Log, batch: Batch<'a>, groups_changes: bool, consume:
         }
         match records.next() {
             None => return,
-            Some(Ok(record)) if !batch.in_snapshot() && !log.includes_offset(record.offset()) => {}
+            Some(Ok(record)) if !batch.in_snapshot() && !log.includes_offset(record.offset) => {}
             Some(Ok(record)) => consume(ReplayItem::Record(record)),
             // The truncated batch has already been reported.
             Some(Err(_)) if batch.is_truncated() => {}
@@ -170,28 +170,28 @@ impl RecordRun {
     ) -> Option<Self> {
         let (log, in_snapshot) = (batch.log(), batch.in_snapshot());
         let applies = |offset| in_snapshot || (offset >= log.apply_from() && log.includes_offset(offset));
-        let first = records.peek_fast().filter(|first| !batch.header().is_control() && applies(first.offset()))?;
-        let Frame { api_key, version, .. } = Frame::parse(first.value()?).ok()?;
+        let first = records.peek_fast().filter(|first| !batch.header().is_control() && applies(first.offset))?;
+        let Frame { api_key, version, .. } = Frame::parse(first.value?).ok()?;
         if !log.has_only_built_in_schemas() && !log.schemas().uses_builtin_layout(api_key, version) {
             return None;
         }
-        let (mut last, mut tally) = (first.offset(), TypeTally::default());
+        let (mut last, mut tally) = (first.offset, TypeTally::default());
         let run_records = match api_key {
             PartitionRecord::API_KEY => {
                 let (mut topic, mut all, mut counts) = (None, Vec::new(), PartitionCounts::default());
                 all.reserve_exact(*expected_partitions);
                 while let Some(record) = records.peek_fast()
-                    && applies(record.offset())
-                    && let Some((record_version, read)) = record::read_partition(record.value().unwrap_or_default())
+                    && applies(record.offset)
+                    && let Some((record_version, read)) = record::read_partition(record.value.unwrap_or_default())
                     && record_version == version
                     && *topic.get_or_insert(read.topic_id) == read.topic_id
                     && all.last().is_none_or(|before: &Partition| before.id() < read.partition_id)
-                    && let Ok(partition) = Partition::from_record(record.reference(), &read)
+                    && let Ok(partition) = Partition::from_record(record.reference, &read)
                 {
                     counts.add(&partition);
                     all.push(partition);
-                    last = record.offset();
-                    tally.add(record.length().into());
+                    last = record.offset;
+                    tally.add(record.length.into());
                     records.skip_record(&record);
                 }
                 *expected_partitions = all.len();
@@ -201,14 +201,14 @@ impl RecordRun {
             PartitionChangeRecord::API_KEY if groups_changes && !in_snapshot => {
                 let mut all = Vec::new();
                 while let Some(record) = records.peek_fast()
-                    && applies(record.offset())
+                    && applies(record.offset)
                     && let Some((record_version, read)) =
-                        record::read_partition_change(record.value().unwrap_or_default())
+                        record::read_partition_change(record.value.unwrap_or_default())
                     && record_version == version
                 {
-                    all.push((read.topic_id, read.partition_id, record.reference()));
-                    last = record.offset();
-                    tally.add(record.length().into());
+                    all.push((read.topic_id, read.partition_id, record.reference));
+                    last = record.offset;
+                    tally.add(record.length.into());
                     records.skip_record(&record);
                 }
                 RunRecords::Changes(all)
@@ -217,7 +217,7 @@ impl RecordRun {
         };
         (tally.records > 0).then_some(Self {
             version,
-            first_record: first.reference(),
+            first_record: first.reference,
             last_offset: last,
             tally,
             records: run_records,

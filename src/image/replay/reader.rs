@@ -96,18 +96,18 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
     }
 
     fn read_control_record(&mut self, batch: &Batch<'_>, record: &Record<'_>, replay: &mut Replay) {
-        let key = record.key().unwrap_or_default();
-        let read = record::read_control(key, record.value().unwrap_or_default());
+        let key = record.key.unwrap_or_default();
+        let read = record::read_control(key, record.value.unwrap_or_default());
         let kind = record::control_type(key).unwrap_or(-1);
-        let bytes = u64::from(record.length());
+        let bytes = u64::from(record.length);
         let in_snapshot = batch.in_snapshot();
         self.count(batch, true, Some(kind), bytes);
         match read {
             Ok(control) => {
-                let old = !in_snapshot && record.offset() < self.log.apply_from();
+                let old = !in_snapshot && record.offset < self.log.apply_from();
                 // Skip voter sets older than the snapshot, but keep the leaders of all epochs.
                 if !old || matches!(control, ControlRecord::LeaderChange(_)) {
-                    replay.apply_control_record(record.reference(), batch.header().epoch, &control, self);
+                    replay.apply_control_record(record.reference, batch.header().epoch, &control, self);
                 }
                 // Kafka: RecordsIterator throws on control types that Raft does not write.
                 let reason = match control {
@@ -131,17 +131,17 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
     }
 
     fn read_metadata_record(&mut self, batch: &Batch<'_>, record: &Record<'_>, replay: &mut Replay) {
-        let value = record.value().unwrap_or_default();
-        let bytes = u64::from(record.length());
+        let value = record.value.unwrap_or_default();
+        let bytes = u64::from(record.length);
         let in_snapshot = batch.in_snapshot();
         let apply_from = self.log.apply_from();
-        let offset = record.offset();
+        let offset = record.offset;
         if !in_snapshot && offset < apply_from {
             let kind = Frame::parse(value).ok().map(|frame| frame.api_key);
             self.count(batch, false, kind, bytes);
             return;
         }
-        let handle = record.reference();
+        let handle = record.reference;
         let decoded = DecodedRecord::decode(self.log, record);
         let frame = decoded.frame();
         let kind = frame.map(|frame| frame.api_key);
@@ -227,18 +227,18 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
     }
 
     fn record_location(&self, record: &Record<'_>) -> Location {
-        record_location(self.log, record.reference())
+        record_location(self.log, record.reference)
     }
 }
 
 /// The loss of one record.
 fn lost_record(record: &Record<'_>, in_snapshot: bool) -> DataLoss {
     // Offsets inside a snapshot are not log offsets.
-    let offset = record.offset();
+    let offset = record.offset;
     DataLoss {
         records: Some(1),
         offsets: (!in_snapshot).then_some((offset, offset)),
-        bytes: Some(u64::from(record.length())),
+        bytes: Some(u64::from(record.length)),
     }
 }
 

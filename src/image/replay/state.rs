@@ -265,8 +265,8 @@ fn snapshot_provenance(log: &Log) -> Option<Provenance> {
     let file = log.snapshot()?;
     Some(Provenance {
         // A renamed snapshot does not say where it ends, but its header still has the time.
-        offset: file.kind().snapshot_end().map_or(Provenance::EMPTY.offset, |end| end.plus(-1)),
-        epoch: file.kind().epoch()?,
-        time: file.last_contained_time().unwrap_or_default(),
+        offset: file.kind.snapshot_end().map_or(Provenance::EMPTY.offset, |end| end.plus(-1)),
+        epoch: file.kind.epoch()?,
+        time: file.last_contained_time.unwrap_or_default(),
     })
 }

@@ -39,7 +39,7 @@ impl ReplayCache {
     pub(super) fn new(log: Arc<Log>, requested: Option<Offset>) -> Self {
         let (base, first) = match log.snapshot() {
             Some(file) => {
-                let base = file.kind().snapshot_end().map(|end| end.plus(-1));
+                let base = file.kind.snapshot_end().map(|end| end.plus(-1));
                 (base.unwrap_or(Offset(-1)), base)
             }
             None => {
@@ -85,7 +85,7 @@ impl ReplayCache {
         let before = before.filter(|batch| batch.is_applicable() && !batch.in_snapshot());
         let before = before.flat_map(|batch| batch.records().filter_map(Result::ok));
         let collector = ChangeCollector {
-            records_to_skip: before.filter(|record| record.offset() <= since).count(),
+            records_to_skip: before.filter(|record| record.offset <= since).count(),
             records_seen: 0,
             changes: ChangeList::default(),
         };

@@ -4,7 +4,6 @@ use super::Timeline;
 use crate::base::ids::Offset;
 use crate::image::Progress;
 use crate::log::{Batch, Log, Record};
-use crate::record::NoOpRecord;
 
 /// How far a step goes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,12 +56,12 @@ fn find_next_record(
     forward: bool,
     progress: &dyn Progress,
 ) -> Option<Option<Offset>> {
-    let first = log.segments().first().map(|file| file.batch_range().start);
+    let first = log.segments().first().map(|file| file.batch_range.start);
     let first = first.unwrap_or(log.batch_count());
     let (beyond, _) = log.split_batches_at(from);
     let find_stop = |batch: Batch<'_>| match stride {
         Stride::Record => non_noop_records(batch)
-            .map(|record| record.offset())
+            .map(|record| record.offset)
             .filter(|offset| if forward { *offset > from } else { *offset < from })
             .reduce(|a, b| if forward { a.min(b) } else { a.max(b) }),
         _ => {

@@ -12,61 +12,29 @@ use std::fmt;
 // Kafka: DefaultRecord.
 #[derive(Clone, Copy, Debug)]
 pub struct Record<'a> {
-    reference: RecordRef,
-    offset: Offset,
-    timestamp: Timestamp,
-    attributes: i8,
-    offset_delta: i32,
-    timestamp_delta: i64,
-    key: Option<&'a [u8]>,
-    value: Option<&'a [u8]>,
-
+    /// The handle of this record.
+    pub reference: RecordRef,
+    /// The batch's base offset plus the record's delta. In a snapshot, this is local to the file.
+    pub offset: Offset,
+    /// Its timestamp, according to the batch's timestamp type.
+    pub timestamp: Timestamp,
+    /// The attributes byte, unused so far.
+    pub(crate) attributes: i8,
+    /// Its offset, less the batch's base offset.
+    pub(crate) offset_delta: i32,
+    /// Its time, less the batch's base time. 0 in metadata logs.
+    pub(crate) timestamp_delta: i64,
+    /// The key; null in data records of metadata logs.
+    pub key: Option<&'a [u8]>,
+    /// The value; `None` if it is null.
+    pub value: Option<&'a [u8]>,
     headers: &'a [u8],
     header_count: u32,
-    length: u32,
+    /// Bytes of the whole frame, its length field included.
+    pub(crate) length: u32,
 }
 
 impl<'a> Record<'a> {
-    /// The handle of this record.
-    pub fn reference(&self) -> RecordRef {
-        self.reference
-    }
-
-    /// The batch's base offset plus the record's delta. In a snapshot, this is local to the file.
-    pub fn offset(&self) -> Offset {
-        self.offset
-    }
-
-    /// Its timestamp, according to the batch's timestamp type.
-    pub fn timestamp(&self) -> Timestamp {
-        self.timestamp
-    }
-
-    /// The attributes byte, unused so far.
-    pub(crate) fn attributes(&self) -> i8 {
-        self.attributes
-    }
-
-    /// Its offset, less the batch's base offset.
-    pub(crate) fn offset_delta(&self) -> i32 {
-        self.offset_delta
-    }
-
-    /// Its time, less the batch's base time. 0 in metadata logs.
-    pub(crate) fn timestamp_delta(&self) -> i64 {
-        self.timestamp_delta
-    }
-
-    /// The key; null in data records of metadata logs.
-    pub fn key(&self) -> Option<&'a [u8]> {
-        self.key
-    }
-
-    /// The value; `None` if it is null.
-    pub fn value(&self) -> Option<&'a [u8]> {
-        self.value
-    }
-
     /// Whether it is a NoOpRecord. Only meaningful outside control batches.
     #[inline]
     pub(crate) fn is_no_op(&self) -> bool {
@@ -77,11 +45,6 @@ impl<'a> Record<'a> {
     pub fn headers(&self) -> impl Iterator<Item = (&'a [u8], Option<&'a [u8]>)> + use<'a> {
         let mut cursor = Cursor::new(self.headers);
         (0..self.header_count).map_while(move |_| read_header(&mut cursor).ok())
-    }
-
-    /// Bytes of the whole frame, its length field included.
-    pub(crate) fn length(&self) -> u32 {
-        self.length
     }
 }
 

@@ -177,15 +177,14 @@ impl ScannedFile {
     fn find_header_time(&self) -> Option<Timestamp> {
         let first = self.entries.first().filter(|entry| entry.has_flag(BatchEntry::CONTROL))?;
         let record = self.records(first)?.next()?.ok()?;
-        let value =
-            record.value().filter(|_| record.key().and_then(control_type) == Some(SnapshotHeaderRecord::TYPE))?;
+        let value = record.value.filter(|_| record.key.and_then(control_type) == Some(SnapshotHeaderRecord::TYPE))?;
         Cursor::at(value, 2).i64().ok().map(Timestamp)
     }
 
     fn ends_with_footer(&self) -> bool {
         let last = self.entries.last().filter(|entry| entry.has_flag(BatchEntry::CONTROL));
         let record = last.and_then(|last| self.records(last)?.flatten().last());
-        record.and_then(|record| control_type(record.key()?)) == Some(SnapshotFooterRecord::TYPE)
+        record.and_then(|record| control_type(record.key?)) == Some(SnapshotFooterRecord::TYPE)
     }
 
     pub(crate) fn bytes(&self) -> &[u8] {
@@ -288,14 +287,14 @@ fn measure_records(batch: &[u8], buffer: BufferId) -> (u64, u64) {
     let records =
         uncompressed_records(batch, buffer).into_iter().flat_map(|(_, records)| records.map_while(Result::ok));
     let (fifths, bytes) = records.fold((0u64, 0u64), |(fifths, bytes), record| {
-        let weight = match record.value() {
+        let weight = match record.value {
             // Frame version 1, and the key of NoOpRecord. Most records of an idle log are no-ops.
             Some([1, 20, ..]) => return (fifths, bytes),
             // PartitionRecord and PartitionChangeRecord.
             Some([1, 3 | 5, ..]) => 1,
             _ => 5,
         };
-        (fifths.saturating_add(weight), bytes.saturating_add(record.length().into()))
+        (fifths.saturating_add(weight), bytes.saturating_add(record.length.into()))
     });
     (fifths.div_ceil(5), bytes)
 }

@@ -198,8 +198,8 @@ impl<'a> Batch<'a> {
 
     /// A record's bytes in [`Batch::record_buffer`], including the length prefix.
     pub fn record_bytes(&self, record: &Record<'_>) -> &'a [u8] {
-        let from = record.reference().position().0;
-        slice(self.entry.record_bytes(&self.log.source).0, from, from.saturating_add(record.length().into()))
+        let from = record.reference.position().0;
+        slice(self.entry.record_bytes(&self.log.source).0, from, from.saturating_add(record.length.into()))
     }
 
     /// Iterates over the records. See [`Records`] for how errors are handled.
@@ -216,21 +216,21 @@ impl<'a> Batch<'a> {
     pub(crate) fn origin(&self, record: &Record<'_>) -> Origin {
         let in_snapshot = self.in_snapshot();
         let kind = self.file.kind;
-        let position = if self.is_decompressed() { self.entry.position } else { record.reference().position() };
+        let position = if self.is_decompressed() { self.entry.position } else { record.reference.position() };
         let (offset, epoch, time) = if in_snapshot {
             (
                 kind.snapshot_end().map_or(Offset(-1), |end| end.plus(-1)),
                 kind.epoch().unwrap_or(self.header.epoch),
-                self.file.last_contained_time.unwrap_or(record.timestamp()),
+                self.file.last_contained_time.unwrap_or(record.timestamp),
             )
         } else {
-            (record.offset(), self.header.epoch, record.timestamp())
+            (record.offset, self.header.epoch, record.timestamp)
         };
         Origin { file: Arc::clone(&self.file.path), position, offset, epoch, time, in_snapshot }
     }
 
     pub(crate) fn record_location(&self, record: &Record<'_>) -> Location {
-        Location::new(&self.file.path, self.origin(record).position, record.offset())
+        Location::new(&self.file.path, self.origin(record).position, record.offset)
     }
 }
 

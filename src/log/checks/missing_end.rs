@@ -22,8 +22,9 @@ fn find_latest<'a>(paths: &'a [PathBuf], extensions: &[&str]) -> Option<(Offset,
 pub(crate) fn check_log_end(log: &Log, paths: &[PathBuf]) -> Option<Defect> {
     let (dir, segments, side_files) = (log.dir()?, log.segments(), log.side_files());
     let bases = || segments.iter().filter_map(|file| file.kind.base_offset());
-    let batch_ends =
-        segments.iter().filter_map(|file| Some(log.batch_entries.range(file.batch_range()).next_back()?.next_offset()));
+    let batch_ends = segments
+        .iter()
+        .filter_map(|file| Some(log.batch_entries.range(file.batch_range.clone()).next_back()?.next_offset()));
     let end = bases()
         .chain(batch_ends)
         .chain(log.snapshot().and_then(|file| file.kind.snapshot_end()))

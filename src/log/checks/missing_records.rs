@@ -14,7 +14,7 @@ impl Log {
     /// Whether the defect may hide a record. This excludes a truncated snapshot, since Kafka has no more of it either,
     /// and damage to the part of the log that the snapshot covers.
     pub(crate) fn may_hide_records(&self, defect: &Defect) -> bool {
-        let snapshot = self.snapshot().map(|file| file.path());
+        let snapshot = self.snapshot().map(|file| &file.path);
         let in_snapshot = defect.location.file.as_ref() == snapshot;
         let is_unrelated = match defect.code {
             Code::NoFooter

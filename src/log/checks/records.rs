@@ -62,7 +62,7 @@ impl Batch<'_> {
 
     /// Checks the offset delta and form of the batch's `index`th record.
     pub(crate) fn check_record(&self, index: i64, record: &Record<'_>, defects: &mut Defects) {
-        let delta = record.offset_delta();
+        let delta = record.offset_delta;
         if i64::from(delta) != index {
             let message = format!("record {index} of the batch has offset delta {delta}");
             let defect = Defect::new(Code::BadRecordFrame, self.record_location(record), message);
@@ -70,8 +70,8 @@ impl Batch<'_> {
                 .push(defect.expected_found(index, delta).kafka_behavior("counts the records and ignores the delta"));
         }
         // Kafka: RecordsIterator. The decoder reports a data record without a value.
-        let form = match (self.header.is_control(), record.key(), record.value()) {
-            _ if record.timestamp_delta() != 0 => "a timestamp delta",
+        let form = match (self.header.is_control(), record.key, record.value) {
+            _ if record.timestamp_delta != 0 => "a timestamp delta",
             _ if record.headers().next().is_some() => "headers",
             (true, None | Some([]), _) => "no key in a control batch",
             (true, _, None | Some([])) => "no value in a control batch",

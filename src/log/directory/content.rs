@@ -134,9 +134,9 @@ fn has_metadata_records(file: &ScannedFile) -> Option<bool> {
 /// value in the metadata frame without a key.
 fn is_metadata_record(is_control: bool, record: &Record<'_>) -> bool {
     if is_control {
-        matches!(record.key().and_then(control_type), Some(2..=6))
+        matches!(record.key.and_then(control_type), Some(2..=6))
     } else {
-        record.key().is_none() && record.value().is_some_and(|value| Frame::parse(value).is_ok())
+        record.key.is_none() && record.value.is_some_and(|value| Frame::parse(value).is_ok())
     }
 }
 

@@ -97,7 +97,7 @@ impl Log {
 
     /// Says that `*.deleted` files were read, if any were.
     pub fn deleted_files_note(&self) -> Option<String> {
-        let count = self.files.iter().filter(|file| is_deleted(file.path())).count();
+        let count = self.files.iter().filter(|file| is_deleted(&file.path)).count();
         let files = counted(count, "*.deleted file that leads", "*.deleted files that lead");
         (count > 0 && self.dir.is_some())
             .then(|| format!("also read {files} up to the log; a running node removes such files"))

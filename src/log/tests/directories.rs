@@ -17,8 +17,8 @@ fn newest_complete_snapshot_by_epoch_is_used() {
         .put("state.checkpoint", "")
         .open();
     let kind = FileKind::Snapshot { snapshot_end: Offset(6), epoch: Epoch(2) };
-    assert_eq!(log.snapshot().unwrap().kind(), kind);
-    assert_eq!(log.snapshot().unwrap().last_contained_time(), Some(TIME));
+    assert_eq!(log.snapshot().unwrap().kind, kind);
+    assert_eq!(log.snapshot().unwrap().last_contained_time, Some(TIME));
     assert_eq!((log.apply_from(), log.end()), (Offset(6), Some(Offset(12))));
     assert_eq!(log.files().len(), 3);
     let defect = only_defect(&log);
@@ -41,7 +41,7 @@ fn newest_complete_snapshot_by_epoch_is_used() {
     assert_eq!(applied, [&[true; 3][..], &in_segments].concat());
     // A record of the snapshot is at its last offset.
     let record = log.batches().nth(1).unwrap().records().next().unwrap().unwrap();
-    let origin = log.origin(record.reference()).unwrap();
+    let origin = log.origin(record.reference).unwrap();
     assert_eq!((origin.offset, origin.epoch), (Offset(5), Epoch(2)));
     assert!(origin.in_snapshot);
 }
@@ -50,7 +50,7 @@ fn newest_complete_snapshot_by_epoch_is_used() {
 fn bootstrap_snapshot_is_used_only_while_log_has_no_data() {
     let dir = TestDir::new().snapshot(0, 0, snapshot(0).finish()).segment(0, "");
     let log = dir.open();
-    assert!(log.snapshot().unwrap().kind().is_bootstrap());
+    assert!(log.snapshot().unwrap().kind.is_bootstrap());
     assert_eq!(log.apply_from(), Offset(0));
     let mut leader = Vec::new();
     BatchWriter::new(Offset(0), Epoch(1), TIME)
@@ -145,11 +145,11 @@ fn standalone_snapshots_open() {
     let open = |name: &str| Log::open(&dir.path().join(name), &LogOptions::default()).unwrap();
     let renamed = open("renamed.bin");
     let kind = FileKind::UnnamedSnapshot { epoch: Epoch(3) };
-    assert_eq!(renamed.snapshot().unwrap().kind(), kind);
+    assert_eq!(renamed.snapshot().unwrap().kind, kind);
     assert_eq!(renamed.end(), None);
     let deleted = open("00000000000000000007-0000000003.checkpoint.deleted");
     assert_eq!((deleted.apply_from(), deleted.end()), (Offset(7), Some(Offset(7))));
-    assert_eq!(open("bootstrap.checkpoint").snapshot().unwrap().kind(), FileKind::Bootstrap);
+    assert_eq!(open("bootstrap.checkpoint").snapshot().unwrap().kind, FileKind::Bootstrap);
     let cut = open("00000000000000000009-0000000003.checkpoint");
     assert_eq!(only_defect(&cut).code, Code::NoFooter);
     let headless = TestDir::new().snapshot(9, 3, segment(0, 3)).open();

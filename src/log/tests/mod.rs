@@ -138,13 +138,13 @@ fn records_have_origin() {
     let log = dir.open();
     let last = log.batches().last().unwrap();
     let record = last.records().last().unwrap().unwrap();
-    assert_eq!(record.offset(), Offset(5));
-    assert_eq!(record.value(), Some(NO_OP));
-    assert_eq!(record.key(), None);
+    assert_eq!(record.offset, Offset(5));
+    assert_eq!(record.value, Some(NO_OP));
+    assert_eq!(record.key, None);
     assert_eq!(record.headers().count(), 0);
-    let origin = log.origin(record.reference()).unwrap();
+    let origin = log.origin(record.reference).unwrap();
     assert_eq!((origin.offset, origin.epoch, origin.time), (Offset(5), Epoch(7), TIME));
-    assert_eq!(origin.position, record.reference().position());
+    assert_eq!(origin.position, record.reference.position());
     assert!(!origin.in_snapshot);
     assert!(log.defects().is_empty() && log.check_records().is_empty());
 }
@@ -157,11 +157,11 @@ fn headers_keys_and_times_are_read_and_reported() {
         .write(&mut bytes);
     let log = open_segment(bytes);
     let record = log.batches().last().unwrap().records().next().unwrap().unwrap();
-    assert_eq!((record.key(), record.value()), (Some(&b"k"[..]), None));
-    assert_eq!(record.timestamp(), Timestamp(TIME.0 + 5));
+    assert_eq!((record.key, record.value), (Some(&b"k"[..]), None));
+    assert_eq!(record.timestamp, Timestamp(TIME.0 + 5));
     let headers: Vec<_> = record.headers().collect();
     assert_eq!(headers, [(&b"a"[..], Some(&b"b"[..])), (&b"c"[..], None)]);
-    assert_eq!(log.record(record.reference()).unwrap().key(), Some(&b"k"[..]));
+    assert_eq!(log.record(record.reference).unwrap().key, Some(&b"k"[..]));
     let defects = log.check_records();
     assert_eq!(defects.stored()[0].code, Code::UnexpectedRecordForm);
     assert_eq!(defects.stored()[0].location.offset, Some(Offset(6)));
@@ -173,7 +173,7 @@ fn log_append_time_applies_to_every_record() {
     BatchWriter::new(Offset(0), Epoch(1), TIME).attributes(8).record_with(9, None, Some(NO_OP), &[]).write(&mut bytes);
     let log = open_segment(bytes);
     let record = log.batches().next().unwrap().records().next().unwrap().unwrap();
-    assert_eq!(record.timestamp(), TIME);
+    assert_eq!(record.timestamp, TIME);
 }
 
 #[test]
@@ -189,8 +189,8 @@ fn compressed_records_get_own_buffer() {
     let batch = log.batches().last().unwrap();
     assert!(batch.is_decompressed() && batch.is_trusted());
     let record = batch.records().last().unwrap().unwrap();
-    assert_ne!(record.reference().buffer(), log.files()[0].buffer());
-    let origin = log.origin(record.reference()).unwrap();
+    assert_ne!(record.reference.buffer(), log.files()[0].buffer);
+    let origin = log.origin(record.reference).unwrap();
     assert_eq!((origin.position, origin.offset), (Position(start), Offset(7)));
 }
 
@@ -409,7 +409,7 @@ fn malformed_record_is_skipped() {
     let mut records = batch.records();
     let error = records.next().unwrap().unwrap_err();
     assert_eq!((error.position, error.kind), (Position(61), RecordErrorKind::BytesAfterFields(2)));
-    assert_eq!(records.next().unwrap().unwrap().offset(), Offset(1));
+    assert_eq!(records.next().unwrap().unwrap().offset, Offset(1));
     assert!(records.next().is_none());
 }
 
@@ -441,10 +441,10 @@ fn every_truncation_and_bit_flip_is_reported() {
         all.extend(log.check_records());
         for batch in log.batches() {
             for record in batch.records().flatten() {
-                let _ = log.origin(record.reference());
+                let _ = log.origin(record.reference);
             }
         }
-        (log.files()[0].tail_start(), all)
+        (log.files()[0].tail_start, all)
     };
     for cut in 0..intact {
         let (scanned_to, defects) = read(&bytes[..cut]);

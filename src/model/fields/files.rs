@@ -17,13 +17,13 @@ fn file_kind_name(kind: FileKind) -> &'static str {
 
 pub(super) static FILE: &[Field] = &[
     Field::text("path", "its path").default_column().identity().read(|o, to| match o.data() {
-        ObjectData::File(file) => to.put(file.path().to_string_lossy()),
+        ObjectData::File(file) => to.put(file.path.to_string_lossy()),
         ObjectData::IgnoredFile(file) => to.put(file.path.to_string_lossy()),
         _ => to.put(side_file(o).as_ref().and_then(|content| content.get("path"))),
     }),
     Field::text("kind", "log segment, snapshot, bootstrap snapshot, ...").default_column().read(|o, to| {
         match (o.data(), o.id()) {
-            (ObjectData::File(file), _) => to.put(file_kind_name(file.kind())),
+            (ObjectData::File(file), _) => to.put(file_kind_name(file.kind)),
             (ObjectData::IgnoredFile(file), _) => to.put(&*file.kind),
             (_, Id::SideFile(file)) => to.put(file.name()),
             _ => to.null(),
@@ -37,10 +37,10 @@ pub(super) static FILE: &[Field] = &[
         .read(|o, to| to.put(extract!(o.data(), ObjectData::IgnoredFile(file) => &*file.reason))),
     Field::new("size", T::Size, "bytes", "its length")
         .default_column()
-        .read(|o, to| to.put(file(o).map(|file| ByteSize(file.size())))),
+        .read(|o, to| to.put(file(o).map(|file| ByteSize(file.size)))),
     Field::number("batches", "batches", "batches in it")
         .default_column()
-        .read(|o, to| to.put(file(o).map(|file| file.batch_range().len()))),
+        .read(|o, to| to.put(file(o).map(|file| file.batch_range.len()))),
     Field::number("firstOffset", "offset", "first offset of a segment")
         .default_column()
         .read(|o, to| to.put(segment(o).and_then(|s| o.log().file_batches(s).next()).map(|b| b.header().base_offset))),
@@ -51,9 +51,9 @@ pub(super) static FILE: &[Field] = &[
         to.put(segment(o).and_then(|s| o.log().file_batches(s).next_back()).map(|b| b.header().max_timestamp))
     }),
     Field::time("lastContainedLogTime", "time of the last record that a snapshot contains")
-        .read(|o, to| to.put(file(o).and_then(LogFile::last_contained_time))),
+        .read(|o, to| to.put(file(o).and_then(|file| file.last_contained_time))),
     Field::flag("footer", "whether a snapshot is complete")
-        .read(|o, to| to.put(file(o).filter(|file| file.kind().is_snapshot()).map(LogFile::has_footer))),
+        .read(|o, to| to.put(file(o).filter(|file| file.kind.is_snapshot()).map(|file| file.has_footer))),
     Field::new("content", T::Fields, "", "contents of a small file such as quorum-state")
         .read(|o, to| to.put(side_file(o))),
 ];
@@ -94,7 +94,7 @@ fn file<'a>(object: &Object<'a>) -> Option<&'a LogFile> {
 }
 
 fn segment<'a>(object: &Object<'a>) -> Option<&'a LogFile> {
-    file(object).filter(|file| !file.kind().is_snapshot())
+    file(object).filter(|file| !file.kind.is_snapshot())
 }
 
 fn transaction<'a>(object: &Object<'a>) -> Option<&'a Transaction> {

@@ -64,7 +64,7 @@ pub(super) static PROBLEM: &[Field] = &[
     Field::text("value", "the bytes of a record that was not understood").read(|o, to| {
         if let Some(problem) = problem(o).filter(|p| p.code.is_undecodable_record() || p.code == Code::UnknownTag)
             && let Some((batch, Some(record))) = o.log().locate(&problem.location)
-            && let Some(value) = record.value()
+            && let Some(value) = record.value
         {
             return write_raw_value(value, batch.has_valid_crc(), to);
         }

@@ -185,7 +185,7 @@ impl Tree<'_> {
                 (_, level) => Annotation::plain(level.map_or_else(|| "none".to_owned(), |level| level.to_string())),
             },
             ObjectData::EpochLeader(leader) => Annotation::plain(format!("node {}", leader.leader)),
-            ObjectData::File(file) => Annotation::plain(format!("{:#}", ByteSize(file.size()))),
+            ObjectData::File(file) => Annotation::plain(format!("{:#}", ByteSize(file.size))),
             ObjectData::IgnoredFile(file) => Annotation::plain(format!("ignored: {}", file.reason)),
             ObjectData::Record(_) if matches!(object.id(), Id::Acl(_)) => {
                 let fields = ["permissionType", "principal", "operation", "resourceType", "resourceName"];

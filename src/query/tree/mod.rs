@@ -223,7 +223,7 @@ impl<'a> Tree<'a> {
             Node::ConfigResource(resource) => names::resource_name(resource),
             Node::QuotaEntity(entity) => names::entity_name(entity),
             Node::ScramMechanism(mechanism) => mechanism_name(*mechanism),
-            Node::Object(Id::File(n)) => log.files().get(*n).map_or_else(String::new, |file| file_name(file.path())),
+            Node::Object(Id::File(n)) => log.files().get(*n).map_or_else(String::new, |file| file_name(&file.path)),
             Node::Object(Id::IgnoredFile(n)) => {
                 log.ignored_files().get(*n).map_or_else(String::new, |file| file_name(&file.path))
             }

@@ -8,7 +8,7 @@ use crate::diagnosis::BackupStatus;
 use crate::evidence::Node;
 use crate::image::{Broker, Image, METADATA_VERSION, Provenance, QuorumKind, State, TransactionEnd, TypeTally, Voter};
 use crate::kafka::codes::ZkMigrationState;
-use crate::log::{BaseSnapshot, Batch, Log, LogFile};
+use crate::log::{BaseSnapshot, Batch, Log};
 use crate::model::analysis::AvailabilityCounts;
 use crate::model::{directory_name, static_config_ids};
 use crate::plan::Assessment;
@@ -79,17 +79,17 @@ fn file_rows(node: &Node) -> Vec<Row> {
         rows.push(Row::new("state", format!("up to offset {offset}, epoch {epoch}{}", time_suffix(time))));
     }
     rows.extend(log.snapshot().map(|file| {
-        let content = match file.kind().snapshot_end() {
+        let content = match file.kind.snapshot_end() {
             Some(end) if end.0 <= 0 => "bootstrap records, not yet the state of a cluster".to_owned(),
             Some(end) => format!("up to offset {}", end.plus(-1)),
             None => "its name has no end offset".to_owned(),
         };
-        Row::new("snapshot", format!("{}: {content}, {:#}", file_name(file.path()), ByteSize(file.size())))
+        Row::new("snapshot", format!("{}: {content}, {:#}", file_name(&file.path), ByteSize(file.size)))
     }));
     let first = log.segments().iter().find_map(|file| log.file_batches(file).next());
     if let Some((first, end)) = first.zip(log.log_end()) {
         let segments = counted(Thousands(log.segments().len() as u64), "segment", "segments");
-        let size = ByteSize(log.segments().iter().map(LogFile::size).sum());
+        let size = ByteSize(log.segments().iter().map(|file| file.size).sum());
         let (first, last) = (first.header().base_offset, end.plus(-1));
         rows.push(Row::new("log", format!("offsets {first} to {last}, {size:#} in {segments}")));
         // A snapshot is made of committed records, and a single voter commits without waiting for anyone.

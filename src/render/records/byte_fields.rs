@@ -70,7 +70,7 @@ pub(crate) fn header_fields<'a>(batch: &Batch<'a>) -> Vec<ByteField<'a>> {
 pub(crate) fn record_fields<'a>(batch: &Batch<'a>, record: &Record<'_>, reveal: bool) -> Vec<ByteField<'a>> {
     let has_valid_crc = batch.has_valid_crc();
     let is_control = batch.header().is_control();
-    let value = record.value().unwrap_or_default();
+    let value = record.value.unwrap_or_default();
     let frame = Frame::parse(value).ok();
     let key = frame.map(|frame| frame.api_key);
     let schemas = batch.log().schemas();
@@ -83,7 +83,7 @@ pub(crate) fn record_fields<'a>(batch: &Batch<'a>, record: &Record<'_>, reveal: 
         redaction::hides_bytes(has_valid_crc, key)
     };
     let bytes = batch.record_bytes(record);
-    let start = record.reference().position().0;
+    let start = record.reference.position().0;
     let to_field = |label: LabeledSpan<'_>| {
         let field = bytes.get(label.span.clone());
         // A single zero byte means no tagged fields.

@@ -25,9 +25,9 @@ pub(crate) enum RecordContent<'l> {
 
 impl<'l> RecordContent<'l> {
     pub(crate) fn decode(batch: &Batch<'l>, record: &Record<'l>) -> Self {
-        let value = record.value().unwrap_or_default();
+        let value = record.value.unwrap_or_default();
         if batch.header().is_control() {
-            let key = record.key().unwrap_or_default();
+            let key = record.key.unwrap_or_default();
             Self::Control(record::read_control_with(key, value, &mut ()))
         } else if batch.log().has_only_built_in_schemas() {
             Self::Data(record::read(value))

@@ -61,7 +61,7 @@ impl<P: Highlighter> Display for RecordLine<'_, '_, '_, P> {
         let Some(TransactionSpan { name, begin, outcome, .. }) = self.context.transaction else { return Ok(()) };
         // A committed transaction is labelled only on its first record.
         let tone = match outcome {
-            Outcome::Committed if *begin != self.context.record.reference() => return Ok(()),
+            Outcome::Committed if *begin != self.context.record.reference => return Ok(()),
             Outcome::Committed => Tone::Dim,
             Outcome::Aborted | Outcome::Open => Tone::Warning,
         };
@@ -93,7 +93,7 @@ impl<'l, P: Highlighter> RecordLine<'_, '_, 'l, P> {
         f: &mut fmt::Formatter<'_>,
         content: &Result<ParsedRecord<'l>, ParseError<'l>>,
     ) -> fmt::Result {
-        let value = self.context.record.value().unwrap_or_default();
+        let value = self.context.record.value.unwrap_or_default();
         let frame = Frame::parse(value).ok();
         let key = frame.map(|frame| frame.api_key);
         let hides_bytes = self.hides_bytes(key);
@@ -160,7 +160,7 @@ impl<'l, P: Highlighter> RecordLine<'_, '_, 'l, P> {
 
     /// Writes why the value cannot be read, and the value in hex.
     fn write_unreadable(&self, f: &mut fmt::Formatter<'_>, error: String, hidden: bool) -> fmt::Result {
-        match self.context.record.value() {
+        match self.context.record.value {
             None => write!(f, "{}; null", self.error(error)),
             Some(value) => write!(f, "{}; {} bytes: {}", self.error(error), value.len(), hex(value, hidden)),
         }
@@ -268,8 +268,8 @@ impl<'l, P: Highlighter> RecordLine<'_, '_, 'l, P> {
             ControlRecord::SnapshotFooter(_) => {}
             ControlRecord::KRaftVersion(version) => write!(f, "{gap}kraft.version = {}", version.kraft_version)?,
             ControlRecord::Voters(_) => {
-                let key = self.context.record.key().unwrap_or_default();
-                let value = self.context.record.value().unwrap_or_default();
+                let key = self.context.record.key.unwrap_or_default();
+                let value = self.context.record.value.unwrap_or_default();
                 if let Ok(Some(control)) = dynamic::decode_control(Schemas::builtin(), key, value) {
                     let fields =
                         RecordFields { data: &control.data, omitted_fields: &["Version"], reveal: self.reveal };
@@ -288,7 +288,7 @@ impl<'l, P: Highlighter> RecordLine<'_, '_, 'l, P> {
     fn write_envelope(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let record = self.context.record;
         let hidden = !self.reveal && !self.context.batch.has_valid_crc();
-        if let Some(key) = record.key().filter(|_| !self.context.batch.header().is_control()) {
+        if let Some(key) = record.key.filter(|_| !self.context.batch.header().is_control()) {
             write!(f, "  key: {}", hex(key, hidden))?;
         }
         for (key, value) in record.headers() {
@@ -299,11 +299,11 @@ impl<'l, P: Highlighter> RecordLine<'_, '_, 'l, P> {
                 write!(f, "  header {}: {value}", Quoted(&Text::new(key).to_str()))?;
             }
         }
-        if record.attributes() != 0 {
-            write!(f, "  attributes {}", record.attributes())?;
+        if record.attributes != 0 {
+            write!(f, "  attributes {}", record.attributes)?;
         }
-        if record.timestamp() != self.context.batch.header().max_timestamp {
-            write!(f, "  at {}", Rfc3339(record.timestamp()))?;
+        if record.timestamp != self.context.batch.header().max_timestamp {
+            write!(f, "  at {}", Rfc3339(record.timestamp))?;
         }
         Ok(())
     }
@@ -315,7 +315,7 @@ pub(crate) fn record_type_label(context: &RecordContext<'_, '_>) -> String {
         RecordContent::Control(Ok(parsed)) => control_name(&parsed.record).to_owned(),
         RecordContent::Control(Err(_)) => String::new(),
         _ => {
-            let value = context.record.value().unwrap_or_default();
+            let value = context.record.value.unwrap_or_default();
             type_name(context.batch.log().schemas(), Frame::parse(value).ok())
         }
     }

@@ -47,7 +47,7 @@ pub(crate) fn hides_bytes(has_valid_crc: bool, api_key: Option<i16>) -> bool {
 
 /// Like `hides_bytes`, for control records. Kafka's own control types contain no secrets.
 pub(crate) fn hides_control_bytes(batch: &Batch<'_>, record: &Record<'_>) -> bool {
-    let key = record.key().unwrap_or_default();
+    let key = record.key.unwrap_or_default();
     // Abort and commit markers have no schema.
     let is_known = |id| matches!(id, 0 | 1) || Schemas::builtin().control(id).is_some();
     !batch.has_valid_crc() || !control_type(key).is_ok_and(is_known)

@@ -64,16 +64,16 @@ impl Transactions {
         for (log, record) in
             batches.flat_map(|batch| batch.records().flatten().map(move |record| (batch.log(), record)))
         {
-            let value = record.value().unwrap_or_default();
+            let value = record.value.unwrap_or_default();
             if !Frame::parse(value).is_ok_and(|frame| matches!(frame.api_key, 23..=25)) {
                 continue;
             }
             let open = spans.last_mut().filter(|last| last.outcome == Outcome::Open);
-            let end = Some(record.reference());
+            let end = Some(record.reference);
             match (DecodedRecord::decode(log, &record).parsed().map(|parsed| &parsed.record), open) {
                 (Some(MetadataRecord::BeginTransaction(begin)), None) => {
                     let name = begin.name.value().map(|name| name.to_str().into_owned());
-                    spans.push(TransactionSpan { name, begin: record.reference(), end: None, outcome: Outcome::Open });
+                    spans.push(TransactionSpan { name, begin: record.reference, end: None, outcome: Outcome::Open });
                 }
                 (Some(MetadataRecord::EndTransaction(_)), Some(open)) => {
                     (open.end, open.outcome) = (end, Outcome::Committed)

@@ -23,7 +23,7 @@ pub(super) fn to_html(cluster: &Cluster, server_properties: &[ServerProperties],
             side.partition_metadata.as_ref().map(|file| &*file.path),
             log.storage().archive().map(|archive| &**archive.path()),
         ];
-        let files = log.files().iter().map(|file| &**file.path()).chain(log.snapshot_paths().map(|path| &**path));
+        let files = log.files().iter().map(|file| &*file.path).chain(log.snapshot_paths().map(|path| &**path));
         let files = files.chain(log.ignored_files().iter().map(|file| &*file.path)).chain(others.into_iter().flatten());
         for path in files.chain(server_properties.iter().chain(&node.config).map(|file| &*file.path)) {
             dirs.entry(path.parent().unwrap_or(path)).or_default().insert(path, log);
@@ -61,7 +61,7 @@ fn measure(path: &Path, log: &Log, has_checksum: bool) -> Option<(u64, Option<St
     let hash = |bytes: &[u8]| has_checksum.then(|| sha256(bytes));
     // On a running node, the file may have grown since these bytes were read.
     if let Some(file) = log.file(path) {
-        return Some((file.size(), hash(log.source().bytes(file.buffer()))));
+        return Some((file.size, hash(log.source().bytes(file.buffer))));
     }
     // Opening a path would look into an archive.
     let storage = if Files::Disk.is_file(path) { &Files::Disk } else { log.storage() };

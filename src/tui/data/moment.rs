@@ -43,8 +43,8 @@ impl LogPosition {
         let mut records = batch.into_iter().flat_map(|batch| batch.records());
         // Name the record whose change is shown.
         let record = first.as_ref().and_then(|difference| difference.after_record).or_else(|| {
-            let is_here = |record: &Record<'_>| record.offset() == point.offset;
-            records.find_map(|record| Some(record.ok().filter(is_here)?.reference()))
+            let is_here = |record: &Record<'_>| record.offset == point.offset;
+            records.find_map(|record| Some(record.ok().filter(is_here)?.reference))
         });
         Self {
             offset: point.offset,

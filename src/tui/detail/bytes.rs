@@ -78,7 +78,7 @@ impl HexView {
     pub(super) fn load(state: &State, record_ref: RecordRef, secrets: Secrets) -> Option<Self> {
         let log = state.image().log();
         let (batch, found) = (log.batch_of_record(record_ref)?, log.record(record_ref)?);
-        if found.length() > MAX_RECORD_BYTES {
+        if found.length > MAX_RECORD_BYTES {
             return None;
         }
         let parts = record_fields(&batch, &found, secrets == Secrets::Revealed);
@@ -103,7 +103,7 @@ impl HexView {
             });
         }
         let length = counted(bytes.len() as u64, "byte", "bytes");
-        let file = escape(&file_name(batch.file().path())).into_owned();
+        let file = escape(&file_name(&batch.file().path)).into_owned();
         let inside =
             batch.is_decompressed().then(|| format!(" of the decompressed batch at byte {}", batch.position()));
         let location = format!("{length} at byte {start}{} of {file}", inside.unwrap_or_default());
@@ -233,7 +233,7 @@ impl HexView {
 /// The fields of a record, without its frame.
 pub(super) fn decode_fields(state: &State, record_ref: RecordRef, secrets: Secrets) -> Option<Fields> {
     let log = state.image().log();
-    let length = log.record(record_ref)?.length();
+    let length = log.record(record_ref)?.length;
     if length > MAX_RECORD_BYTES {
         return Some(Fields::new().with("bytes", Value::Size(length.into())));
     }

@@ -183,7 +183,7 @@ fn describe_cluster(ctx: &Context, _: bool, _: &TaskProgress) -> Option<Listing>
     let image = ctx.state.image();
     let log = image.log();
     let level = image.features().metadata_version().map_or("unknown".into(), |(level, _)| level_name(level));
-    let bytes = ByteSize(log.files().iter().map(|file| file.size()).sum());
+    let bytes = ByteSize(log.files().iter().map(|file| file.size).sum());
     let copies = ctx.input.copies.len();
     let copies = if copies > 1 { format!("{copies}; C opens the next") } else { "only this one".to_owned() };
     let no_log = (!ctx.has_timeline()).then(|| ("log", "none, so no timeline".to_owned(), ViewId::Files));

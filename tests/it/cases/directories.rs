@@ -15,7 +15,7 @@ fn control_records_are_no_damage() {
     running.assert_no_problems();
     running.assert_provenance(273, 1, "2026-01-01T00:01:30Z");
     let snapshot = running.log.snapshot().unwrap();
-    assert!(snapshot.has_header() && snapshot.has_footer(), "{}", running.context("both ends"));
+    assert!(snapshot.last_contained_time.is_some() && snapshot.has_footer, "{}", running.context("both ends"));
     assert_eq!(running.field("/quorum/kraft.version", "level"), 1, "{}", running.context("kraft.version"));
     running.assert_children("/quorum/voters", &["1"], "one voter");
     let voter = running.fields("/quorum/voters/1");
@@ -47,7 +47,7 @@ fn formatted_node_reports_never_started() {
     let formatted = Case::open_log("snapshots/healthy-control-records/formatted");
     formatted.assert_no_problems();
     assert_eq!(formatted.state.image().provenance().offset, Offset(-1), "{}", formatted.context("offset"));
-    let time = formatted.log.snapshot().unwrap().last_contained_time().unwrap();
+    let time = formatted.log.snapshot().unwrap().last_contained_time.unwrap();
     let time = kraftlens::internal::base::text::Rfc3339(time).to_string();
     assert_eq!(time, "2026-01-01T00:00:00Z", "{}", formatted.context("time of the header"));
     formatted.assert_info_shows(&["never started", "bootstrap records"]);
@@ -145,7 +145,7 @@ fn dir_is_snapshot_plus_later_log() {
     for case in [&node, &dir] {
         case.assert_no_problems();
         case.assert_provenance(20, 2, "2026-01-01T00:00:03.250Z");
-        let snapshot = case.log.snapshot().unwrap().kind();
+        let snapshot = case.log.snapshot().unwrap().kind;
         let used = FileKind::Snapshot { snapshot_end: Offset(16), epoch: Epoch(2) };
         assert_eq!(snapshot, used, "{}", case.context("snapshot that is used"));
         let ignored: Vec<_> = case
@@ -207,7 +207,7 @@ fn log_with_deleted_old_segments_is_complete() {
     case.assert_no_problems();
     case.assert_provenance(57_054_846, 12, "2026-01-01T00:00:30Z");
     let base = FileKind::Snapshot { snapshot_end: Offset(57_054_787), epoch: Epoch(12) };
-    assert_eq!(case.log.snapshot().unwrap().kind(), base, "{}", case.context("checkpoint"));
+    assert_eq!(case.log.snapshot().unwrap().kind, base, "{}", case.context("checkpoint"));
     assert_eq!(case.state.log_tally().records(), 60, "{}", case.context("log records"));
     let no_ops = case.state.log_tally().metadata().find(|(key, _)| *key == 20).unwrap().1;
     assert_eq!(no_ops.records, 58, "{}", case.context("NoOp records"));

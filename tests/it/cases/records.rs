@@ -146,7 +146,7 @@ fn idle_log_is_mostly_no_op() {
     let log = case.state.log_tally();
     assert_eq!((log.records(), log.batches()), (603, 603), "{}", case.context("one record a batch"));
     assert_eq!(tally(&case, 20).records, 600, "{}", case.context("NoOp records"));
-    let bytes = case.log.segments()[0].size();
+    let bytes = case.log.segments()[0].size;
     assert_eq!(bytes, 43_487, "{}", case.context("bytes"));
     // 61 bytes of header and the record: 72 a batch.
     assert_eq!(tally(&case, 20).bytes, 600 * (72 - 61), "{}", case.context("bytes of NoOp records"));

@@ -118,7 +118,7 @@ fn buckets_and_types_add_up_to_log_size() {
     {
         let log = Log::open(&samples().join(sample), &LogOptions::default()).unwrap();
         let growth = LogActivity::from_log(&log);
-        let files = log.segments().iter().map(|file| file.size());
+        let files = log.segments().iter().map(|file| file.size);
         assert_eq!(growth.bytes(), files.sum::<u64>(), "{sample}");
         let sum_buckets = |value: fn(&kraftlens::internal::history::activity::TimeBucket) -> u64| {
             growth.buckets.iter().map(value).sum::<u64>()

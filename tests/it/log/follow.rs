@@ -32,7 +32,7 @@ fn summary(state: &State) -> String {
     let log = state.image().log();
     let file = |file: &kraftlens::internal::log::LogFile| {
         let origins = log.file_batches(file).map(|batch| batch.location().to_string());
-        (file.kind(), file.size(), origins.collect::<Vec<_>>())
+        (file.kind, file.size, origins.collect::<Vec<_>>())
     };
     let files: Vec<_> = log.segments().iter().map(file).collect();
     let codes: Vec<_> = state.defects().counts().collect();
@@ -210,7 +210,7 @@ fn new_cluster_is_followed_from_first_record() {
         }
         assert_equals_fresh_read(&followed, dir.path());
     }
-    assert_eq!(followed.log().snapshot().map(|file| file.kind()), None);
+    assert_eq!(followed.log().snapshot().map(|file| file.kind), None);
 }
 
 #[test]

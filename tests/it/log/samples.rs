@@ -31,11 +31,11 @@ fn batches_and_record_offsets_match_kafka() {
             ));
             for record in batch.records() {
                 let record = record.unwrap();
-                found.push(format!("record {} at {}", record.offset(), record.timestamp()));
-                let reread = log.record(record.reference()).unwrap();
-                assert_eq!(reread.value(), record.value());
-                assert_eq!(reread.offset(), record.offset());
-                assert_eq!(log.batch_of_record(record.reference()).unwrap().index(), batch.index());
+                found.push(format!("record {} at {}", record.offset, record.timestamp));
+                let reread = log.record(record.reference).unwrap();
+                assert_eq!(reread.value, record.value);
+                assert_eq!(reread.offset, record.offset);
+                assert_eq!(log.batch_of_record(record.reference).unwrap().index(), batch.index());
             }
         }
         let expected: Vec<_> = file.text().lines().map(line).collect();
@@ -98,10 +98,10 @@ fn node_dir_gives_state_and_identity() {
     let log = Log::open(&node, &LogOptions::default()).unwrap();
     let snapshot = log.snapshot().unwrap();
     let kind = FileKind::Snapshot { snapshot_end: Offset(9012), epoch: Epoch(2) };
-    assert_eq!(snapshot.kind(), kind);
+    assert_eq!(snapshot.kind, kind);
     assert_eq!(log.apply_from(), Offset(9012));
     assert_eq!(log.end(), Some(Offset(9017)));
-    let bases: Vec<_> = log.segments().iter().map(|s| s.kind()).collect();
+    let bases: Vec<_> = log.segments().iter().map(|s| s.kind).collect();
     let base = |base| FileKind::Segment { base_offset: Offset(base) };
     assert_eq!(bases, [base(4635), base(6570)]);
     let side = log.side_files();

@@ -24,8 +24,8 @@ fn records(path: &std::path::Path) -> Vec<(bool, Vec<u8>, Option<Vec<u8>>)> {
             let control = batch.header().is_control();
             batch.records().map(move |record| {
                 let record = record.unwrap();
-                let key = record.key().unwrap_or_default().to_vec();
-                (control, key, record.value().map(<[u8]>::to_vec))
+                let key = record.key.unwrap_or_default().to_vec();
+                (control, key, record.value.map(<[u8]>::to_vec))
             })
         })
         .collect()
@@ -368,7 +368,7 @@ fn labeled_spans_cover_record_in_order() {
                 let buffer = log.source().bytes(batch.record_buffer());
                 for record in batch.records().filter_map(Result::ok) {
                     let bytes = batch.record_bytes(&record);
-                    let position = record.reference().position().0 as usize;
+                    let position = record.reference.position().0 as usize;
                     assert_eq!(buffer.get(position..position + bytes.len()), Some(bytes));
                     let control = batch.header().is_control();
                     let mut end = 0;

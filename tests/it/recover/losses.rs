@@ -56,7 +56,7 @@ fn records_have_the_versions_of_the_level() {
         let log = recovery.plan.open_snapshot().unwrap();
         let records = log.batches().filter(|batch| !batch.header().is_control()).flat_map(|batch| batch.records());
         // A frame is its own version, the type and the record's version.
-        let frames = records.map(|record| record.unwrap().value().unwrap()[1..3].to_vec());
+        let frames = records.map(|record| record.unwrap().value.unwrap()[1..3].to_vec());
         let frames: std::collections::BTreeSet<_> = frames.filter(|frame| [0, 3].contains(&frame[0])).collect();
         assert_eq!(Vec::from_iter(frames), [[0, broker], [3, partition]]);
         assert_eq!(subjects(&recovery, NoteCode::UnprovenLevel).is_empty(), release != "3.3");

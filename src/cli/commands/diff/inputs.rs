@@ -48,7 +48,7 @@ impl fmt::Display for DiffInput<'_> {
         write!(f, "{}", self.path.display())?;
         if end.offset.0 >= 0 {
             write!(f, ", offset {}, epoch {}", end.offset, end.epoch)?;
-        } else if self.state.image().log().snapshot().is_none_or(|file| file.kind().snapshot_end().is_some()) {
+        } else if self.state.image().log().snapshot().is_none_or(|file| file.kind.snapshot_end().is_some()) {
             f.write_str(", before the first data record")?;
         }
         if end.time.0 >= 0 { write!(f, ", {}", Utc(end.time)) } else { Ok(()) }

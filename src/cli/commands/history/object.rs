@@ -10,7 +10,7 @@ use crate::cli::outcome::{CommandResult, Outcome};
 use crate::cli::output::console::{Console, Paint};
 use crate::history::{HistoryOptions, ObjectEvent, ObjectEventKind, ObjectHistory};
 use crate::image::LiveUpdate;
-use crate::log::{BaseSnapshot, FileKind, Log, LogFile};
+use crate::log::{BaseSnapshot, FileKind, Log};
 use crate::model::{Id, Kind, Selector, Value, suggestions};
 use crate::render::formats::records::formatter::describe_divergence;
 use crate::render::formats::rows::{RowFormat, RowWriter};
@@ -74,7 +74,7 @@ pub(super) fn run(
             writeln!(console.err, "hint: did you mean {}", Escaped(&hint))?;
         }
         let is_topic = matches!(object, Selector::Named(Kind::Topic, _) | Selector::Partition(..));
-        let first = log.segments().first().map(LogFile::kind);
+        let first = log.segments().first().map(|file| file.kind);
         if is_topic && !matches!(first, Some(FileKind::Segment { base_offset: Offset(0) })) {
             let command =
                 common.command_line(&["records", &args.path.to_string_lossy(), "--type", "REMOVE_TOPIC_RECORD"]);
@@ -212,7 +212,7 @@ impl<'a> EventPrinter<'a> {
             self.rows = Some(begin_rows(self.args.format, log, ChangeRow::COLUMNS, out)?);
             return Ok(());
         }
-        let start = match log.snapshot().map(LogFile::kind) {
+        let start = match log.snapshot().map(|file| file.kind) {
             Some(FileKind::Snapshot { snapshot_end: end, epoch }) => format!("with snapshot {end}-{epoch}"),
             Some(_) => "with a snapshot".to_owned(),
             None if log.apply_from().0 == 0 => return Ok(()),

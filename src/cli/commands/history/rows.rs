@@ -307,10 +307,10 @@ pub(super) fn begin_rows(
     out: &mut dyn Write,
 ) -> io::Result<RowWriter> {
     let snapshot = log.snapshot().map(|file| Snapshot {
-        path: file.path().to_string_lossy().into_owned(),
-        offset: file.kind().snapshot_end().map(|end| end.plus(-1)),
-        epoch: file.kind().epoch(),
-        time: file.last_contained_time(),
+        path: file.path.to_string_lossy().into_owned(),
+        offset: file.kind.snapshot_end().map(|end| end.plus(-1)),
+        epoch: file.kind.epoch(),
+        time: file.last_contained_time,
     });
     let head = Head { path: log.path().to_string_lossy().into_owned(), snapshot, from: log.apply_from() };
     RowWriter::begin(format, (&head, "events"), columns, out)

@@ -71,5 +71,5 @@ fn batches_in<'l>(log: &'l Log, batches: &Range<usize>) -> impl Iterator<Item = 
 /// The path of the last segment.
 fn last_file(log: &Log) -> Option<Arc<std::path::Path>> {
     let file = log.segments().last()?;
-    Some(Arc::clone(file.path()))
+    Some(Arc::clone(&file.path))
 }

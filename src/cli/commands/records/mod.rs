@@ -141,7 +141,7 @@ pub(crate) fn run(args: &RecordsArgs, common: &GlobalArgs, console: &mut Console
 /// The files to print. The snapshot is included only if the log does not cover it.
 fn files(log: &Log) -> Vec<&LogFile> {
     let covered = log.dir().is_some()
-        && log.snapshot().and_then(|file| file.kind().snapshot_end()).is_some_and(|end| covers_offsets_below(log, end));
+        && log.snapshot().and_then(|file| file.kind.snapshot_end()).is_some_and(|end| covers_offsets_below(log, end));
     let files = if covered { log.segments() } else { log.files() };
     files.iter().collect()
 }
@@ -168,9 +168,9 @@ fn print_sources(log: &Log, files: &[&LogFile], console: &mut Console<'_>) -> st
     };
     let name = |path: &Path| path.file_name().unwrap_or_default().display().to_string();
     let mut lines =
-        vec![format!("{}: reading {}", dir.display(), files.iter().map(|file| name(file.path())).join(", "))];
-    if let Some(snapshot) = log.snapshot().filter(|snapshot| files.iter().all(|file| file.path() != snapshot.path())) {
-        lines.push(format!("ignored: {} (the log has everything up to its end)", name(snapshot.path())));
+        vec![format!("{}: reading {}", dir.display(), files.iter().map(|file| name(&file.path)).join(", "))];
+    if let Some(snapshot) = log.snapshot().filter(|snapshot| files.iter().all(|file| file.path != snapshot.path)) {
+        lines.push(format!("ignored: {} (the log has everything up to its end)", name(&snapshot.path)));
     }
     lines.extend(log.ignored_files().iter().map(|file| format!("ignored: {} ({})", name(&file.path), file.reason)));
     lines.iter().try_for_each(|line| writeln!(console.err, "{}", Escaped(line)))

@@ -40,5 +40,5 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     });
     let detail =
         format!("{:#} a day, based on {} of log{largest}", ByteSize(per_day), HumanDuration(activity.active_ms()));
-    violations.add_file(segment.path(), None, detail);
+    violations.add_file(&segment.path, None, detail);
 }

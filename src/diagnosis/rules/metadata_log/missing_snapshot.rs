@@ -76,5 +76,5 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let detail = format!("{since}, {:#} and {} of log since", ByteSize(bytes), HumanDuration(longest_run));
     let amount = if is_late { HumanDuration(longest_run).to_string() } else { format!("{:#} of log", ByteSize(bytes)) };
     violations.set_single_summary(format!("no snapshot has been written for {amount}"));
-    violations.add_file(segment.path(), None, detail);
+    violations.add_file(&segment.path, None, detail);
 }

@@ -24,6 +24,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.set_single_summary(
             "the log of the only voter ends before its own snapshot, so it was truncated or replaced",
         );
-        violations.add_file(snapshot.path(), None, ahead.summary.clone());
+        violations.add_file(&snapshot.path, None, ahead.summary.clone());
     }
 }

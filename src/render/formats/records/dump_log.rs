@@ -82,7 +82,7 @@ impl DumpLogFormatter {
     }
 
     fn write_control(&self, record: &Record<'_>, out: &mut String) {
-        let (key, value) = (record.key().unwrap_or_default(), record.value().unwrap_or_default());
+        let (key, value) = (record.key.unwrap_or_default(), record.value.unwrap_or_default());
         let read = crate::record::read_control_with(key, value, &mut ());
         let name = match read.map(|parsed| (parsed.type_id, parsed.record)) {
             Err(fault) => return self.report_bad_control_record(&fault, out),
@@ -143,7 +143,7 @@ impl RecordFormatter for DumpLogFormatter {
     }
 
     fn file(&mut self, file: &LogFile, out: &mut String) {
-        let path = file.path();
+        let path = &file.path;
         out.add("Dumping ").add(&self.display_path(path)).add("\n");
         // Kafka uses the name alone.
         let name = path.file_name().unwrap_or_default().to_string_lossy();
@@ -151,7 +151,7 @@ impl RecordFormatter for DumpLogFormatter {
             return out.push_str("KRaft bootstrap snapshot\n");
         }
         let named_offset = name.strip_suffix(".log").and_then(|stem| stem.split('.').next()?.parse::<i64>().ok());
-        match (named_offset, file.kind()) {
+        match (named_offset, file.kind) {
             (Some(base), _) => out.push_str(&format!("Log starting offset: {base}\n")),
             (None, FileKind::Segment { base_offset: base }) => out.push_str(&format!("Log starting offset: {base}\n")),
             (None, FileKind::Snapshot { snapshot_end: end, epoch }) => {
@@ -210,10 +210,10 @@ impl RecordFormatter for DumpLogFormatter {
 
     fn record(&self, context: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
         let (batch, record) = (context.batch, context.record);
-        out.add("| offset: ").number(record.offset().0).add(" ").add(timestamp_type_name(batch));
-        out.add(": ").number(record.timestamp().0).add(" keySize: ").number(length_or_minus_one(record.key()));
-        out.add(" valueSize: ").number(length_or_minus_one(record.value())).add(" sequence: ");
-        out.number(batch.header().sequence(record.offset_delta())).add(" headerKeys: [");
+        out.add("| offset: ").number(record.offset.0).add(" ").add(timestamp_type_name(batch));
+        out.add(": ").number(record.timestamp.0).add(" keySize: ").number(length_or_minus_one(record.key));
+        out.add(" valueSize: ").number(length_or_minus_one(record.value)).add(" sequence: ");
+        out.number(batch.header().sequence(record.offset_delta)).add(" headerKeys: [");
         let hidden = !self.reveal && !batch.has_valid_crc();
         for (n, (key, _)) in record.headers().enumerate() {
             out.push_str(if n > 0 { "," } else { "" });
@@ -225,7 +225,7 @@ impl RecordFormatter for DumpLogFormatter {
         if batch.header().is_control() {
             self.write_control(record, out);
         } else {
-            self.write_payload(batch, record.offset(), record.value(), out);
+            self.write_payload(batch, record.offset, record.value, out);
         }
     }
 
@@ -250,9 +250,9 @@ impl RecordFormatter for DumpLogFormatter {
             _ => true,
         };
         if !quiet {
-            self.report_fatal(format_args!("no batch at position {}", file.tail_start()), out);
+            self.report_fatal(format_args!("no batch at position {}", file.tail_start), out);
         }
-        let name = self.display_path(file.path().file_name().unwrap_or_default().as_ref());
+        let name = self.display_path(file.path.file_name().unwrap_or_default().as_ref());
         out.push_str(&format!("Found {} invalid bytes at the end of {name}\n", tail.len()));
     }
 

@@ -55,11 +55,11 @@ impl RecordType {
     fn matches(self, context: &RecordContext<'_, '_>) -> bool {
         match (self, context.content) {
             (Self::Metadata(key), RecordContent::Data(_) | RecordContent::ExternalSchema(_)) => {
-                let value = context.record.value().unwrap_or_default();
+                let value = context.record.value.unwrap_or_default();
                 Frame::parse(value).is_ok_and(|frame| frame.api_key == key)
             }
             (Self::Control(kind), RecordContent::Control(_)) => {
-                let key = context.record.key().unwrap_or_default();
+                let key = context.record.key.unwrap_or_default();
                 crate::record::control_type(key) == Ok(kind)
             }
             _ => false,

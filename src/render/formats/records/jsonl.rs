@@ -38,7 +38,7 @@ impl RecordFormatter for JsonlFormatter {
 
     fn file(&mut self, file: &LogFile, _: &mut String) {
         self.file_json.clear();
-        add_string(&mut self.file_json, &file.path().to_string_lossy());
+        add_string(&mut self.file_json, &file.path.to_string_lossy());
     }
 
     fn batch(&mut self, batch: &Batch<'_>, out: &mut String) {
@@ -143,8 +143,8 @@ fn control_name(parsed: &ParsedControlRecord<'_>) -> Option<&'static str> {
 impl RecordLine<'_, '_, '_> {
     fn write(&self, file: &str, cache: &mut LineCache, out: &mut String) {
         let RecordContext { batch, record, content, transaction, offset, .. } = self.context;
-        let position = if batch.is_decompressed() { batch.position() } else { record.reference().position() };
-        let value = record.value().unwrap_or_default();
+        let position = if batch.is_decompressed() { batch.position() } else { record.reference.position() };
+        let value = record.value.unwrap_or_default();
         let frame = Frame::parse(value).ok();
         let key = frame.map(|frame| frame.api_key);
         let is_control = batch.header().is_control();
@@ -158,8 +158,8 @@ impl RecordLine<'_, '_, '_> {
                 RecordContent::Control(_) => false,
             };
         out.add("{\"kind\":\"record\",\"file\":").add(file).add(",\"position\":").number(position.0);
-        out.add(",\"offset\":").number(offset.0).add(",\"offsetInFile\":").number(record.offset().0);
-        let cache_key = frame.filter(|_| !is_control).map(|frame| (record.timestamp(), frame.api_key, frame.version));
+        out.add(",\"offset\":").number(offset.0).add(",\"offsetInFile\":").number(record.offset.0);
+        let cache_key = frame.filter(|_| !is_control).map(|frame| (record.timestamp, frame.api_key, frame.version));
         out.push_str(
             cache.epoch_to_version_json.get_or_write(cache_key, |out| self.write_epoch_to_version(frame, out)),
         );
@@ -218,13 +218,13 @@ impl RecordLine<'_, '_, '_> {
     fn write_epoch_to_version(&self, frame: Option<Frame<'_>>, out: &mut String) {
         let RecordContext { batch, record, content, time, .. } = self.context;
         let (key, is_control) = (frame.map(|frame| frame.api_key), batch.header().is_control());
-        let epoch = match batch.file().kind().epoch() {
+        let epoch = match batch.file().kind.epoch() {
             Some(epoch) if batch.in_snapshot() => epoch,
             _ => batch.header().epoch,
         };
         out.add(",\"epoch\":").number(epoch.0).add(",\"time\":");
         add_time(out, *time);
-        out.add(",\"timestamp\":").number(record.timestamp().0);
+        out.add(",\"timestamp\":").number(record.timestamp.0);
         add_bool(out, ",\"inSnapshot\":", batch.in_snapshot());
         add_bool(out, ",\"control\":", is_control);
         add_bool(out, ",\"trusted\":", batch.is_trusted());
@@ -235,7 +235,7 @@ impl RecordLine<'_, '_, '_> {
                 (schema.map(|schema| schema.kafka_name()), ",\"apiKey\":", key)
             }
             RecordContent::Control(read) => {
-                let kind = crate::record::control_type(record.key().unwrap_or_default());
+                let kind = crate::record::control_type(record.key.unwrap_or_default());
                 (read.as_ref().ok().and_then(control_name), ",\"controlType\":", kind.ok())
             }
         };
@@ -262,14 +262,14 @@ impl RecordLine<'_, '_, '_> {
     fn write_envelope(&self, out: &mut String, is_control: bool) {
         let record = self.context.record;
         let hidden = !self.reveal && !self.context.batch.has_valid_crc();
-        if !is_control && let Some(key) = record.key() {
+        if !is_control && let Some(key) = record.key {
             add_bytes(out.add(",\"key\":"), key, hidden);
         }
-        if record.attributes() != 0 {
-            out.add(",\"attributes\":").number(record.attributes());
+        if record.attributes != 0 {
+            out.add(",\"attributes\":").number(record.attributes);
         }
-        if record.timestamp_delta() != 0 {
-            out.add(",\"timestampDelta\":").number(record.timestamp_delta());
+        if record.timestamp_delta != 0 {
+            out.add(",\"timestampDelta\":").number(record.timestamp_delta);
         }
         let mut headers = record.headers().peekable();
         if headers.peek().is_none() {
@@ -370,7 +370,7 @@ impl RecordLine<'_, '_, '_> {
             }
             ControlRecord::Unknown { .. } => self.write_raw_value(out.add(",\"fault\":\"unknown type\""), hides_bytes),
             _ => {
-                let key = self.context.record.key().unwrap_or_default();
+                let key = self.context.record.key.unwrap_or_default();
                 match dynamic::decode_control(Schemas::builtin(), key, value) {
                     Ok(Some(control)) => {
                         write_fields(out, &control.data, (!self.reveal).then_some(should_redact_field), hides_bytes);
@@ -384,7 +384,7 @@ impl RecordLine<'_, '_, '_> {
     /// Writes the undecoded value.
     fn write_raw_value(&self, out: &mut String, hidden: bool) {
         out.push_str(",\"value\":");
-        match self.context.record.value() {
+        match self.context.record.value {
             Some(value) => add_bytes(out, value, hidden),
             None => out.push_str("null"),
         }

@@ -59,7 +59,7 @@ impl TextFormatter {
 
     fn batch_line(&self, batch: &Batch<'_>) -> String {
         let header = batch.header();
-        let name = batch.file().path().file_name().unwrap_or_default();
+        let name = batch.file().path.file_name().unwrap_or_default();
         let mut line =
             self.paint.text(Tone::Heading, format_args!("{}@{}", Escaped(&name.to_string_lossy()), batch.position()));
         let mut add = |part: fmt::Arguments<'_>| {
@@ -147,7 +147,7 @@ impl RecordFormatter for TextFormatter {
             (false, false) => "?",
             (true, false) => "-",
         };
-        let offset = context.record.offset();
+        let offset = context.record.offset;
         let line = RecordLine { context, reveal: self.reveal, highlighter: self.paint, value_only: false };
         out.push_str(&format!("{mark} {offset:>width$}  {line}\n", width = last.len()));
         if self.shows_raw_bytes {
@@ -223,9 +223,9 @@ fn holds_only_noops(batch: &Batch<'_>) -> bool {
 
 /// Whether a record has nothing but its value.
 fn has_only_value(context: &RecordContext<'_, '_>) -> bool {
-    context.record.key().is_none()
+    context.record.key.is_none()
         && context.record.headers().next().is_none()
-        && context.record.attributes() == 0
-        && context.record.timestamp_delta() == 0
+        && context.record.attributes == 0
+        && context.record.timestamp_delta == 0
         && context.transaction.is_none()
 }

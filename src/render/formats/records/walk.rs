@@ -57,7 +57,7 @@ pub(crate) fn walk<'l>(
     let mut walk = Walk::new(TopicNames::default(), filter, transactions, printer);
     let mut by_file = log.defects().by_file();
     for file in files {
-        let defects = by_file.remove(&Some(&**file.path()));
+        let defects = by_file.remove(&Some(&*file.path));
         walk.walk_file(log, file, defects.unwrap_or_default())?;
     }
     Ok(walk.summary)
@@ -85,20 +85,20 @@ pub(crate) fn walk_appended<'l>(
 ) -> io::Result<WalkSummary> {
     let mut walk = Walk::new(TopicNames::from_image(appended.image_before), filter, transactions, printer);
     let files = appended.log.segments().iter();
-    let file_of = |path: &Path| files.clone().find(|file| **file.path() == *path);
+    let file_of = |path: &Path| files.clone().find(|file| *file.path == *path);
     let mut last = appended.last_shown_file.clone();
     let mut defects = appended.defects.iter().peekable();
     for batch in appended.batches.clone().filter_map(|index| appended.log.batch(index)) {
         let file = batch.file();
-        if last.as_ref() != Some(file.path()) {
+        if last.as_ref() != Some(&file.path) {
             if let Some(before) = last.as_deref().and_then(file_of) {
                 walk.printer.emit(|formatter, out| formatter.file_end(before, tail(appended.log, before), out))?;
             }
             walk.printer.emit(|formatter, out| formatter.file(file, out))?;
-            last = Some(Arc::clone(file.path()));
+            last = Some(Arc::clone(&file.path));
         }
         let is_before_batch = |defect: &&Defect| {
-            defect.location.file.as_ref() == Some(file.path()) && defect.location.position <= Some(batch.position())
+            defect.location.file.as_ref() == Some(&file.path) && defect.location.position <= Some(batch.position())
         };
         while let Some(defect) = defects.next_if(is_before_batch) {
             walk.print_defect(defect)?;
@@ -113,9 +113,9 @@ pub(crate) fn walk_appended<'l>(
 
 /// The bytes after the last batch of a file.
 fn tail<'l>(log: &'l Log, file: &LogFile) -> &'l [u8] {
-    let bytes = log.source().bytes(file.buffer());
+    let bytes = log.source().bytes(file.buffer);
     let to_index = |position: u64| usize::try_from(position).unwrap_or(usize::MAX);
-    let tail = to_index(file.tail_start().0)..to_index(file.size());
+    let tail = to_index(file.tail_start.0)..to_index(file.size);
     bytes.get(tail).unwrap_or_default()
 }
 
@@ -252,7 +252,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
 
     /// Remembers the name from a TopicRecord.
     fn record_topic_name(&mut self, batch: &Batch<'l>, record: &Record<'l>) {
-        let frame = Frame::parse(record.value().unwrap_or_default());
+        let frame = Frame::parse(record.value.unwrap_or_default());
         if frame.is_ok_and(|frame| frame.api_key == TopicRecord::API_KEY)
             && (batch.is_trusted() || batch.is_applicable())
             && let Some(record) = RecordContent::decode(batch, record).record()
@@ -264,12 +264,12 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
     /// Advances transaction tracking to `record` and returns the index of its transaction.
     fn track_transaction(&mut self, record: &Record<'_>) -> Option<usize> {
         let next = self.transactions.get(self.next_transaction);
-        if next.is_some_and(|t| t.begin == record.reference()) {
+        if next.is_some_and(|t| t.begin == record.reference) {
             self.current_transaction = Some(self.next_transaction);
             self.next_transaction += 1;
         }
         let transaction = self.current_transaction;
-        if transaction.and_then(|n| self.transactions.get(n)).is_some_and(|t| t.end == Some(record.reference())) {
+        if transaction.and_then(|n| self.transactions.get(n)).is_some_and(|t| t.end == Some(record.reference)) {
             self.current_transaction = None;
         }
         transaction
@@ -313,8 +313,8 @@ impl<'l> FormatContext<'_, 'l> {
         let mut chunk = Chunk { spare_buffer: chunk_buffer(&rows), ..Chunk::default() };
         let snapshot_end = batch.in_snapshot().then(|| {
             let file = batch.file();
-            let end = file.kind().snapshot_end().map_or(Offset(-1), |end| end.plus(-1));
-            (end, file.last_contained_time())
+            let end = file.kind.snapshot_end().map_or(Offset(-1), |end| end.plus(-1));
+            (end, file.last_contained_time)
         });
         let (position, index) = pending.first().map(|(position, _)| *position).unwrap_or_default();
         let mut records = batch.records().resume_at(position, index);
@@ -326,17 +326,17 @@ impl<'l> FormatContext<'_, 'l> {
             let content = RecordContent::decode(batch, record);
             if batch.is_trusted() || batch.is_applicable() {
                 let location = || {
-                    Location::file(Arc::clone(batch.file().path()))
-                        .with_position(record.reference().position())
-                        .with_offset(record.offset())
+                    Location::file(Arc::clone(&batch.file().path))
+                        .with_position(record.reference.position())
+                        .with_offset(record.offset)
                 };
                 if let Some(defect) = content.defect(location) {
                     chunk.defects.push(defect);
                 }
             }
             let (offset, time) = match snapshot_end {
-                Some((end, time)) => (end, time.unwrap_or(record.timestamp())),
-                None => (record.offset(), record.timestamp()),
+                Some((end, time)) => (end, time.unwrap_or(record.timestamp)),
+                None => (record.offset, record.timestamp),
             };
             let context = RecordContext {
                 batch,
@@ -359,7 +359,7 @@ impl Chunk {
     fn add(&mut self, context: &RecordContext<'_, '_>, formatter: &dyn RecordFormatter) {
         self.shown_count += 1;
         if formatter.is_folded(context) {
-            self.parts.push(ChunkPart::Folded(context.record.offset(), context.record.timestamp()));
+            self.parts.push(ChunkPart::Folded(context.record.offset, context.record.timestamp));
         } else if let Some(ChunkPart::Lines(lines)) = self.parts.last_mut() {
             formatter.record(context, &mut self.cache, lines);
         } else {

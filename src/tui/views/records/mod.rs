@@ -142,7 +142,7 @@ impl RecordsView {
                 texts[1] = clock.to_owned();
             }
             let record = row.record_ref.and_then(|record_ref| log.record(record_ref));
-            let offset = record.map(|record| record.offset());
+            let offset = record.map(|record| record.offset);
             let in_log = log.batch(row.position.batch).is_some_and(|b| !b.in_snapshot());
             let style = match offset.filter(|_| in_log && !ctx.moment.is_end) {
                 Some(offset) if offset == ctx.moment.offset => theme::CHANGED,
@@ -171,7 +171,7 @@ pub(crate) fn record_at(log: &Log, offset: Offset) -> Option<RecordRef> {
     let batches = parts.into_iter().chain(beyond..log.batch_count());
     let batches = batches.filter_map(|index| log.batch(index));
     let mut records = batches.take(2).flat_map(|batch| batch.records());
-    records.find_map(|record| Some(record.ok().filter(|r| r.offset() >= offset)?.reference()))
+    records.find_map(|record| Some(record.ok().filter(|r| r.offset >= offset)?.reference))
 }
 
 /// Whether a record is the one at an offset of the log, and not a later one or one of a snapshot.

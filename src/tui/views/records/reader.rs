@@ -39,7 +39,7 @@ impl AllTopicNames {
             for batch in image.log().batches().filter(|batch| !batch.header().is_control()) {
                 progress.check_canceled().ok_or(())?;
                 for record in batch.records().flatten().filter(|record| api_key(record) == Some(TOPIC_API_KEY)) {
-                    if let Some(topic @ MetadataRecord::Topic(_)) = image.records().read(record.reference()) {
+                    if let Some(topic @ MetadataRecord::Topic(_)) = image.records().read(record.reference) {
                         names.insert_if_absent(&topic);
                     }
                 }
@@ -51,7 +51,7 @@ impl AllTopicNames {
 }
 
 fn api_key(record: &Record<'_>) -> Option<i16> {
-    Frame::parse(record.value()?).ok().map(|frame| frame.api_key)
+    Frame::parse(record.value?).ok().map(|frame| frame.api_key)
 }
 
 /// A place between two records of a log: before the `nth` one of a batch.
@@ -76,7 +76,7 @@ impl RecordPosition {
     pub(super) fn find(log: &Log, record_ref: RecordRef) -> Option<Self> {
         let batch = log.batch_of_record(record_ref)?;
         let mut records = batch.records();
-        let nth = records.position(|r| r.is_ok_and(|record| record.reference() == record_ref))?;
+        let nth = records.position(|r| r.is_ok_and(|record| record.reference == record_ref))?;
         Some(Self { batch: batch.index(), record_index: nth })
     }
 }
@@ -154,7 +154,7 @@ pub(super) fn read(
             match record {
                 Ok(record) => filter
                     .accepts(log, names, &batch, &record)
-                    .then(|| RecordRow { position, record_ref: Some(record.reference()) }),
+                    .then(|| RecordRow { position, record_ref: Some(record.reference) }),
                 // It has no text that could match.
                 Err(_) => filter.matcher.is_empty().then_some(RecordRow { position, record_ref: None }),
             }
@@ -190,7 +190,7 @@ impl RecordFilter {
         if self.matcher.is_empty() {
             return true;
         }
-        let cells = with_record(log, record.reference(), names, |record| cells(record, self.secrets));
+        let cells = with_record(log, record.reference, names, |record| cells(record, self.secrets));
         cells.is_some_and(|cells| self.matcher.accepts_row(cells))
     }
 }

@@ -149,7 +149,7 @@ fn damaged_snapshot_is_skipped_for_older_one() {
         (NodeCopy::node().flipped(NEWEST, 300).without(&[OLDER]), None),
     ] {
         let log = copy.log(TrustMode::VerifiedOnly);
-        let base = log.snapshot().map(|file| Arc::clone(file.path()));
+        let base = log.snapshot().map(|file| Arc::clone(&file.path));
         assert_eq!(base.is_some(), from.is_some());
         assert!(from.is_none_or(|from| base.unwrap().ends_with(from)));
         assert_eq!(copy.tree(), intact);
@@ -174,11 +174,11 @@ fn damaged_snapshot_is_used_without_alternative() {
     fs::write(cut.path(LOG), &log[..6000]).unwrap();
     for copy in [NodeCopy::node().flipped(NEWEST, 300).without(&[LOG]), cut] {
         let log = copy.log(TrustMode::VerifiedOnly);
-        assert!(log.snapshot().unwrap().path().ends_with(NEWEST));
+        assert!(log.snapshot().unwrap().path.ends_with(NEWEST));
         let message = log.trust_note().unwrap();
         assert!(message.contains("--untrusted"), "{message}");
     }
     // Whoever asks for what cannot be trusted gets it.
     let untrusted = NodeCopy::node().flipped(NEWEST, 300).log(TrustMode::AllReadable);
-    assert!(untrusted.snapshot().unwrap().path().ends_with(NEWEST));
+    assert!(untrusted.snapshot().unwrap().path.ends_with(NEWEST));
 }

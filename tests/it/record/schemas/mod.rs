@@ -131,7 +131,7 @@ fn samples_decode_identically_with_schema_files() {
         for batch in log.batches().filter(|b| !b.header().is_control()) {
             for record in batch.records() {
                 let record = record.unwrap();
-                let value = record.value().unwrap();
+                let value = record.value.unwrap();
                 let text = |schemas| {
                     let decoded = dynamic::decode(schemas, value).unwrap();
                     json::record_json(&decoded)
