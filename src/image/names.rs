@@ -6,9 +6,9 @@ use std::borrow::Cow;
 use std::fmt::Write as _;
 
 /// `TYPE:name`, or `TYPE` for the default of a type (`ConfigurationsImageNode`).
-pub(crate) fn resource_name(resource_name: &Resource) -> String {
-    let kind = codes::ConfigResourceType(resource_name.kind);
-    if resource_name.name.is_empty() { kind.to_string() } else { format!("{kind}:{}", resource_name.name) }
+pub(crate) fn resource_name(resource: &Resource) -> String {
+    let kind = codes::ConfigResourceType(resource.kind);
+    if resource.name.is_empty() { kind.to_string() } else { format!("{kind}:{}", resource.name) }
 }
 
 fn escape_parentheses(name: &str) -> Cow<'_, str> {
@@ -19,13 +19,13 @@ fn escape_parentheses(name: &str) -> Cow<'_, str> {
 }
 
 /// Formats an entity as `clientId(x)_user(y)`, and a default part as `user<default>`, so that names are unique.
-pub(crate) fn entity_name(entity_name: &QuotaEntity) -> String {
-    join_parts(entity_name.parts())
+pub(crate) fn entity_name(entity: &QuotaEntity) -> String {
+    join_parts(entity.parts())
 }
 
 /// Kafka's name for an entity. It omits default parts (`ClientQuotasImageNode`), so it may be empty or ambiguous.
-pub(crate) fn kafka_entity_name(entity_name: &QuotaEntity) -> String {
-    join_parts(entity_name.parts().filter(|(_, name)| name.is_some()))
+pub(crate) fn kafka_entity_name(entity: &QuotaEntity) -> String {
+    join_parts(entity.parts().filter(|(_, name)| name.is_some()))
 }
 
 fn join_parts<'a>(parts: impl Iterator<Item = (&'a str, Option<&'a str>)>) -> String {

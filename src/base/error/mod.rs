@@ -42,8 +42,8 @@ impl Location {
     }
 
     /// The same location, at this offset.
-    pub(crate) fn with_offset(mut self, with_offset: Offset) -> Self {
-        self.offset = Some(with_offset);
+    pub(crate) fn with_offset(mut self, offset: Offset) -> Self {
+        self.offset = Some(offset);
         self
     }
 }

@@ -21,7 +21,7 @@ impl Help {
         Self { quorum_advice, ..self }
     }
 
-    /// `advice` and `others` combined.
+    /// `advice` and `quorum_advice` combined.
     pub(crate) fn all_advice(&self) -> String {
         [self.advice, self.quorum_advice].join(" ").trim_end().to_owned()
     }

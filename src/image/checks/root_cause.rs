@@ -159,7 +159,7 @@ fn may_stop_controller(code: Code) -> bool {
     MissingObject::from_code(code).is_some() || code.is_undecodable_record()
 }
 
-/// Whether later records depend on this rejected is_one_record, as when the second topic with a name has partitions.
+/// Whether later records depend on this rejected record, as when the second topic with a name has partitions.
 fn has_dependents(defect: &Defect, image: &Image, log: &Log) -> bool {
     if defect.code != Code::DuplicateTopicName {
         return false;

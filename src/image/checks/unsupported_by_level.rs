@@ -42,8 +42,7 @@ fn unsupported_broker(image: &Image, level: i16) -> Unrepresentable {
     if level >= levels::CORDONED_DIRECTORIES {
         return None;
     }
-    let mut views =
-        image.cluster().brokers().values().filter_map(|unsupported_broker| image.broker(unsupported_broker));
+    let mut views = image.cluster().brokers().values().filter_map(|broker| image.broker(broker));
     views.find_map(|view| {
         let description = if level < levels::MIGRATION && view.registration.is_migrating_zk_broker.value() {
             "brokers that migrate from ZooKeeper"
@@ -72,16 +71,16 @@ fn unsupported_partition(image: &Image, level: i16) -> Unrepresentable {
         return None;
     }
     let mut all = image.topics().iter().flat_map(|topic| topic.partitions());
-    let first = all.find(|unsupported_partition| lists_directories(image, unsupported_partition))?;
+    let first = all.find(|partition| lists_directories(image, partition))?;
     Some(("replicas with log directories", first.last_record()))
 }
 
-fn lists_directories(image: &Image, unsupported_partition: &Partition) -> bool {
+fn lists_directories(image: &Image, partition: &Partition) -> bool {
     // Record version 0 has no directories, so nearly all records can be skipped without decoding.
-    let handle = unsupported_partition.directories_record();
+    let handle = partition.directories_record();
     let frame = image.records().value(handle).and_then(|value| Frame::parse(value).ok());
     frame.is_none_or(|frame| frame.version > 0)
-        && matches!(image.partition(unsupported_partition).directories, Directories::Listed(_))
+        && matches!(image.partition(partition).directories, Directories::Listed(_))
 }
 
 fn unsupported_mirror(image: &Image, level: i16) -> Unrepresentable {

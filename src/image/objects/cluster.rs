@@ -176,7 +176,7 @@ impl Cluster {
                 .expected_found("0 to 3", unknown.to_string())
                 .mark_applied()
         });
-        // A fenced broker that registers again as fenced keeps its original `fenced_by`.
+        // A fenced broker that registers again as fenced keeps its original `fencing_record`.
         let old = self.brokers.get(&record.broker_id);
         let fenced = old.filter(|old| old.fenced == record.fenced);
         let stopping = record.in_controlled_shutdown.value();

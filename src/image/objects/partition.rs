@@ -20,7 +20,7 @@ pub struct Partition {
     partition_epoch: i32,
     replica_count: u16,
     isr_count: u16,
-    /// The low half of [`Named`].
+    /// The low half of [`BrokerFilter`].
     broker_filter: u16,
     flags: u16,
 }
@@ -76,7 +76,7 @@ const HAS_PREFERRED_LEADER: u16 = 8;
 const HAS_ELR: u16 = 16;
 const UNDER_REPLICATED: u16 = 32;
 const ISR_CHANGED_LAST: u16 = 64;
-/// The flag bits from this one up store the high part of [`Named`].
+/// The flag bits from this one up store the high part of [`BrokerFilter`].
 const FILTER_SHIFT: u32 = 8;
 const _: () = assert!(FILTER_SHIFT + BrokerFilter::BITS <= 2 * u16::BITS);
 
@@ -284,8 +284,8 @@ impl Partition {
             origins.directories = handle;
         }
         if (origins.directories == handle || origins.replicas == handle)
-            && let new_value = record.directories.value().or_else(|| read_directories(origins.directories, records))
-            && let Directories::Listed(listed) = directories(new_value, replicas)
+            && let ids = record.directories.value().or_else(|| read_directories(origins.directories, records))
+            && let Directories::Listed(listed) = directories(ids, replicas)
             && listed.len() != replicas
         {
             return Err(directory_count_mismatch(handle, replicas, listed.len())
@@ -308,8 +308,8 @@ impl Partition {
             self.leader = leader;
             self.leader_epoch = self.leader_epoch.wrapping_add(1);
         }
-        if let Field::Present(new_value) = record.leader_epoch {
-            self.leader_epoch = new_value;
+        if let Field::Present(epoch) = record.leader_epoch {
+            self.leader_epoch = epoch;
         }
         self.store_summary(&summary);
         self.record_change(handle, origins);
@@ -324,11 +324,11 @@ impl Partition {
         list: BrokerList,
         origins: &mut RecordRef,
     ) -> Array<'a, i32> {
-        let Some(new_value) = broker_lists::changed_list(record, list) else {
+        let Some(brokers) = broker_lists::changed_list(record, list) else {
             return read_list(self, list, records);
         };
         *origins = handle;
-        new_value
+        brokers
     }
 
     /// Empties ELR and last known ELR, as a ClearElrRecord does.

@@ -51,7 +51,7 @@ const CHUNK_BYTES: u64 = 1 << 20;
 /// How many chunks a thread may decode ahead of the consumer.
 const MAX_CHUNKS_AHEAD: usize = 2;
 
-/// Passes every item in `batches` to `consume`, in order. Groups partition changes into runs only if `changes` is set.
+/// Passes every item in `batches` to `consume`, in order. With `groups_changes`, partition changes come in runs.
 pub(crate) fn read<'a>(
     log: &'a Log,
     batches: Range<usize>,

@@ -158,7 +158,7 @@ impl ReplayCache {
     }
 }
 
-/// Collects changes, ignoring the first `skip` records.
+/// Collects changes, ignoring the first `records_to_skip` records.
 struct ChangeCollector {
     records_to_skip: usize,
     records_seen: usize,
