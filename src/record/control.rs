@@ -3,7 +3,7 @@
 use super::generated::control::{
     KRaftVersionRecord, LeaderChangeMessage, SnapshotFooterRecord, SnapshotHeaderRecord, VotersRecord,
 };
-use super::value::{SpanSink, Wire};
+use super::value::{Decode, SpanSink};
 use crate::base::bytes::{Cursor, CursorError, CursorErrorKind, CursorResult};
 
 /// A record in a control batch, decoded by the type in its key (`ControlRecordType`).
@@ -138,11 +138,11 @@ fn read_control_body<'a, S: SpanSink>(
     Ok(match type_id {
         0 => ControlRecord::Abort { coordinator_epoch: coordinator_epoch(cursor)? },
         1 => ControlRecord::Commit { coordinator_epoch: coordinator_epoch(cursor)? },
-        LeaderChangeMessage::TYPE => ControlRecord::LeaderChange(Wire::read(cursor, version, spans)?),
-        SnapshotHeaderRecord::TYPE => ControlRecord::SnapshotHeader(Wire::read(cursor, version, spans)?),
-        SnapshotFooterRecord::TYPE => ControlRecord::SnapshotFooter(Wire::read(cursor, version, spans)?),
-        KRaftVersionRecord::TYPE => ControlRecord::KRaftVersion(Wire::read(cursor, version, spans)?),
-        VotersRecord::TYPE => ControlRecord::Voters(Wire::read(cursor, version, spans)?),
+        LeaderChangeMessage::TYPE => ControlRecord::LeaderChange(Decode::read(cursor, version, spans)?),
+        SnapshotHeaderRecord::TYPE => ControlRecord::SnapshotHeader(Decode::read(cursor, version, spans)?),
+        SnapshotFooterRecord::TYPE => ControlRecord::SnapshotFooter(Decode::read(cursor, version, spans)?),
+        KRaftVersionRecord::TYPE => ControlRecord::KRaftVersion(Decode::read(cursor, version, spans)?),
+        VotersRecord::TYPE => ControlRecord::Voters(Decode::read(cursor, version, spans)?),
         type_id => ControlRecord::Unknown { type_id },
     })
 }

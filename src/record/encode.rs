@@ -6,7 +6,7 @@ use super::owned::{Fields, OwnedValue};
 use super::value::MAX_STRING_BYTES;
 use crate::base::bytes::put_uvarint;
 
-use crate::record::schema::{Default, Field, Record, Schemas, Struct, Type};
+use crate::record::schema::{DefaultValue, Field, Record, Schemas, Struct, Type};
 
 /// Why a record cannot be written.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -195,7 +195,7 @@ fn put_struct(out: &mut Vec<u8>, layout: &Struct, version: i16, fields: &Fields,
 /// The value of an absent field. Unlike a decoder, the encoder has to write a struct with all its defaults.
 fn default_value(field: &Field) -> OwnedValue {
     match (&field.default, &field.kind) {
-        (Default::Zero, Type::Struct(_)) => Fields::default().into(),
+        (DefaultValue::Zero, Type::Struct(_)) => Fields::default().into(),
         _ => dynamic::default_value(field).into(),
     }
 }

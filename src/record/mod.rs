@@ -33,7 +33,7 @@ pub use generated::metadata::*;
 pub use json::template::JsonTemplate;
 pub use owned::{Fields, OwnedValue, fields};
 pub(crate) use reencode::{decode_as_newest, reencode_as_builtin};
-pub(crate) use value::{Array, Text, Wire};
+pub(crate) use value::{Array, Decode, Text};
 pub use value::{Field, SpanSink};
 
 use crate::base::bytes::{Cursor, CursorError};
@@ -109,7 +109,7 @@ pub(crate) fn read_partition_change(value: &[u8]) -> Option<(i16, PartitionChang
 }
 
 #[inline(always)]
-fn read_exact_type<'a, R: Wire<'a>>(value: &'a [u8], api_key: i16, highest: i16) -> Option<(i16, R)> {
+fn read_exact_type<'a, R: Decode<'a>>(value: &'a [u8], api_key: i16, highest: i16) -> Option<(i16, R)> {
     let frame = Frame::parse(value).ok()?;
     if frame.api_key != api_key || !(0..=highest).contains(&frame.version) {
         return None;
@@ -144,7 +144,7 @@ pub(crate) fn read_broker_list(value: &[u8], list_index: usize) -> Option<Array<
 /// Reads the body of a record of one type.
 // One function per type: if they were all inlined, their stack frames and copies would add up.
 #[inline(never)]
-fn read_body<'a, T: Wire<'a>, S: SpanSink>(
+fn read_body<'a, T: Decode<'a>, S: SpanSink>(
     frame: Frame<'a>,
     value: &'a [u8],
     spans: &mut S,

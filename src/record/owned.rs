@@ -33,7 +33,7 @@ pub enum OwnedValue {
 /// ```
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Fields {
-    pub(super) set: Vec<(String, OwnedValue)>,
+    pub(super) values: Vec<(String, OwnedValue)>,
     pub(super) raw_tags: Vec<(u32, Vec<u8>)>,
 }
 
@@ -51,9 +51,9 @@ impl Fields {
 
     /// Sets a field by its schema name, replacing any previous value.
     pub fn put(&mut self, name: &str, value: OwnedValue) {
-        match self.set.iter_mut().find(|(n, _)| n == name) {
+        match self.values.iter_mut().find(|(n, _)| n == name) {
             Some((_, old)) => *old = value,
-            None => self.set.push((name.to_owned(), value)),
+            None => self.values.push((name.to_owned(), value)),
         }
     }
 
@@ -65,12 +65,12 @@ impl Fields {
 
     /// What a field is set to.
     pub fn get(&self, name: &str) -> Option<&OwnedValue> {
-        self.set.iter().find(|(n, _)| n == name).map(|(_, value)| value)
+        self.values.iter().find(|(n, _)| n == name).map(|(_, value)| value)
     }
 
     /// The fields that are set, in the order they were set.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &OwnedValue)> {
-        self.set.iter().map(|(name, value)| (name.as_str(), value))
+        self.values.iter().map(|(name, value)| (name.as_str(), value))
     }
 }
 

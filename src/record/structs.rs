@@ -1,6 +1,6 @@
 //! The macro that turns the declarations in `generated` into structs and their decoders.
 
-/// Defines structs that borrow from a record's bytes, and implements `Wire` for them.
+/// Defines structs that borrow from a record's bytes, and implements `Decode` for them.
 ///
 /// A struct's name may be followed by its `api_key` or `control_type` and its `highest_version`, which become
 /// constants, and by `inline(always)` for its decoder. Fields are in schema order, and have one of four forms:
@@ -44,7 +44,7 @@ macro_rules! record_structs {
 
         #[allow(unused_mut, unused_variables, reason = "not every struct has fields, or tagged ones")]
         #[allow(clippy::never_loop, clippy::match_single_binding, reason = "not every struct has tagged fields")]
-        impl<'a> Wire<'a> for $name<'a> {
+        impl<'a> Decode<'a> for $name<'a> {
             #[inline $($always)?]
             fn read<S: SpanSink>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> CursorResult<Self> {
                 const KNOWN_TAGS: u32 = 0 $($(| (1 << $tag))?)*;

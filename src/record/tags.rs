@@ -1,6 +1,6 @@
 //! Tagged fields at the end of a struct. Known ones are decoded into the typed record; unknown ones are kept as bytes.
 
-use super::value::{SpanSink, Wire, field};
+use super::value::{Decode, SpanSink, field};
 use crate::base::bytes::{Cursor, CursorError, CursorErrorKind, CursorResult};
 use std::fmt;
 
@@ -101,7 +101,7 @@ impl<'a> Tag<'a> {
     /// Reads the value, which must fill the announced size.
     // Kafka: the generated readers ignore the size of a known tag and read the value by its type.
     #[inline(always)]
-    pub(super) fn read<T: Wire<'a>, S: SpanSink>(
+    pub(super) fn read<T: Decode<'a>, S: SpanSink>(
         mut self,
         version: i16,
         spans: &mut S,

@@ -55,7 +55,7 @@ impl<S: SpanSink> SpanSink for UnknownTagCounter<'_, S> {
 }
 
 /// A type that can be decoded as a field or list item.
-pub trait Wire<'a>: Sized {
+pub trait Decode<'a>: Sized {
     /// The encoded size in bytes, for fixed-size types.
     const SIZE: Option<usize> = None;
 
@@ -68,7 +68,7 @@ pub trait Wire<'a>: Sized {
 
 macro_rules! fixed {
     ($($type:ty, $size:literal, $read:ident;)*) => {$(
-        impl<'a> Wire<'a> for $type {
+        impl<'a> Decode<'a> for $type {
             const SIZE: Option<usize> = Some($size);
 
             #[inline(always)]
@@ -89,7 +89,7 @@ fixed! {
     Uuid, 16, uuid;
 }
 
-impl<'a> Wire<'a> for bool {
+impl<'a> Decode<'a> for bool {
     const SIZE: Option<usize> = Some(1);
 
     #[inline(always)]
@@ -104,10 +104,10 @@ pub(super) fn compact_length(cursor: &mut Cursor<'_>) -> CursorResult<Option<u32
     Ok(cursor.uvarint()?.checked_sub(1))
 }
 
-/// Implements [`Wire`] for a type by reading it as an `Option` and refusing null.
+/// Implements [`Decode`] for a type by reading it as an `Option` and refusing null.
 macro_rules! not_null {
     (#[$inline:meta] $type:ty $(, for $item:ident)?) => {
-        impl<'a $(, $item: Wire<'a>)?> Wire<'a> for $type {
+        impl<'a $(, $item: Decode<'a>)?> Decode<'a> for $type {
             #[$inline]
             fn read<S: SpanSink>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> CursorResult<Self> {
                 let position = cursor.position();
@@ -122,7 +122,7 @@ not_null! { #[inline] &'a [u8] }
 not_null! { #[inline] Text<'a> }
 not_null! { #[inline(always)] Array<'a, T>, for T }
 
-impl<'a> Wire<'a> for Option<&'a [u8]> {
+impl<'a> Decode<'a> for Option<&'a [u8]> {
     #[inline]
     fn read<S: SpanSink>(cursor: &mut Cursor<'a>, _: i16, _: &mut S) -> CursorResult<Self> {
         let Some(length) = compact_length(cursor)? else {
@@ -191,7 +191,7 @@ impl PartialEq<&str> for Text<'_> {
 /// The longest string that Kafka reads, in bytes.
 pub(crate) const MAX_STRING_BYTES: u32 = 0x7fff;
 
-impl<'a> Wire<'a> for Option<Text<'a>> {
+impl<'a> Decode<'a> for Option<Text<'a>> {
     #[inline]
     fn read<S: SpanSink>(cursor: &mut Cursor<'a>, _: i16, spans: &mut S) -> CursorResult<Self> {
         let position = cursor.position();
@@ -244,7 +244,7 @@ impl<T> Array<'_, T> {
     }
 }
 
-impl<'a, T: Wire<'a>> Array<'a, T> {
+impl<'a, T: Decode<'a>> Array<'a, T> {
     /// The items in order.
     #[inline]
     pub fn iter(&self) -> ArrayIter<'a, T> {
@@ -284,7 +284,7 @@ impl<'a, T: Wire<'a>> Array<'a, T> {
     }
 }
 
-impl<'a, T: Wire<'a>> Wire<'a> for Option<Array<'a, T>> {
+impl<'a, T: Decode<'a>> Decode<'a> for Option<Array<'a, T>> {
     #[inline(always)]
     fn read<S: SpanSink>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> CursorResult<Self> {
         let position = cursor.position();
@@ -316,13 +316,13 @@ impl<T> PartialEq for Array<'_, T> {
 
 impl<T> Eq for Array<'_, T> {}
 
-impl<'a, T: Wire<'a> + fmt::Debug> fmt::Debug for Array<'a, T> {
+impl<'a, T: Decode<'a> + fmt::Debug> fmt::Debug for Array<'a, T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_list().entries(self.iter()).finish()
     }
 }
 
-impl<'a, T: Wire<'a>> IntoIterator for Array<'a, T> {
+impl<'a, T: Decode<'a>> IntoIterator for Array<'a, T> {
     type Item = T;
     type IntoIter = ArrayIter<'a, T>;
 
@@ -345,7 +345,7 @@ impl<T> Clone for ArrayIter<'_, T> {
     }
 }
 
-impl<'a, T: Wire<'a>> Iterator for ArrayIter<'a, T> {
+impl<'a, T: Decode<'a>> Iterator for ArrayIter<'a, T> {
     type Item = T;
 
     #[inline]
@@ -361,7 +361,7 @@ impl<'a, T: Wire<'a>> Iterator for ArrayIter<'a, T> {
     }
 }
 
-impl<'a, T: Wire<'a>> ExactSizeIterator for ArrayIter<'a, T> {}
+impl<'a, T: Decode<'a>> ExactSizeIterator for ArrayIter<'a, T> {}
 
 /// A field that only some versions have, or a tagged one. Each state carries the effective value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -402,7 +402,7 @@ impl<T> Field<T> {
 
 /// Reads a field and reports its position to `spans`.
 #[inline(always)]
-pub(super) fn field<'a, T: Wire<'a>, S: SpanSink>(
+pub(super) fn field<'a, T: Decode<'a>, S: SpanSink>(
     cursor: &mut Cursor<'a>,
     version: i16,
     spans: &mut S,
@@ -419,7 +419,7 @@ mod tests {
     use super::*;
 
     fn array(bytes: &[u8]) -> CursorResult<Option<Array<'_, i32>>> {
-        Wire::read(&mut Cursor::new(bytes), 0, &mut ())
+        Decode::read(&mut Cursor::new(bytes), 0, &mut ())
     }
 
     #[test]
@@ -443,7 +443,7 @@ mod tests {
     fn strings_are_limited_to_32767_bytes() {
         let mut bytes = vec![0x80, 0x80, 0x02]; // 32768: a length of 32767
         bytes.resize(3 + 32767, b'x');
-        let text: Text<'_> = Wire::read(&mut Cursor::new(&bytes), 0, &mut ()).unwrap();
+        let text: Text<'_> = Decode::read(&mut Cursor::new(&bytes), 0, &mut ()).unwrap();
         assert_eq!(text.bytes().len(), 32767);
         bytes[0] = 0x81; // one more
         bytes.push(b'x');

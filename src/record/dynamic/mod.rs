@@ -15,7 +15,7 @@ use super::owned::{Fields, OwnedValue};
 use super::value::{Field, Text};
 use crate::base::bytes::Cursor;
 use crate::base::ids::Uuid;
-use crate::record::schema::{self, Default, Record, Schemas, Type};
+use crate::record::schema::{self, DefaultValue, Record, Schemas, Type};
 use reader::{Reader, TaggedField};
 use std::ops::Range;
 
@@ -281,24 +281,24 @@ impl<'a> Struct<'a> {
 /// The value of an absent field.
 pub(crate) fn default_value<'a>(field: &'a schema::Field) -> Value<'a> {
     match (&field.default, &field.kind) {
-        (Default::Null, _) | (_, Type::Struct(_)) => Value::Null,
-        (Default::Text(text), _) => Value::Text(Text::new(text.as_bytes())),
-        (Default::Id(id), _) => Value::Uuid(*id),
-        (Default::Int(n), Type::Bool) => Value::Bool(*n != 0),
-        (Default::Int(n), Type::Uint16) => Value::Uint16(u16::try_from(*n).unwrap_or_default()),
-        (Default::Int(n), _) => Value::Int(*n),
-        (Default::Float(n), _) => Value::Float(*n),
-        (Default::Zero, Type::Bool) => Value::Bool(false),
-        (Default::Zero, Type::Uint16) => Value::Uint16(0),
-        (Default::Zero, Type::Float64) => Value::Float(0.0),
-        (Default::Zero, Type::Uuid) => Value::Uuid(Uuid::ZERO),
-        (Default::Zero, Type::String) => Value::Text(Text::default()),
-        (Default::Zero, Type::Bytes) => Value::Bytes(&[]),
-        (Default::Zero, Type::Array(item)) => {
+        (DefaultValue::Null, _) | (_, Type::Struct(_)) => Value::Null,
+        (DefaultValue::Text(text), _) => Value::Text(Text::new(text.as_bytes())),
+        (DefaultValue::Id(id), _) => Value::Uuid(*id),
+        (DefaultValue::Int(n), Type::Bool) => Value::Bool(*n != 0),
+        (DefaultValue::Int(n), Type::Uint16) => Value::Uint16(u16::try_from(*n).unwrap_or_default()),
+        (DefaultValue::Int(n), _) => Value::Int(*n),
+        (DefaultValue::Float(n), _) => Value::Float(*n),
+        (DefaultValue::Zero, Type::Bool) => Value::Bool(false),
+        (DefaultValue::Zero, Type::Uint16) => Value::Uint16(0),
+        (DefaultValue::Zero, Type::Float64) => Value::Float(0.0),
+        (DefaultValue::Zero, Type::Uuid) => Value::Uuid(Uuid::ZERO),
+        (DefaultValue::Zero, Type::String) => Value::Text(Text::default()),
+        (DefaultValue::Zero, Type::Bytes) => Value::Bytes(&[]),
+        (DefaultValue::Zero, Type::Array(item)) => {
             let reader = Reader { version: 0, highest_version: 0, strictness: Strictness::Strict };
             Value::Array(List { item_type: item, reader, record_bytes: &[], start: 0, len: 0 })
         }
-        (Default::Zero, _) => Value::Int(0),
+        (DefaultValue::Zero, _) => Value::Int(0),
     }
 }
 

@@ -5,7 +5,7 @@ use crate::base::bytes::{Cursor, CursorResult};
 use crate::base::ids::Uuid;
 use crate::record::structs::record_structs;
 use crate::record::tags::{TagReader, UnknownTags};
-use crate::record::value::{self, Array, Field, SpanSink, Text, Wire};
+use crate::record::value::{self, Array, Decode, Field, SpanSink, Text};
 
 record_structs! {
     /// `LeaderChangeMessage`: type 2, versions 0-1.

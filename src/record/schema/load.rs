@@ -1,10 +1,10 @@
 //! Builds and validates record schemas from their notation, so that later code can trust them. The input is untrusted,
 //! so its depth, size and field count are limited.
 
-use super::notation::{
+use super::parse::{
     self, Document, NotationError, NotationResult, RawField, RawRecord, RawStruct, TextPosition, Token,
 };
-use super::{Default, Field, Record, Struct, Type, Versions, kafka_name};
+use super::{DefaultValue, Field, Record, Struct, Type, Versions, kafka_name};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Uuid;
 use std::sync::Arc;
@@ -34,7 +34,7 @@ pub enum SchemaFile {
 // Kafka: MessageGenerator, MessageSpec, StructSpec, FieldSpec, FieldType.
 pub fn load(text: &str) -> Result<SchemaFile> {
     // An oversized text is refused as it is, since blanking may shorten it.
-    let text = if text.len() > MAX_SCHEMA_BYTES { text.into() } else { notation::blank_comments(text) };
+    let text = if text.len() > MAX_SCHEMA_BYTES { text.into() } else { parse::blank_comments(text) };
     load_text(&text).map_err(|error| {
         let message = format!("line {}: {}", error.position.line_in(&text), error.message);
         Error::new(ErrorKind::Schema(message), Location::default())
@@ -46,7 +46,7 @@ fn load_text(text: &str) -> NotationResult<SchemaFile> {
         let message = format!("{} bytes exceed the limit of {MAX_SCHEMA_BYTES}", text.len());
         return Err(NotationError::new(TextPosition::of(text), message));
     }
-    let raw = match notation::parse(text)? {
+    let raw = match parse::parse(text)? {
         Document::Records(raw) => raw,
         Document::NotASchema(message) => return Ok(SchemaFile::NotASchema(message)),
     };
@@ -159,9 +159,9 @@ impl LayoutBuilder<'_> {
         }
         let default = match &raw.default {
             Some(token) => parse_default(token, &kind, path)?,
-            None => Default::Zero,
+            None => DefaultValue::Zero,
         };
-        if default == Default::Null && nullable.is_empty() {
+        if default == DefaultValue::Null && nullable.is_empty() {
             return error("has the default null and is not nullable");
         }
         if valid_versions_of_field.is_empty() {
@@ -259,23 +259,23 @@ fn parse_versions(token: &Token, path: &str) -> NotationResult<Versions> {
 }
 
 // Kafka: FieldSpec.fieldDefault. An empty string means the type's zero value.
-fn parse_default(token: &Token, kind: &Type, path: &str) -> NotationResult<Default> {
+fn parse_default(token: &Token, kind: &Type, path: &str) -> NotationResult<DefaultValue> {
     let number = |text: &str, low: i64, high: i64| {
         let parsed = match text.strip_prefix("0x") {
             Some(digits) => i64::from_str_radix(digits, 16),
             None => text.parse::<i64>(),
         };
         parsed.ok().filter(|n| (low..=high).contains(n)).map(|n| match n {
-            0 => Default::Zero,
-            n => Default::Int(n),
+            0 => DefaultValue::Zero,
+            n => DefaultValue::Int(n),
         })
     };
     let parsed = match (token.text.as_str(), kind) {
-        ("", _) => Some(Default::Zero),
-        ("null", Type::String | Type::Bytes | Type::Array(_) | Type::Struct(_)) => Some(Default::Null),
-        (text, Type::String) => Some(Default::Text(text.into())),
-        ("false", Type::Bool) => Some(Default::Zero),
-        ("true", Type::Bool) => Some(Default::Int(1)),
+        ("", _) => Some(DefaultValue::Zero),
+        ("null", Type::String | Type::Bytes | Type::Array(_) | Type::Struct(_)) => Some(DefaultValue::Null),
+        (text, Type::String) => Some(DefaultValue::Text(text.into())),
+        ("false", Type::Bool) => Some(DefaultValue::Zero),
+        ("true", Type::Bool) => Some(DefaultValue::Int(1)),
         (t, Type::Int8) => number(t, i8::MIN.into(), i8::MAX.into()),
         (t, Type::Int16) => number(t, i16::MIN.into(), i16::MAX.into()),
         (t, Type::Uint16) => number(t, 0, u16::MAX.into()),
@@ -283,12 +283,12 @@ fn parse_default(token: &Token, kind: &Type, path: &str) -> NotationResult<Defau
         (t, Type::Uint32) => number(t, 0, u32::MAX.into()),
         (t, Type::Int64) => number(t, i64::MIN, i64::MAX),
         (t, Type::Float64) => t.parse().ok().map(|n: f64| match n {
-            0.0 => Default::Zero,
-            n => Default::Float(n),
+            0.0 => DefaultValue::Zero,
+            n => DefaultValue::Float(n),
         }),
         (t, Type::Uuid) => t.parse().ok().map(|id: Uuid| match id {
-            Uuid::ZERO => Default::Zero,
-            id => Default::Id(id),
+            Uuid::ZERO => DefaultValue::Zero,
+            id => DefaultValue::Id(id),
         }),
         _ => None,
     };

@@ -9,7 +9,7 @@
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
 mod load;
-mod notation;
+mod parse;
 mod supplied;
 
 pub use load::{SchemaFile, load};
@@ -204,7 +204,7 @@ pub struct Field {
     /// Its tag, below 32, for a field that is tagged at some version.
     pub tag: Option<u32>,
     /// The value of an absent field.
-    pub default: Default,
+    pub default: DefaultValue,
 }
 
 impl Field {
@@ -275,7 +275,7 @@ pub enum Type {
 
 /// The value of an absent field.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Default {
+pub enum DefaultValue {
     /// Null, for a nullable field.
     Null,
     /// A number or boolean (0 or 1) other than its type's zero.
@@ -378,8 +378,8 @@ mod tests {
         let broker = all.by_name("RegisterBrokerRecord").unwrap();
         assert_eq!(broker.versions.highest(), 5);
         let (index, cordoned) = broker.layout.field("CordonedLogDirs").unwrap();
-        assert_eq!((index, cordoned.tag, cordoned.default.clone()), (10, Some(1), Default::Null));
-        assert_eq!(broker.layout.field("Fenced").unwrap().1.default, Default::Int(1));
+        assert_eq!((index, cordoned.tag, cordoned.default.clone()), (10, Some(1), DefaultValue::Null));
+        assert_eq!(broker.layout.field("Fenced").unwrap().1.default, DefaultValue::Int(1));
         assert_eq!(all.control(5).unwrap().layout.fields[1].json_name, "kRaftVersion");
     }
 

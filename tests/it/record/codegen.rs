@@ -1,7 +1,7 @@
 //! Writes the typed records of `src/record/generated` from the schemas, and fails when the files there
 //! are not what it would write. `KRAFTLENS_REWRITE=1` writes them.
 
-use kraftlens::internal::record::schema::{Default, Field, Record, Schemas, Struct, Type, Versions, snake_case};
+use kraftlens::internal::record::schema::{DefaultValue, Field, Record, Schemas, Struct, Type, Versions, snake_case};
 use std::collections::HashSet;
 use std::fmt::Write as _;
 use std::path::PathBuf;
@@ -54,7 +54,7 @@ fn metadata(records: &[Arc<Record>]) -> String {
     out.push_str("use crate::base::bytes::{Cursor, CursorResult};\nuse crate::base::ids::Uuid;\nuse crate::record::schema::Schemas;\n");
     out.push_str("use crate::record::structs::record_structs;\n");
     out.push_str(
-        "use crate::record::tags::{TagReader, UnknownTags};\nuse crate::record::value::{self, Array, Field, SpanSink, Text, Wire};\n",
+        "use crate::record::tags::{TagReader, UnknownTags};\nuse crate::record::value::{self, Array, Field, SpanSink, Text, Decode};\n",
     );
     out.push_str("use crate::record::{Frame, ParseError, ParsedRecord, read_body};\n\n");
     structs(&mut out, records, "apiKey", "api_key");
@@ -67,7 +67,7 @@ fn control(records: &[Arc<Record>]) -> String {
     out.push_str("use crate::base::bytes::{Cursor, CursorResult};\nuse crate::base::ids::Uuid;\n");
     out.push_str("use crate::record::structs::record_structs;\n");
     out.push_str(
-        "use crate::record::tags::{TagReader, UnknownTags};\nuse crate::record::value::{self, Array, Field, SpanSink, Text, Wire};\n\n",
+        "use crate::record::tags::{TagReader, UnknownTags};\nuse crate::record::value::{self, Array, Field, SpanSink, Text, Decode};\n\n",
     );
     structs(&mut out, records, "type", "control_type");
     out
@@ -208,21 +208,21 @@ impl RecordGenerator<'_> {
 
     fn default(&self, field: &Field) -> String {
         let zero = match (&field.default, &field.kind) {
-            (Default::Null, _) => return "None".to_owned(),
-            (Default::Int(n), Type::Bool) => return (*n != 0).to_string(),
-            (Default::Int(n), _) => return n.to_string(),
-            (Default::Float(n), _) => return format!("{n:?}"),
-            (Default::Text(_) | Default::Id(_), _) => {
+            (DefaultValue::Null, _) => return "None".to_owned(),
+            (DefaultValue::Int(n), Type::Bool) => return (*n != 0).to_string(),
+            (DefaultValue::Int(n), _) => return n.to_string(),
+            (DefaultValue::Float(n), _) => return format!("{n:?}"),
+            (DefaultValue::Text(_) | DefaultValue::Id(_), _) => {
                 panic!("{} has a default that no built-in record had", field.name)
             }
-            (Default::Zero, Type::Bool) => "false",
-            (Default::Zero, Type::Float64) => "0.0",
-            (Default::Zero, Type::Uuid) => "Uuid::ZERO",
-            (Default::Zero, Type::String) => "Text::default()",
-            (Default::Zero, Type::Bytes) => "&[]",
-            (Default::Zero, Type::Array(_)) => "Array::EMPTY",
-            (Default::Zero, Type::Struct(_)) => panic!("{} would need a default", field.name),
-            (Default::Zero, _) => "0",
+            (DefaultValue::Zero, Type::Bool) => "false",
+            (DefaultValue::Zero, Type::Float64) => "0.0",
+            (DefaultValue::Zero, Type::Uuid) => "Uuid::ZERO",
+            (DefaultValue::Zero, Type::String) => "Text::default()",
+            (DefaultValue::Zero, Type::Bytes) => "&[]",
+            (DefaultValue::Zero, Type::Array(_)) => "Array::EMPTY",
+            (DefaultValue::Zero, Type::Struct(_)) => panic!("{} would need a default", field.name),
+            (DefaultValue::Zero, _) => "0",
         };
         if field.nullable_versions.is_empty() { zero.to_owned() } else { format!("Some({zero})") }
     }
@@ -243,11 +243,11 @@ impl RecordGenerator<'_> {
             write!(doc, ", since version {}", self.since(field)).unwrap();
         }
         match (&field.default, &field.kind) {
-            (Default::Null, _) => doc.push_str(", default null"),
-            (Default::Int(n), Type::Bool) => write!(doc, ", default {}", *n != 0).unwrap(),
-            (Default::Int(n), _) => write!(doc, ", default {n}").unwrap(),
-            (Default::Float(n), _) => write!(doc, ", default {n}").unwrap(),
-            (Default::Text(_) | Default::Id(_) | Default::Zero, _) => {}
+            (DefaultValue::Null, _) => doc.push_str(", default null"),
+            (DefaultValue::Int(n), Type::Bool) => write!(doc, ", default {}", *n != 0).unwrap(),
+            (DefaultValue::Int(n), _) => write!(doc, ", default {n}").unwrap(),
+            (DefaultValue::Float(n), _) => write!(doc, ", default {n}").unwrap(),
+            (DefaultValue::Text(_) | DefaultValue::Id(_) | DefaultValue::Zero, _) => {}
         }
         doc.push('.');
         doc

@@ -11,7 +11,7 @@ use kraftlens::internal::base::problem::Code;
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::{Log, LogOptions};
 use kraftlens::internal::query::tree::{Secrets, ShellTree, Tree, read_as_shell};
-use kraftlens::internal::record::schema::{Default, Field, Record, Schemas, Struct, SuppliedSchemas, Type};
+use kraftlens::internal::record::schema::{DefaultValue, Field, Record, Schemas, Struct, SuppliedSchemas, Type};
 use kraftlens::internal::record::{dynamic, json};
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -66,10 +66,10 @@ fn field_json(field: &Field) -> String {
         write!(out, ", \"taggedVersions\": \"{versions}\", \"tag\": {tag}").unwrap();
     }
     match (&field.default, &field.kind) {
-        (Default::Zero, _) => {}
-        (Default::Null, _) => out.push_str(", \"default\": \"null\""),
-        (Default::Int(n), Type::Bool) => write!(out, ", \"default\": \"{}\"", *n != 0).unwrap(),
-        (Default::Int(n), _) => write!(out, ", \"default\": \"{n}\"").unwrap(),
+        (DefaultValue::Zero, _) => {}
+        (DefaultValue::Null, _) => out.push_str(", \"default\": \"null\""),
+        (DefaultValue::Int(n), Type::Bool) => write!(out, ", \"default\": \"{}\"", *n != 0).unwrap(),
+        (DefaultValue::Int(n), _) => write!(out, ", \"default\": \"{n}\"").unwrap(),
         (other, _) => panic!("{other:?}"),
     }
     let mut kind = &field.kind;

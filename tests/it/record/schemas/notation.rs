@@ -1,7 +1,7 @@
 //! The notation as Kafka's message generator takes it, and its bounds.
 
 use crate::support::has_facts;
-use kraftlens::internal::record::schema::{Default, Record, SchemaFile, Type, load};
+use kraftlens::internal::record::schema::{DefaultValue, Record, SchemaFile, Type, load};
 use std::sync::Arc;
 
 fn record(text: &str) -> Arc<Record> {
@@ -56,12 +56,12 @@ fn all_generator_keys_and_types_are_accepted() {
     let all = record(&text);
     assert_eq!((all.key, all.name()), (1000, "AllRecord"));
     let field = |name| all.layout.field(name).unwrap().1;
-    assert_eq!(field("U32").default, Default::Int(4_294_967_295));
-    assert_eq!(field("I32").default, Default::Int(2_147_483_647));
-    assert_eq!(field("S").default, Default::Text("some".into()));
-    assert!(matches!(field("Id").default, Default::Id(id) if id.0[15] == 1));
+    assert_eq!(field("U32").default, DefaultValue::Int(4_294_967_295));
+    assert_eq!(field("I32").default, DefaultValue::Int(2_147_483_647));
+    assert_eq!(field("S").default, DefaultValue::Text("some".into()));
+    assert!(matches!(field("Id").default, DefaultValue::Id(id) if id.0[15] == 1));
     assert_eq!(field("R").kind, Type::Bytes);
-    assert_eq!(field("One").default, Default::Null);
+    assert_eq!(field("One").default, DefaultValue::Null);
     assert!(all.layout.field("Gone").is_none(), "in no version");
     let later = field("LaterTagged");
     assert!(!later.is_tagged(1) && later.is_tagged(2));
