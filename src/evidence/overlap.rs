@@ -61,7 +61,7 @@ pub fn overlap(left: &Log, right: &Log) -> Overlap {
         if x.offset != y.offset {
             // One log starts earlier, or the other is damaged here.
             let behind = if x.offset < y.offset { &mut a } else { &mut b };
-            behind.skip();
+            behind.advance();
             continue;
         }
         let epochs = (batch_x.header().epoch, batch_y.header().epoch);
@@ -82,8 +82,8 @@ pub fn overlap(left: &Log, right: &Log) -> Overlap {
                 return overlap;
             }
         }
-        a.skip();
-        b.skip();
+        a.advance();
+        b.advance();
     }
 }
 
@@ -159,7 +159,7 @@ impl<'a> LogCursor<'a> {
     }
 
     /// Consumes the peeked record.
-    fn skip(&mut self) {
+    fn advance(&mut self) {
         let is_last = self.record.take().zip(self.batch).is_some_and(|(r, b)| r.offset == b.header().last_offset());
         // Back at a batch boundary, whole batches can be compared again.
         if is_last {

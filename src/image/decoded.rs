@@ -168,7 +168,7 @@ impl<'a> DecodedRecord<'a> {
     }
 
     /// Whether the record cannot be applied even though it might affect the image.
-    pub(crate) fn is_effect_lost(&self) -> bool {
+    pub(crate) fn is_unapplied(&self) -> bool {
         !matches!(self, Self::SuppliedOnlyType(_)) && self.parsed().is_none()
     }
 

@@ -48,7 +48,7 @@ pub(crate) use replay::state::ReplayPass;
 pub use replay::state::State;
 pub use replay::tally::TypeTally;
 pub(crate) use replay::transactions::Replay;
-pub use timeline::{Stride, Timeline, TimelinePoint};
+pub use timeline::{StepSize, Timeline, TimelinePoint};
 
 use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use crate::log::Log;

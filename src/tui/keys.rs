@@ -1,7 +1,7 @@
 //! The keymap: one table that leads from keys to commands, and makes the footer, the help and the guide.
 
 use crate::base::text::named;
-use crate::image::Stride;
+use crate::image::StepSize;
 use std::fmt;
 use tui_input::InputRequest;
 
@@ -82,7 +82,7 @@ pub(crate) enum Command {
     Sort,
     ToggleShowAll,
     /// To another moment of the log, forward or back.
-    StepInTime(Stride, bool),
+    StepInTime(StepSize, bool),
     /// To the last moment at which nothing was wrong.
     LastHealthy,
     /// To the end of the log.
@@ -194,14 +194,14 @@ pub(super) const BINDINGS: &[Binding] = {
         bind(
             Time,
             &[K::Char('K'), K::ShiftLeft],
-            C::StepInTime(Stride::Batch, false),
+            C::StepInTime(StepSize::Batch, false),
             "earlier",
             "one change back in time",
         ),
         bind(
             Time,
             &[K::Char('J'), K::ShiftRight],
-            C::StepInTime(Stride::Batch, true),
+            C::StepInTime(StepSize::Batch, true),
             "later",
             "one change forward in time",
         ),

@@ -2,7 +2,7 @@
 //!
 //! Keys that Kafka 4.2 and later drop on load are kept here, because they are in the log.
 
-use super::record_map::Settings;
+use super::record_map::KeyValuesByOwner;
 use crate::image::Image;
 use crate::image::change::Change;
 use crate::record::{ConfigRecord, MetadataRecord};
@@ -23,7 +23,7 @@ pub struct Resource {
 pub(crate) type ResourceConfigs = BTreeMap<Arc<str>, RecordRef>;
 
 /// Dynamic configs by resource and key.
-pub(crate) type Configs = Settings<Resource, RecordRef>;
+pub(crate) type Configs = KeyValuesByOwner<Resource, RecordRef>;
 
 impl Configs {
     // Kafka: ConfigurationDelta.replay: null deletes, an empty string is a value.

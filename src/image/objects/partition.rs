@@ -13,7 +13,7 @@ use crate::source::RecordRef;
 /// The state of one partition. Lists of replicas are not here: see [`PartitionView`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Partition {
-    set_by: PackedOrigins,
+    packed_origins: PackedOrigins,
     id: i32,
     leader: i32,
     leader_epoch: i32,
@@ -168,7 +168,7 @@ impl Partition {
     /// Whether it follows from `before` as in everyday operation: without an unclean election, and with epochs that rise
     /// as they should.
     #[inline]
-    pub(crate) fn is_routine_after(&self, before: &Self) -> bool {
+    pub(crate) fn is_normal_successor_of(&self, before: &Self) -> bool {
         let leads = (self.leader, self.leader_epoch);
         (before.is_recovering() || !self.is_recovering())
             && self.partition_epoch > before.partition_epoch
@@ -188,7 +188,7 @@ impl Partition {
 
     /// The record that set a list.
     #[inline]
-    fn set_by(&self, list: BrokerList) -> RecordRef {
+    fn list_record(&self, list: BrokerList) -> RecordRef {
         let origins = self.origins();
         match list {
             BrokerList::Replicas => origins.replicas,
@@ -219,7 +219,7 @@ impl Partition {
             record.last_known_elr.value().unwrap_or_default(),
         );
         let mut partition = Self {
-            set_by: PackedOrigins::Compact { created: handle, isr: handle, leader: handle },
+            packed_origins: PackedOrigins::Compact { created: handle, isr: handle, leader: handle },
             id: record.partition_id,
             leader: record.leader,
             leader_epoch: record.leader_epoch,
@@ -344,15 +344,16 @@ impl Partition {
         self.partition_epoch = self.partition_epoch.wrapping_add(1);
         let origins = FieldOrigins { last: handle, ..origins };
         self.flags = self.flags & !ISR_CHANGED_LAST | if origins.isr == handle { ISR_CHANGED_LAST } else { 0 };
-        self.set_by = PackedOrigins::Compact { created: origins.created, isr: origins.isr, leader: origins.leader };
+        self.packed_origins =
+            PackedOrigins::Compact { created: origins.created, isr: origins.isr, leader: origins.leader };
         if self.origins() != origins {
-            self.set_by = PackedOrigins::Full(Box::new(origins));
+            self.packed_origins = PackedOrigins::Full(Box::new(origins));
         }
     }
 
     #[inline(always)]
     fn origins(&self) -> FieldOrigins {
-        match self.set_by {
+        match self.packed_origins {
             PackedOrigins::Compact { created, isr, leader } => {
                 let last = if self.flags & ISR_CHANGED_LAST == 0 { leader } else { isr };
                 FieldOrigins { last, isr, leader, ..FieldOrigins::all(created) }
@@ -459,7 +460,7 @@ impl<'a> PartitionView<'a> {
     #[inline(always)]
     fn read(partition: &'a Partition, records: RecordResolver<'a>) -> Self {
         // In most partitions only the ISR ever changes, so one record has all the other lists.
-        if let PackedOrigins::Compact { created, isr, .. } = partition.set_by
+        if let PackedOrigins::Compact { created, isr, .. } = partition.packed_origins
             && let Some((_, record)) = record::read_partition(records.value(created).unwrap_or_default())
         {
             return Self {
@@ -552,7 +553,7 @@ fn read_list<'a>(partition: &Partition, list: BrokerList, records: RecordResolve
 }
 
 fn decode_list<'a>(partition: &Partition, list: BrokerList, records: RecordResolver<'a>) -> Array<'a, i32> {
-    let handle = partition.set_by(list);
+    let handle = partition.list_record(list);
     // Most partitions never change, so decode their PartitionRecord only as far as the requested list.
     let list_index = match list {
         BrokerList::Replicas => Some(0),

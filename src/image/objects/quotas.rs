@@ -1,6 +1,6 @@
 //! Client quotas (`ClientQuotasDelta`, `ClientQuotaImage`).
 
-use super::record_map::Settings;
+use super::record_map::KeyValuesByOwner;
 use crate::image::change::Change;
 use crate::record::ClientQuotaRecord;
 use crate::source::RecordRef;
@@ -57,7 +57,7 @@ pub struct Quota {
 }
 
 /// Quotas by entity and key.
-pub(crate) type Quotas = Settings<QuotaEntity, Quota>;
+pub(crate) type Quotas = KeyValuesByOwner<QuotaEntity, Quota>;
 
 impl Quotas {
     pub(crate) fn set(&mut self, handle: RecordRef, record: &ClientQuotaRecord<'_>) -> Change {

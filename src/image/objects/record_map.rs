@@ -43,15 +43,15 @@ impl<K: Ord> RecordMap<K> {
 
 /// Settings by owner and key, such as the configs of each resource. Clones share the settings of unchanged owners.
 #[derive(Clone, Debug)]
-pub(crate) struct Settings<O, V>(pub(super) BTreeMap<O, Arc<BTreeMap<Arc<str>, V>>>);
+pub(crate) struct KeyValuesByOwner<O, V>(pub(super) BTreeMap<O, Arc<BTreeMap<Arc<str>, V>>>);
 
-impl<O, V> Default for Settings<O, V> {
+impl<O, V> Default for KeyValuesByOwner<O, V> {
     fn default() -> Self {
         Self(BTreeMap::new())
     }
 }
 
-impl<O: Ord + Clone, V: Clone> Settings<O, V> {
+impl<O: Ord + Clone, V: Clone> KeyValuesByOwner<O, V> {
     /// The owners that have a setting, in order.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (&O, &Arc<BTreeMap<Arc<str>, V>>)> {
         self.0.iter()

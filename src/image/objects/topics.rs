@@ -103,7 +103,7 @@ pub struct Topics {
     sorted: Arc<OnceLock<Vec<Slot>>>,
     partition_counts: PartitionCounts,
     /// The topic that partitions were last added to: in a snapshot they follow their topic.
-    growing_topic: Option<(Uuid, Slot)>,
+    last_appended_topic: Option<(Uuid, Slot)>,
 }
 
 // foldhash: ids and names are hashed millions of times, and SipHash takes a tenth of the time to open a log.
@@ -123,7 +123,7 @@ pub(crate) struct DeferredChange {
 }
 
 /// The result of a deferred change that was refused, or is not routine.
-pub(crate) type NotableChange = Result<(RecordRef, Change), Conflict>;
+pub(crate) type ReportedChange = Result<(RecordRef, Change), Conflict>;
 
 /// Topics by slot. The slots of removed topics are reused.
 #[derive(Clone, Debug, Default)]
@@ -245,7 +245,7 @@ impl Topics {
     }
 
     fn slot(&self, id: Uuid) -> Option<Slot> {
-        match self.growing_topic {
+        match self.last_appended_topic {
             Some((filling, slot)) if filling == id => Some(slot),
             _ => self.by_id.get(&id).copied(),
         }
@@ -253,15 +253,15 @@ impl Topics {
 
     /// Switches the growing topic and frees the previous one's spare capacity.
     fn set_growing_topic(&mut self, next: Option<(Uuid, Slot)>) {
-        if self.growing_topic == next {
+        if self.last_appended_topic == next {
             return;
         }
-        if let Some((_, slot)) = self.growing_topic
+        if let Some((_, slot)) = self.last_appended_topic
             && let Some(topic) = self.topics.get_mut(slot).and_then(Arc::get_mut)
         {
             topic.partitions.shrink_to_fit();
         }
-        self.growing_topic = next;
+        self.last_appended_topic = next;
     }
 
     /// Frees spare capacity. Call it after everything has been read.
@@ -315,8 +315,8 @@ impl Topics {
             return None;
         }
         let slot = Arc::make_mut(&mut self.by_id).remove(&id)?;
-        if self.growing_topic.is_some_and(|(filling, _)| filling == id) {
-            self.growing_topic = None;
+        if self.last_appended_topic.is_some_and(|(filling, _)| filling == id) {
+            self.last_appended_topic = None;
         }
         let topic = self.topics.take(slot)?;
         self.invalidate_order();
@@ -408,7 +408,7 @@ impl Topics {
         &mut self,
         deferred: &mut [DeferredChange],
         records: RecordResolver<'_>,
-    ) -> Vec<NotableChange> {
+    ) -> Vec<ReportedChange> {
         let (counts, mut notable) = apply_deferred(&mut self.topics.slots, 0, deferred, records);
         self.partition_counts.merge(counts);
         notable.sort_unstable_by_key(|(n, _)| *n);
@@ -481,7 +481,7 @@ fn apply_deferred(
     first: usize,
     deferred: &mut [DeferredChange],
     records: RecordResolver<'_>,
-) -> (PartitionCounts, Vec<(u32, NotableChange)>) {
+) -> (PartitionCounts, Vec<(u32, ReportedChange)>) {
     /// This many records fit in one core's cache.
     const MAX_SEQUENTIAL: usize = 1 << 10;
     if deferred.len() > MAX_SEQUENTIAL && slots.len() > 1 {
@@ -522,7 +522,7 @@ fn apply_deferred(
                 partition.merge(handle, &record, records)?;
                 counts.remove(&before);
                 counts.add(partition);
-                if !partition.is_routine_after(&before) {
+                if !partition.is_normal_successor_of(&before) {
                     let (topic, before, after) = (record.topic_id, Some(before), partition.clone());
                     notable.push((queue_index, Ok((handle, Change::Partition { topic, before, after }))));
                 }

@@ -88,7 +88,7 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
 /// records too.
 fn may_hide_level(log: &Log) -> bool {
     let mut all = log.defects().stored().iter();
-    all.any(|defect| defect.code != Code::OffsetGap && log.may_hide_records(defect))
+    all.any(|defect| defect.code != Code::OffsetGap && log.may_have_lost_records(defect))
 }
 
 /// The first offset in the files, if earlier records are missing.

@@ -178,7 +178,7 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
             }
         }
         if let Some(mut defect) = decoded.defect(|| self.record_location(record)) {
-            if decoded.is_effect_lost() {
+            if decoded.is_unapplied() {
                 defect = defect.lost(lost_record(record, in_snapshot));
                 self.observer.undecodable(handle, &defect);
             }

@@ -3,7 +3,7 @@
 mod cache;
 mod steps;
 
-pub use steps::Stride;
+pub use steps::StepSize;
 
 use super::{Change, Progress, State};
 use crate::base::error::{Error, ErrorKind, Location, Result};
@@ -89,7 +89,7 @@ impl Timeline {
         timeline.add_cache(log, requested);
         let last = timeline.last_offset();
         let offset = requested.map_or(last, |requested| last.map(|last| requested.min(last)));
-        let point = timeline.state_at(offset.unwrap_or(Offset(-1)), Stride::Record, progress)?;
+        let point = timeline.state_at(offset.unwrap_or(Offset(-1)), StepSize::Record, progress)?;
         timeline.last_reported = last;
         match point {
             Some(point) => Ok((timeline, point)),
@@ -205,7 +205,7 @@ impl Timeline {
     pub fn state_at(
         &mut self,
         offset: Offset,
-        stride: Stride,
+        stride: StepSize,
         progress: &dyn Progress,
     ) -> Result<Option<TimelinePoint>> {
         let start = self.log().map_or(offset, |log| steps::stride_start(log, offset, stride));

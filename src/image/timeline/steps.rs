@@ -7,7 +7,7 @@ use crate::log::{Batch, Log, Record};
 
 /// How far a step goes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Stride {
+pub enum StepSize {
     /// To the next record, skipping the NoOpRecords that an active controller writes every half second.
     Record,
     /// To the end of the next batch (one write by the controller) that has more than NoOpRecords.
@@ -18,14 +18,14 @@ pub enum Stride {
 
 impl Timeline {
     /// Returns the offset one step away; `None` if there is none in that direction or `progress` cancels.
-    pub fn step(&self, from: Offset, stride: Stride, forward: bool, progress: &dyn Progress) -> Option<Offset> {
+    pub fn step(&self, from: Offset, stride: StepSize, forward: bool, progress: &dyn Progress) -> Option<Offset> {
         let log = self.log()?;
         let ranges = self.available_ranges();
         let ends = ranges.iter().flat_map(|range| [range.first, range.last]);
         let ends = ends.chain(self.last_offset().filter(|_| forward));
         let is_available = |offset: &Offset| ranges.iter().any(|range| (range.first..=range.last).contains(offset));
         let found = match stride {
-            Stride::Snapshot => {
+            StepSize::Snapshot => {
                 let snapshots = log.snapshot_ends().into_iter();
                 let snapshots = snapshots.map(|(end, _)| end.plus(-1));
                 nearest(from, forward, snapshots.filter(is_available))
@@ -52,7 +52,7 @@ fn nearest(from: Offset, forward: bool, moments: impl Iterator<Item = Offset>) -
 fn find_next_record(
     log: &Log,
     from: Offset,
-    stride: Stride,
+    stride: StepSize,
     forward: bool,
     progress: &dyn Progress,
 ) -> Option<Option<Offset>> {
@@ -60,7 +60,7 @@ fn find_next_record(
     let first = first.unwrap_or(log.batch_count());
     let (beyond, _) = log.split_batches_at(from);
     let find_stop = |batch: Batch<'_>| match stride {
-        Stride::Record => non_noop_records(batch)
+        StepSize::Record => non_noop_records(batch)
             .map(|record| record.offset)
             .filter(|offset| if forward { *offset > from } else { *offset < from })
             .reduce(|a, b| if forward { a.min(b) } else { a.max(b) }),
@@ -90,9 +90,9 @@ fn find_next_record(
 }
 
 /// The first offset of the stride that ends at a moment.
-pub(super) fn stride_start(log: &Log, end: Offset, stride: Stride) -> Offset {
+pub(super) fn stride_start(log: &Log, end: Offset, stride: StepSize) -> Offset {
     match (stride, log.batch_at_offset(end)) {
-        (Stride::Batch, Some(batch)) => batch.header().base_offset,
+        (StepSize::Batch, Some(batch)) => batch.header().base_offset,
         _ => end,
     }
 }

@@ -3,7 +3,7 @@
 use super::Focus;
 use crate::base::ids::Offset;
 use crate::base::text::{Rfc3339, shell_quote};
-use crate::image::Stride;
+use crate::image::StepSize;
 use crate::model::{Id, Kind, selected_paths};
 use crate::query::tree::{Node, Secrets};
 use crate::tui::data::context::Context;
@@ -470,7 +470,7 @@ impl Browser {
             commands.push(Command::LastHealthy);
         }
         if self.time_travel.shows_time_bar {
-            commands.extend([false, true].map(|forward| Command::StepInTime(Stride::Batch, forward)));
+            commands.extend([false, true].map(|forward| Command::StepInTime(StepSize::Batch, forward)));
             commands.extend([Command::Diff, Command::Mark]);
         }
         commands.extend((self.detail.is_some() && self.focus == Focus::View).then_some(Command::Details));

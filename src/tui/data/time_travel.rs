@@ -7,7 +7,7 @@ use crate::base::error::{Error, ErrorKind};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{TimeSpec, escape, resolve_time};
 use crate::history::find_last_healthy;
-use crate::image::{LiveState, Progress as _, State, Stride, Timeline};
+use crate::image::{LiveState, Progress as _, State, StepSize, Timeline};
 use crate::log::Moment;
 use crate::tui::task::{Executor, Task, TaskProgress, take_result};
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use std::sync::Arc;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Destination {
     /// A step, forward or back.
-    Step(Stride, bool),
+    Step(StepSize, bool),
     /// To a moment as people write it: an offset, a time, `start`, `end`. `A..B` marks A and goes to B.
     UserInput(String),
     Offset(Offset),
@@ -209,7 +209,7 @@ fn poll_log(timeline: &mut Timeline, at_end: bool, progress: &TaskProgress) -> R
         }
         (Some((point, None)), _) => Some(changed(point)),
         // From another moment it goes to the end first.
-        (None, Some(end)) if !at_end => timeline.state_at(end, Stride::Record, progress)?.map(changed),
+        (None, Some(end)) if !at_end => timeline.state_at(end, StepSize::Record, progress)?.map(changed),
         (None, _) => None,
     })
 }
@@ -236,7 +236,7 @@ fn travel(
     moves: &[Destination],
     progress: &TaskProgress,
 ) -> Result<Option<LoadedState>, String> {
-    let (mut target, mut last) = (from.offset, Stride::Record);
+    let (mut target, mut last) = (from.offset, StepSize::Record);
     let (mut blocked, mut marked) = (None, None);
     let mut message = None;
     for to in moves {
@@ -250,9 +250,9 @@ fn travel(
                     None => blocked = Some("no earlier state is available"),
                 }
             }
-            Destination::Offset(offset) => (target, last) = (*offset, Stride::Batch),
+            Destination::Offset(offset) => (target, last) = (*offset, StepSize::Batch),
             Destination::LastHealthy => {
-                last = Stride::Batch;
+                last = StepSize::Batch;
                 let log = timeline.log().cloned();
                 match log.and_then(|log| find_last_healthy(&log, progress)) {
                     Some(offset) => target = offset,
@@ -262,7 +262,7 @@ fn travel(
                 message = Some("this is the last healthy state; E returns to the end of the log");
             }
             Destination::UserInput(text) => {
-                last = Stride::Record;
+                last = StepSize::Record;
                 let (begin, end) = text.split_once("..").unwrap_or(("", text));
                 if !begin.is_empty() {
                     // Clamp a range to the start of the log.
@@ -275,7 +275,7 @@ fn travel(
                 message = message.or(notice);
                 // For a time, go to the last real change rather than the last record.
                 let is_time = end.parse::<TimeSpec>().is_ok();
-                if is_time && let Some(listed) = timeline.step(target.plus(1), Stride::Record, false, progress) {
+                if is_time && let Some(listed) = timeline.step(target.plus(1), StepSize::Record, false, progress) {
                     target = listed;
                     message = message.or(Some("the last change before that time; J moves to the next"));
                 }
@@ -286,7 +286,7 @@ fn travel(
         return Err(blocked.to_owned());
     }
     let mut load = |offset, stride| timeline.state_at(offset, stride, progress).map_err(|error| describe(&error));
-    let mark = marked.map(|offset| load(offset, Stride::Record)).transpose()?.flatten().map(Mark::from_point);
+    let mark = marked.map(|offset| load(offset, StepSize::Record)).transpose()?.flatten().map(Mark::from_point);
     Ok(load(target, last)?.map(|point| LoadedState { mark, message, ..LoadedState::from_point(point) }))
 }
 

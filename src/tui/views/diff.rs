@@ -6,7 +6,7 @@ use super::{View, split_args};
 use crate::base::ids::Offset;
 use crate::base::text::{Thousands, counted};
 use crate::diff::{Comparison, RiskLevel, Selection, SummaryRow, damage_problems};
-use crate::image::{Progress as _, State, Stride, Timeline};
+use crate::image::{Progress as _, State, StepSize, Timeline};
 use crate::render::{self, Page, Tone, action_mark, field_rows};
 use crate::tui::data::context::Context;
 use crate::tui::data::moment::{LogPosition, Mark};
@@ -50,7 +50,7 @@ impl DiffSource {
         let visit = |offset: Offset| {
             let mut timeline = timeline()?;
             let first = timeline.available_ranges().first().map_or(offset, |range| range.first);
-            let point = timeline.state_at(offset.max(first), Stride::Record, progress);
+            let point = timeline.state_at(offset.max(first), StepSize::Record, progress);
             point.map(|point| point.map(Mark::from_point)).map_err(|error| error.to_string())
         };
         let (old, new) = match (self, &ctx.mark) {
@@ -67,7 +67,7 @@ impl DiffSource {
             }
             (Self::Mark, Some(mark)) => (Some(mark.clone()), Some(current)),
             (Self::Mark, None) => {
-                let before = timeline()?.step(current.moment.offset, Stride::Batch, false, progress);
+                let before = timeline()?.step(current.moment.offset, StepSize::Batch, false, progress);
                 (visit(before.unwrap_or(current.moment.offset))?, Some(current))
             }
         };

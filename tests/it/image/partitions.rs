@@ -3,7 +3,7 @@
 use crate::support::builder::{T, partition, partition_change, state, topic};
 use crate::support::random_history::History;
 use kraftlens::internal::base::ids::{Offset, Uuid};
-use kraftlens::internal::image::{BrokerList, Image, PartitionCounts, Stride, Timeline};
+use kraftlens::internal::image::{BrokerList, Image, PartitionCounts, StepSize, Timeline};
 use kraftlens::internal::log::LogOptions;
 
 const LISTS: [BrokerList; 6] = [
@@ -57,7 +57,7 @@ fn partition_summaries_match_records_in_random_histories() {
         check(end.state.image());
         for step in 0..12 {
             let offset = (step * 37) % (end.offset.0 + 1);
-            let stop = timeline.state_at(Offset(offset), Stride::Record, &());
+            let stop = timeline.state_at(Offset(offset), StepSize::Record, &());
             check(stop.unwrap().unwrap().state.image());
         }
     }

@@ -4,7 +4,7 @@ use crate::support::samples;
 use kraftlens::internal::base::error::Result;
 use kraftlens::internal::base::ids::{Offset, Timestamp};
 use kraftlens::internal::diff::{Selection, diff};
-use kraftlens::internal::image::{Change, State, Stride, Timeline, TimelinePoint};
+use kraftlens::internal::image::{Change, State, StepSize, Timeline, TimelinePoint};
 use kraftlens::internal::log::{Log, LogOptions, Moment};
 use std::path::Path;
 use std::sync::Arc;
@@ -33,7 +33,7 @@ fn differences(a: &State, b: &State) -> Vec<String> {
 }
 
 fn visit(timeline: &mut Timeline, offset: i64) -> TimelinePoint {
-    let stop = timeline.state_at(Offset(offset), Stride::Record, &());
+    let stop = timeline.state_at(Offset(offset), StepSize::Record, &());
     stop.unwrap().unwrap()
 }
 
@@ -61,14 +61,14 @@ fn record_steps_visit_every_change_in_both_directions() {
     let (mut timeline, end) = open(DYNAMIC);
     let mut current = end.offset;
     let mut back = vec![current];
-    while let Some(before) = timeline.step(current, Stride::Record, false, &()) {
+    while let Some(before) = timeline.step(current, StepSize::Record, false, &()) {
         assert!(before < current);
         back.push(before);
         current = before;
     }
     back.reverse();
     let mut forth = vec![current];
-    while let Some(after) = timeline.step(current, Stride::Record, true, &()) {
+    while let Some(after) = timeline.step(current, StepSize::Record, true, &()) {
         forth.push(after);
         current = after;
     }
@@ -90,8 +90,8 @@ fn batch_step_reports_all_its_records() {
     let (mut timeline, end) = open(DYNAMIC);
     let mut current = end.offset;
     let mut largest = 0;
-    while let Some(before) = timeline.step(current, Stride::Batch, false, &()) {
-        let stop = timeline.state_at(before, Stride::Batch, &()).unwrap().unwrap();
+    while let Some(before) = timeline.step(current, StepSize::Batch, false, &()) {
+        let stop = timeline.state_at(before, StepSize::Batch, &()).unwrap().unwrap();
         largest = largest.max(stop.changes.total);
         current = before;
     }
@@ -104,13 +104,13 @@ fn snapshot_steps_stop_at_snapshots_and_ends() {
     let (timeline, end) = open(DYNAMIC);
     let mut current = end.offset;
     let mut stops = Vec::new();
-    while let Some(before) = timeline.step(current, Stride::Snapshot, false, &()) {
+    while let Some(before) = timeline.step(current, StepSize::Snapshot, false, &()) {
         stops.push(before.0);
         current = before;
     }
     assert_eq!(stops, [157, 79, 0]);
-    assert_eq!(timeline.step(Offset(157), Stride::Snapshot, true, &()), Some(end.offset));
-    assert_eq!(timeline.step(end.offset, Stride::Record, true, &()), None);
+    assert_eq!(timeline.step(Offset(157), StepSize::Snapshot, true, &()), Some(end.offset));
+    assert_eq!(timeline.step(end.offset, StepSize::Record, true, &()), None);
 }
 
 #[test]
@@ -153,7 +153,7 @@ fn followed_log_reports_new_changes() {
     }
     assert_eq!(current, Offset(235));
     let mut all = 0;
-    while let Some(next) = timeline.step(current, Stride::Record, false, &()) {
+    while let Some(next) = timeline.step(current, StepSize::Record, false, &()) {
         current = next;
         all += visit(&mut timeline, current.0).changes.total;
     }
