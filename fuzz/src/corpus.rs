@@ -147,7 +147,8 @@ impl Seeds {
             "archive" => self.archives(),
             "properties" => self.properties(),
             "server_log" => {
-                let messages = kraftlens::internal::base::problem::Code::ALL.iter().flat_map(|code| code.messages());
+                let messages =
+                    kraftlens::internal::base::problem::Code::ALL.iter().flat_map(|code| code.kafka_log_patterns());
                 messages
                     .map(|message| format!("[2026-01-01] ERROR\n{message}\n\tat Kafka.main\n").into_bytes())
                     .collect()

@@ -1,40 +1,40 @@
 //! Turns what the readers found into problems, with advice where the general help of a code is not specific enough.
 
 use crate::base::error::PermissionDenied;
-use crate::base::problem::{Circumstance, Code, Defect, Fix, Problem, Severity};
+use crate::base::problem::{Code, Defect, DefectDetail, Fix, Problem, Severity};
 
 impl From<Defect> for Problem {
     fn from(defect: Defect) -> Self {
-        let advice = match &defect.circumstance {
-            Some(circumstance) => Some(advise_on_circumstance(circumstance, &defect)),
+        let advice = match &defect.detail {
+            Some(detail) => Some(advise_on_detail(detail, &defect)),
             None => advise_on_code(&defect).map(str::to_owned),
         };
         Self { fixes: advice.into_iter().map(Fix::new).collect(), ..Self::without_advice(defect) }
     }
 }
 
-fn advise_on_circumstance(circumstance: &Circumstance, defect: &Defect) -> String {
+fn advise_on_detail(detail: &DefectDetail, defect: &Defect) -> String {
     const MOVE_AWAY: &str = "move it away before the node starts";
-    match circumstance {
-        Circumstance::DropsRecords => {
+    match detail {
+        DefectDetail::DropsRecords => {
             let last = defect.lost.as_ref().and_then(|lost| lost.offsets).map(|(_, last)| last);
             let inspect = last.map_or_else(String::new, |last| format!("look at the records with --at {last}; "));
             format!("{inspect}unless the node has just fetched this snapshot from the leader, {MOVE_AWAY}")
         }
-        Circumstance::RenamedSnapshot => {
+        DefectDetail::RenamedSnapshot => {
             format!("unless the clocks of the controllers differ by that much, it was renamed: {MOVE_AWAY}")
         }
-        Circumstance::HistoricalStateOnly => {
+        DefectDetail::HistoricalStateOnly => {
             "choose a later time or offset: the files do not have the full state at this one".to_owned()
         }
-        Circumstance::DeletedSnapshot(name) => {
+        DefectDetail::DeletedSnapshot(name) => {
             format!("{name} may have it: in a copy of the directory remove .deleted from its name")
         }
-        Circumstance::UnusedSnapshot => "check the disk for errors; the state is not affected".to_owned(),
-        Circumstance::VotersDiffer => {
+        DefectDetail::UnusedSnapshot => "check the disk for errors; the state is not affected".to_owned(),
+        DefectDetail::VotersDiffer => {
             "compare controller.quorum.voters of all nodes: with two lists two leaders are possible".to_owned()
         }
-        Circumstance::LacksControllerRecord => {
+        DefectDetail::LacksControllerRecord => {
             "restart each of these controllers that still exists, before the next upgrade".to_owned()
         }
     }

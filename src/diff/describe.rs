@@ -260,7 +260,7 @@ impl Describer<'_> {
                     Action::Removed => "can no longer log in with",
                     _ => "has a new password for",
                 };
-                format!("{verb} {}", ScramMechanism(*mechanism).readable())
+                format!("{verb} {}", ScramMechanism(*mechanism).display_name())
             }
             (Id::Token(_), Action::Added) => format!("issued to {}", text("owner")),
             (Id::Token(_), Action::Removed) => format!("removed; it was issued to {}", text("owner")),
@@ -388,7 +388,7 @@ pub(super) fn object_name(difference: &Difference) -> String {
     match &difference.id {
         Id::Config(resource, _) if resource.kind == ConfigResourceType::TOPIC.0 => resource.name.to_string(),
         Id::Config(resource, _) => {
-            let kind = ConfigResourceType(resource.kind).readable().to_string().to_lowercase().replace('_', " ");
+            let kind = ConfigResourceType(resource.kind).display_name().to_string().to_lowercase().replace('_', " ");
             if resource.name.is_empty() { format!("of every {kind}") } else { format!("{kind} {}", resource.name) }
         }
         Id::StaticConfig(broker, _) => broker.to_string(),

@@ -20,7 +20,7 @@ struct ConflictDetails {
 
 impl Conflict {
     pub(super) fn new(code: Code, record: RecordRef, summary: impl Into<String>) -> Self {
-        let defect = Defect { loads_without_record: Some(true), ..Defect::new(code, Location::default(), summary) };
+        let defect = Defect { loads_if_record_skipped: Some(true), ..Defect::new(code, Location::default(), summary) };
         Self(Box::new(ConflictDetails { defect, record, conflicting_record: None, is_applied: false }))
     }
 
@@ -53,7 +53,7 @@ impl Conflict {
 
     /// Notes that a controller does not stop at this record.
     pub(super) fn controller_continues(mut self) -> Self {
-        self.0.defect.loads_without_record = None;
+        self.0.defect.loads_if_record_skipped = None;
         self
     }
 

@@ -202,7 +202,7 @@ const STOPS_EVERY_NODE: &str =
 /// Builds the defect for a record that cannot be decoded.
 pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> Defect {
     let stops = |defect: Defect, kafka| {
-        Defect { loads_without_record: Some(true), ..defect }.startup_effect(StartupEffect::FailsReading, kafka)
+        Defect { loads_if_record_skipped: Some(true), ..defect }.startup_effect(StartupEffect::FailsReading, kafka)
     };
     let defect = match error {
         ParseError::Frame(FrameError::Kafka28Preview) => {
@@ -264,7 +264,7 @@ pub(super) fn retired_type_defect(location: Location) -> Defect {
     let mut defect =
         Defect::new(Code::UnknownRecordType, location, format!("record of type 6 version 0: {description}"))
             .kafka_behavior("up to 3.4 it has no effect; a controller of 3.5 and later stops at this record");
-    defect.loads_without_record = Some(true);
+    defect.loads_if_record_skipped = Some(true);
     defect
 }
 

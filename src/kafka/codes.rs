@@ -34,8 +34,8 @@ macro_rules! code {
             }
 
             /// The display name. An unknown code keeps its number: `unknown (99)`.
-            pub fn readable(self) -> Readable {
-                Readable { name: self.name(), code: self.0.into() }
+            pub fn display_name(self) -> CodeName {
+                CodeName { name: self.name(), code: self.0.into() }
             }
         }
 
@@ -48,14 +48,14 @@ macro_rules! code {
     };
 }
 
-/// The display form of a code, returned by `readable`.
+/// The display form of a code, returned by `display_name`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Readable {
+pub struct CodeName {
     name: Option<&'static str>,
     code: i64,
 }
 
-impl fmt::Display for Readable {
+impl fmt::Display for CodeName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.name {
             Some(name) => f.pad(name),
@@ -219,8 +219,8 @@ mod tests {
 
     #[test]
     fn unknown_codes_keep_their_number() {
-        assert_eq!(AclOperation(99).readable().to_string(), "unknown (99)");
-        assert_eq!(AclOperation(2).readable().to_string(), "ALL");
+        assert_eq!(AclOperation(99).display_name().to_string(), "unknown (99)");
+        assert_eq!(AclOperation(2).display_name().to_string(), "ALL");
         assert_eq!(AclOperation::named("TWO_PHASE_COMMIT"), Some(AclOperation(15)));
         assert_eq!(AclOperation::named("UNKNOWN"), None);
         // ZkMigrationState.values() of 3.6.2 and 3.9.2.

@@ -141,7 +141,7 @@ impl Id {
             Self::Provenance | Self::ProducerIds => kind.replace('-', " "),
             Self::ZkMigration => "ZooKeeper migration".to_owned(),
             Self::Config(resource, key) => {
-                let resource_type = ConfigResourceType(resource.kind).readable().to_string();
+                let resource_type = ConfigResourceType(resource.kind).display_name().to_string();
                 let resource_type = resource_type.to_lowercase().replace('_', " ");
                 match &*resource.name {
                     "" => format!("{kind} {key} of every {resource_type}"),
@@ -152,7 +152,7 @@ impl Id {
             Self::EffectiveConfig(broker, key) => format!("effective config {key} of broker {broker}"),
             Self::Quota(entity, key) => format!("{kind} {key} of {}", entity_name(entity)),
             Self::Scram(mechanism, user) => {
-                format!("{} credential of user {user}", ScramMechanism(*mechanism).readable())
+                format!("{} credential of user {user}", ScramMechanism(*mechanism).display_name())
             }
             Self::EpochLeader(epoch) => format!("leader of epoch {epoch}"),
             Self::Acl(id) => format!("ACL {id}"),

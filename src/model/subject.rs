@@ -75,7 +75,7 @@ impl ObjectKey {
             Id::Config(resource, name) => {
                 let kind = ConfigResourceType(resource.kind);
                 key.topic = (kind == ConfigResourceType::TOPIC).then(|| resource.name.to_string());
-                key.resource_type = Some(kind.readable().to_string());
+                key.resource_type = Some(kind.display_name().to_string());
                 (key.resource, key.name) = (Some(resource.name.to_string()), Some(name.to_string()));
             }
             Id::Quota(entity, name) => (key.resource, key.name) = (Some(entity_name(entity)), Some(name.to_string())),

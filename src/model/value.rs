@@ -454,7 +454,7 @@ impl Serialize for Value {
                 map.serialize_entry("host", host)?;
                 map.serialize_entry("port", port)?;
                 if let Some(code) = protocol {
-                    let protocol = codes::SecurityProtocol(*code).readable().to_string();
+                    let protocol = codes::SecurityProtocol(*code).display_name().to_string();
                     map.serialize_entry("securityProtocol", &protocol)?;
                 }
                 map.end()

@@ -139,7 +139,7 @@ impl ValueSink for ValueWriter<'_> {
                 self.push_text(host);
                 let out = self.out.add(close).number(*port);
                 match protocol {
-                    Some(code) => out.add(&format!(" {}", codes::SecurityProtocol(*code).readable())),
+                    Some(code) => out.add(&format!(" {}", codes::SecurityProtocol(*code).display_name())),
                     None => out,
                 }
             }

@@ -355,8 +355,9 @@ fn predict_replay(log: &Log, defects: &Defects, is_dropped: bool) -> Vec<Startup
             format!("stops as a controller at {} unless its release supports it", describe_offset(defect));
         events.push(StartupEvent::new(StartupEffect::FailsAtRecord, defect, description));
     }
-    if let Some(defect) = all().find(|p| p.loads_without_record.is_some() && !is_by_release(p) && !is_undecodable(p)) {
-        let rest = if defect.loads_without_record == Some(true) {
+    if let Some(defect) = all().find(|p| p.loads_if_record_skipped.is_some() && !is_by_release(p) && !is_undecodable(p))
+    {
+        let rest = if defect.loads_if_record_skipped == Some(true) {
             "the rest would load"
         } else {
             "the rest does not load either"

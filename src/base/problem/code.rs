@@ -39,12 +39,12 @@ macro_rules! codes {
             }
 
             /// What Kafka logs because of it, where `*` stands for any text. Empty for audit rules, which have their own.
-            pub fn messages(self) -> &'static [&'static str] {
+            pub fn kafka_log_patterns(self) -> &'static [&'static str] {
                 match self { $(Self::$name => &[$($($message),+)?],)* Self::Rule(_) => &[] }
             }
 
             /// A one-sentence description. Empty for audit rules, which provide their own.
-            pub fn meaning(self) -> &'static str {
+            pub fn description(self) -> &'static str {
                 match self { $(Self::$name => concat!($($doc),+).trim_ascii(),)* Self::Rule(_) => "" }
             }
         }

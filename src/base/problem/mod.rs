@@ -94,16 +94,16 @@ pub struct Defect {
     /// The location and description of the other side of a conflict.
     pub conflict: Option<(Location, String)>,
     /// For a record at which a controller stops: whether the rest would load without it.
-    pub loads_without_record: Option<bool>,
+    pub loads_if_record_skipped: Option<bool>,
     /// The location of the damage that caused this defect, and an explanation.
     pub caused_by: Option<(Location, String)>,
     /// What sets it apart from other defects of its code.
-    pub circumstance: Option<Circumstance>,
+    pub detail: Option<DefectDetail>,
 }
 
 /// A fact about a defect that its code does not imply, and on which the advice depends.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Circumstance {
+pub enum DefectDetail {
     /// Because of this snapshot Kafka drops a log with records that the snapshot lacks.
     DropsRecords,
     /// The snapshot's contents are older than its name claims.
@@ -188,9 +188,9 @@ impl Defect {
             effect: None,
             suggested_rename: None,
             conflict: None,
-            loads_without_record: None,
+            loads_if_record_skipped: None,
             caused_by: None,
-            circumstance: None,
+            detail: None,
         }
     }
 
@@ -235,8 +235,8 @@ impl Defect {
     }
 
     /// Sets what distinguishes it from other defects of its code.
-    pub(crate) fn circumstance(self, circumstance: Circumstance) -> Self {
-        Self { circumstance: Some(circumstance), ..self }
+    pub(crate) fn detail(self, detail: DefectDetail) -> Self {
+        Self { detail: Some(detail), ..self }
     }
 
     fn code_and_severity(&self) -> (Code, Severity) {

@@ -28,7 +28,7 @@ impl Explanation {
         } else {
             let help = code.help()?;
             (
-                code.meaning().trim_end_matches('.'),
+                code.description().trim_end_matches('.'),
                 help.meaning,
                 Some(help.kafka_behavior),
                 help.all_advice().into(),

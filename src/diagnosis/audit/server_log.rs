@@ -38,7 +38,7 @@ struct Patterns {
 }
 
 static PATTERNS: LazyLock<Patterns> = LazyLock::new(|| {
-    let file_codes = Code::ALL.iter().map(|code| (*code, code.messages()));
+    let file_codes = Code::ALL.iter().map(|code| (*code, code.kafka_log_patterns()));
     let mut codes: BTreeMap<&str, Vec<Code>> = BTreeMap::new();
     for (code, messages) in file_codes.chain(RULES.iter().map(|rule| (rule.code(), rule.server_log_messages))) {
         messages.iter().for_each(|message| codes.entry(message).or_default().push(code));

@@ -3,7 +3,7 @@
 
 use crate::base::error::Location;
 use crate::base::ids::{Epoch, NodeId, Offset};
-use crate::base::problem::{Circumstance, Code, Defect, Defects, Severity};
+use crate::base::problem::{Code, Defect, DefectDetail, Defects, Severity};
 use crate::image::State;
 use crate::log::{Batch, LeaderEpochs, Log, QuorumState};
 use crate::record::{self, ControlRecord, LeaderChangeMessage};
@@ -165,7 +165,7 @@ impl EpochTracker {
                         .expected_found(join_ids(&leader.voters), join_ids(voters))
                         .conflicts_with(location, "the leader change with its voters")
                         .kafka_behavior("uses controller.quorum.voters of each node")
-                        .circumstance(Circumstance::VotersDiffer),
+                        .detail(DefectDetail::VotersDiffer),
                 );
             }
         }

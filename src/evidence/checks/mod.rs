@@ -105,7 +105,7 @@ fn check_unused_snapshot(path: &Arc<Path>, log: &Log) -> Defects {
     defects.update_each(|defect| {
         defect.summary = format!("in an older snapshot, {}", defect.summary);
         (defect.effect, defect.kafka_behavior) = (None, Some("does not load this file".to_owned()));
-        defect.circumstance = Some(crate::base::problem::Circumstance::UnusedSnapshot);
+        defect.detail = Some(crate::base::problem::DefectDetail::UnusedSnapshot);
     });
     defects
 }

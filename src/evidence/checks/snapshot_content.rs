@@ -4,7 +4,7 @@
 //! two.
 
 use crate::base::error::Location;
-use crate::base::problem::{Circumstance, Code, Defect, Defects, Severity};
+use crate::base::problem::{Code, Defect, DefectDetail, Defects, Severity};
 use crate::diff::{Action, Difference, Selection, diff};
 use crate::image::{RecordResolver, State};
 use crate::kafka::codes::ConfigResourceType;
@@ -110,7 +110,7 @@ fn defect(difference: &Difference, cause: Option<String>, replayed: &State, loca
         Id::Controller(_) if difference.action == Action::Removed => defect
             .severity(Severity::Warning)
             .kafka_behavior("starts without the registration; each controller registers again when it starts")
-            .circumstance(Circumstance::LacksControllerRecord),
+            .detail(DefectDetail::LacksControllerRecord),
         Id::Topic(_) | Id::Partition(..) if difference.action != Action::Changed => {
             defect.kafka_behavior("starts from the snapshot without a warning, and treats unknown partitions as strays")
         }

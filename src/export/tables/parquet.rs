@@ -253,7 +253,7 @@ impl ValueSink for ColumnBuffer {
             (Value::Endpoint(host, port, protocol), [_, host_leaf, port_leaf, protocol_leaf]) => {
                 host_leaf.present().texts.push(host.as_str().into());
                 port_leaf.present().ints.push((*port).into());
-                match protocol.map(|code| codes::SecurityProtocol(code).readable().to_string()) {
+                match protocol.map(|code| codes::SecurityProtocol(code).display_name().to_string()) {
                     Some(name) => protocol_leaf.present().texts.push(name.into_bytes().into()),
                     None => protocol_leaf.push_level(protocol_leaf.max_level - 1),
                 }

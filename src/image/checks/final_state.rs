@@ -93,7 +93,7 @@ fn check_shared_directories(log: &Log, image: &Image, defects: &mut Defects) {
             let mut defect = Defect::new(Code::SharedDirectory, record_location(log, broker.log_dirs_record), message)
                 .conflicts_with(record_location(log, record), format!("broker {owner} with the same directory"))
                 .kafka_behavior("a controller stops at this record; brokers apply it");
-            defect.loads_without_record = Some(true);
+            defect.loads_if_record_skipped = Some(true);
             defects.push(defect);
         }
     }

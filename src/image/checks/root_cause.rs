@@ -95,10 +95,10 @@ fn mark_unreachable(defects: &mut Defects, log: &Log) {
     if let Some(stop) = snapshot_load_failure(defects, log) {
         defects.update_each(|defect| {
             let here = read_position(log, &defect.location);
-            if here.is_some_and(|here| !is_in_snapshot(log, here)) && defect.loads_without_record.is_some() {
+            if here.is_some_and(|here| !is_in_snapshot(log, here)) && defect.loads_if_record_skipped.is_some() {
                 defect.kafka_behavior =
                     Some(format!("never reaches it: it stops loading the snapshot earlier, at {stop}"));
-                defect.loads_without_record = None;
+                defect.loads_if_record_skipped = None;
             }
         });
     }
@@ -120,7 +120,7 @@ fn mark_unreachable(defects: &mut Defects, log: &Log) {
                 "never reaches it: it truncates the log earlier, at {}",
                 with_file_name_only(&cut.location)
             ));
-            defect.loads_without_record = None;
+            defect.loads_if_record_skipped = None;
         }
     });
 }
@@ -149,9 +149,9 @@ fn mark_loads_without_record(defects: &mut Defects, image: &Image) {
     let mut loads = Vec::new();
     for defect in defects.stored().iter().rev() {
         loads.push(!later && !has_dependents(defect, image, log));
-        later |= defect.loads_without_record.is_some();
+        later |= defect.loads_if_record_skipped.is_some();
     }
-    defects.update_each(|defect| defect.loads_without_record = defect.loads_without_record.and(loads.pop()));
+    defects.update_each(|defect| defect.loads_if_record_skipped = defect.loads_if_record_skipped.and(loads.pop()));
 }
 
 /// Codes of records at which a controller may stop.
@@ -274,7 +274,7 @@ const MAX_EXPLAINED: usize = 1000;
 /// Links records that cannot be applied to the damage that caused the failure.
 fn link_to_damage(defects: &mut Defects, log: &Log) {
     let conflicts =
-        |defect: &Defect| MissingObject::from_code(defect.code).is_some() && defect.loads_without_record.is_some();
+        |defect: &Defect| MissingObject::from_code(defect.code).is_some() && defect.loads_if_record_skipped.is_some();
     if !defects.stored().iter().any(conflicts) {
         return;
     }
@@ -287,7 +287,7 @@ fn link_to_damage(defects: &mut Defects, log: &Log) {
     let untrusted_objects = untrusted_objects(log);
     let mut left = MAX_EXPLAINED;
     defects.update_each(|defect| {
-        let Some(missing) = MissingObject::from_code(defect.code).filter(|_| defect.loads_without_record.is_some())
+        let Some(missing) = MissingObject::from_code(defect.code).filter(|_| defect.loads_if_record_skipped.is_some())
         else {
             return;
         };

@@ -426,9 +426,8 @@ impl Topics {
         let state = MirrorState(record.desired_state);
         if record.mirror_name.is_none() && state.0 != -1 {
             let message = format!("topic {} leaves its mirror, but still has a desired mirror state", Quoted(&name));
-            return Err(
-                Conflict::new(Code::InvalidValue, handle, message).expected_found("-1", state.readable().to_string())
-            );
+            return Err(Conflict::new(Code::InvalidValue, handle, message)
+                .expected_found("-1", state.display_name().to_string()));
         }
         let topic = self.by_name.get(&*name).and_then(|&slot| self.topics.get_mut(slot)).ok_or_else(|| {
             let message = format!("the mirror of topic {} is set, but there is no such topic", Quoted(&name));

@@ -74,7 +74,7 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
         if let Some(start) = history_start {
             if self.log.dir().is_none() {
                 // The node itself has the files that are missing here.
-                (defect.kafka_behavior, defect.loads_without_record) = (None, None);
+                (defect.kafka_behavior, defect.loads_if_record_skipped) = (None, None);
             }
             defect.severity = defect.severity.min(Severity::Warning);
             defect.summary.push_str(&format!("; it may be older than offset {start}, and that history is missing"));

@@ -201,7 +201,7 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
                 .kafka_behavior(
                     "a controller of these releases stops at this record, and so does a broker that cannot decode it",
                 );
-            defect.loads_without_record = Some(true);
+            defect.loads_if_record_skipped = Some(true);
             self.report(defect, replay);
         }
         let Some(level) = self.result.metadata_version else {

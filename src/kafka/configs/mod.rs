@@ -75,7 +75,8 @@ pub struct Config {
     #[serde(rename = "type")]
     pub kind: Type,
     /// Whether Kafka checks its values, beyond the type. Brokers report such configs and no others.
-    pub validator: bool,
+    #[serde(rename = "validator")]
+    pub has_validator: bool,
     /// The default as Kafka prints it; `None` if it is null or the config is required.
     pub default: Option<&'static str>,
     /// Whether a value must be given.
@@ -339,7 +340,7 @@ mod tests {
     #[test]
     fn broker_configs_with_a_validator() {
         let broker = all().iter().filter(|c| c.scope == Scope::Broker && c.exists_in_release(Release::new(4, 4)));
-        assert_eq!(broker.filter(|c| c.validator).count(), 229);
+        assert_eq!(broker.filter(|c| c.has_validator).count(), 229);
     }
 
     // Verified against the real checker for every name here and all resource types.

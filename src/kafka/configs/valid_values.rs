@@ -237,7 +237,7 @@ mod tests {
                 assert_eq!(topic_value_error(name, default), None, "{name}");
             }
             let known = Validator::for_topic(name) != Validator::Anything || name.ends_with(".throttled.replicas");
-            assert_eq!(config.validator, known, "{name}");
+            assert_eq!(config.has_validator, known, "{name}");
         }
     }
 }

@@ -4,7 +4,7 @@ use super::continuity::check_continuity;
 use crate::base::bytes::Cursor;
 use crate::base::error::Location;
 use crate::base::ids::{Epoch, Offset, Position};
-use crate::base::problem::{Circumstance, Code, DataLoss, Defect, Defects, Severity, StartupEffect};
+use crate::base::problem::{Code, DataLoss, Defect, DefectDetail, Defects, Severity, StartupEffect};
 use crate::base::text::Rfc3339;
 use crate::log::FileKind;
 use crate::log::batch::header::{MAGIC_POSITION, MIN_BATCH_SIZE};
@@ -187,7 +187,7 @@ pub(crate) fn snapshot_ahead_defect(path: &Path, message: String, dropped: Range
     if dropped.is_empty() {
         return defect;
     }
-    defect.severity(Severity::Warning).lost(DataLoss::from_offsets(dropped)).circumstance(Circumstance::DropsRecords)
+    defect.severity(Severity::Warning).lost(DataLoss::from_offsets(dropped)).detail(DefectDetail::DropsRecords)
 }
 
 /// Reports a snapshot that ends past the log but has an older timestamp, which suggests that it was renamed.
@@ -211,5 +211,5 @@ fn check_snapshot_time(snapshot: &ScannedFile, segments: &[ScannedFile]) -> Opti
         .severity(Severity::Warning)
         .lost(DataLoss { offsets: Some((first.base_offset, last.last_offset())), ..DataLoss::default() })
         .kafka_behavior("uses the name, and drops the whole log at start");
-    Some(defect.circumstance(Circumstance::RenamedSnapshot))
+    Some(defect.detail(DefectDetail::RenamedSnapshot))
 }

@@ -2,7 +2,7 @@
 
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::{Epoch, Offset, Position};
-use crate::base::problem::{Circumstance, Code, DataLoss, Defect, StartupEffect};
+use crate::base::problem::{Code, DataLoss, Defect, DefectDetail, StartupEffect};
 use crate::log::batch::chunked_list::ChunkedList;
 use crate::log::batch::limits::DecompressionLimits;
 use crate::log::batch::scan::{ScannedFile, scannable_length};
@@ -174,10 +174,9 @@ impl LogLoader {
         };
         if self.log.options.at.is_some() {
             // Records missing before a historical state do not prevent Kafka from starting.
-            return Defect { kafka_behavior: None, ..defect.circumstance(Circumstance::HistoricalStateOnly) };
+            return Defect { kafka_behavior: None, ..defect.detail(DefectDetail::HistoricalStateOnly) };
         }
-        defect.circumstance =
-            self.find_deleted_snapshot(start).map(|name| Circumstance::DeletedSnapshot(name.to_owned()));
+        defect.detail = self.find_deleted_snapshot(start).map(|name| DefectDetail::DeletedSnapshot(name.to_owned()));
         // Kafka: KafkaRaftLog.createLog checks only names; the contents are read later.
         let mut ends = self
             .log

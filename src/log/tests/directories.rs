@@ -123,7 +123,7 @@ fn deleted_snapshot_is_suggested() {
     let defect = only_defect(&log);
     assert_eq!(defect.code, Code::StateBeforeUnknown);
     let name = "00000000000000000006-0000000001.checkpoint.deleted".to_owned();
-    assert_eq!(defect.circumstance, Some(crate::base::problem::Circumstance::DeletedSnapshot(name)));
+    assert_eq!(defect.detail, Some(crate::base::problem::DefectDetail::DeletedSnapshot(name)));
 }
 
 #[test]

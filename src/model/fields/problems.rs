@@ -54,7 +54,7 @@ pub(super) static PROBLEM: &[Field] = &[
         to.all(p.details.iter().map(|(label, text)| Fields::new().with("label", &**label).with("text", &**text)));
     }),
     Field::flag("restLoads", "whether the rest would load without this record")
-        .defect(|p, to| to.put(p.loads_without_record)),
+        .defect(|p, to| to.put(p.loads_if_record_skipped)),
     Field::new("evidence", T::Fields, "", "the affected objects")
         .problem(|p, to| to.put(p.affected.as_ref().map(affected_objects_fields))),
     Field::new("consequences", T::Fields, "", "counts of affected partitions")

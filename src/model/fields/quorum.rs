@@ -84,7 +84,7 @@ pub(super) static ZK_MIGRATION: &[Field] = &[
     Field::text("state", "NONE, PRE_MIGRATION, MIGRATION, POST_MIGRATION")
         .one_of(ZkMigrationState::names)
         .default_column()
-        .read(|o, to| to.put(migration_code(o).map(|code| ZkMigrationState(code).readable().to_string()))),
+        .read(|o, to| to.put(migration_code(o).map(|code| ZkMigrationState(code).display_name().to_string()))),
     Field::number("code", "", "its code; Kafka 3.4 swapped 1 and 2").compute(|o, to| to.put(migration_code(o))),
 ];
 

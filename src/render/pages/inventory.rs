@@ -274,7 +274,7 @@ fn object_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
         )
     }));
     rows.extend(image.zk_migration().map(|(code, record)| {
-        let (name, since) = (ZkMigrationState(code).readable(), since_suffix(image.log(), record));
+        let (name, since) = (ZkMigrationState(code).display_name(), since_suffix(image.log(), record));
         Row::new("ZooKeeper", format!("migration state {name} ({code}){since}"))
     }));
     rows

@@ -132,7 +132,7 @@ fn detail_rows(problem: &Problem, dir: Option<&Path>) -> Vec<Row> {
     }
     rows.extend(consequence_rows(problem).chain(labeled_details(problem)));
     rows.extend(problem.kafka_behavior.as_ref().map(|kafka| Row::new("Kafka", kafka)));
-    rows.extend(problem.loads_without_record.map(|loads| {
+    rows.extend(problem.loads_if_record_skipped.map(|loads| {
         let not = if loads { "" } else { "also " };
         let does = if loads { "loads" } else { "does not load" };
         Row::new("", format!("{not}without this record the rest {does}"))

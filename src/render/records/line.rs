@@ -191,11 +191,11 @@ impl<'l, P: Highlighter> RecordLine<'_, '_, 'l, P> {
                 return write!(
                     f,
                     "  {} {} {} on {} {} {} from {}",
-                    AclPermissionType(r.permission_type).readable(),
+                    AclPermissionType(r.permission_type).display_name(),
                     Quoted(&r.principal.to_str()),
-                    AclOperation(r.operation).readable(),
-                    AclPatternType(r.pattern_type).readable(),
-                    AclResourceType(r.resource_type).readable(),
+                    AclOperation(r.operation).display_name(),
+                    AclPatternType(r.pattern_type).display_name(),
+                    AclResourceType(r.resource_type).display_name(),
                     Quoted(&r.resource_name.to_str()),
                     Quoted(&r.host.to_str()),
                 );

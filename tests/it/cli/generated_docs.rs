@@ -45,7 +45,7 @@ fn rule_reference_is_current() {
          applied.\n\n| code | severity | meaning |\n|---|---|---|\n",
     );
     for code in Code::ALL {
-        let _ = writeln!(page, "| `{code}` | {} | {} |", code.severity(), code.meaning());
+        let _ = writeln!(page, "| `{code}` | {} | {} |", code.severity(), code.description());
     }
     check_generated("docs/audit-rules.md", &page);
 }

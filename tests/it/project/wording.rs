@@ -67,8 +67,9 @@ fn messages_use_plain_terms() {
     let rule = |(prose, _): &(&str, &str)| format!(r"(?i)(^|[\s(])({prose})($|[\s,.;:)])");
     let rules = RegexSet::new(BANNED.iter().map(rule)).unwrap();
     let better = |text: &str| rules.matches(text).into_iter().map(|rule| BANNED[rule].1);
-    let is_kafka_message =
-        |text: &str| kraftlens::internal::base::problem::Code::ALL.iter().any(|code| code.messages().contains(&text));
+    let is_kafka_message = |text: &str| {
+        kraftlens::internal::base::problem::Code::ALL.iter().any(|code| code.kafka_log_patterns().contains(&text))
+    };
     let mut files = Vec::new();
     sources(&project().join("src"), &mut files);
     files.sort();
@@ -91,7 +92,7 @@ fn messages_use_plain_terms() {
     }
     // Help texts and the descriptions of problem codes come from doc comments.
     let help = kraftlens::internal::cli::help_pages().into_iter().map(|(_, page)| page);
-    let codes = kraftlens::internal::base::problem::Code::ALL.iter().map(|code| code.meaning().to_string());
+    let codes = kraftlens::internal::base::problem::Code::ALL.iter().map(|code| code.description().to_string());
     let mut seen = std::collections::BTreeSet::new();
     page.push_str("\n# help and problem codes\n");
     for text in help.chain(codes) {

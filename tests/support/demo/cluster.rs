@@ -452,7 +452,7 @@ impl Broker {
             ("metadata.max.idle.interval.ms", IDLE_INTERVAL.to_string()),
         ]);
         let reported =
-            configs::all().iter().filter(|c| c.scope == Scope::Broker && c.validator && c.is_in_latest_release());
+            configs::all().iter().filter(|c| c.scope == Scope::Broker && c.has_validator && c.is_in_latest_release());
         let value = |config: &configs::Config| file.get(config.name).map(String::as_str).or(config.default_value());
         reported.map(|config| fields().set("Name", config.name).set("Value", value(config))).collect()
     }

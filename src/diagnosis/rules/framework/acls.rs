@@ -43,7 +43,7 @@ impl Acl<'_> {
             Permission::DENY => "denies",
             _ => "neither allows nor denies",
         };
-        let operation = self.operation.readable();
+        let operation = self.operation.display_name();
         format!("{verb} {} {operation} on {}", self.describe_principal(), self.describe_resource())
     }
 
@@ -78,7 +78,7 @@ impl Acl<'_> {
 
     /// Describes the resource pattern: "topic orders", "every topic", "topics that begin with pay".
     pub(crate) fn describe_resource(&self) -> String {
-        let kind = self.resource_type.readable().to_string();
+        let kind = self.resource_type.display_name().to_string();
         let kind = kind.to_lowercase().replace('_', " ");
         if self.resource_type == AclResourceType::CLUSTER {
             return "the cluster".to_owned();

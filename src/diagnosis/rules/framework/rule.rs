@@ -20,7 +20,7 @@ pub struct Rule {
     pub advice: &'static str,
     /// Where Kafka defines it: classes, KIPs, configs.
     pub kafka_references: &'static str,
-    /// What Kafka logs because of it; see [`Code::messages`].
+    /// What Kafka logs because of it; see [`Code::kafka_log_patterns`].
     pub server_log_messages: &'static [&'static str],
     /// The test itself.
     pub check: Check,

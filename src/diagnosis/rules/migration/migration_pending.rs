@@ -39,7 +39,7 @@ pub(crate) fn report_migration_state(
     let level = context.metadata_version();
     let migration = image.zk_migration().filter(|(state, _)| *state == expected.0 && level <= LAST_MIGRATION_LEVEL);
     let Some((_, record_ref)) = migration else { return };
-    let mut detail = expected.readable().to_string();
+    let mut detail = expected.display_name().to_string();
     if let Some(origin) = context.log().origin(record_ref) {
         let duration = context.now.0.saturating_sub(origin.time.0).max(0);
         detail.push_str(&format!(" since {}, for {}", Utc(origin.time), HumanDuration(duration)));

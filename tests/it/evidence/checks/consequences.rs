@@ -54,7 +54,7 @@ fn symptoms_of_skipped_batch_point_to_it() {
     assert_eq!(location.offset, Some(Offset(2)));
     assert!(why.contains("TopicRecord"), "{why}");
     // A start cuts the log at the bad batch, so a controller does not come to the partition.
-    assert_eq!(follow.loads_without_record, None);
+    assert_eq!(follow.loads_if_record_skipped, None);
     let message = follow.kafka_behavior.as_deref().unwrap();
     assert!(message.contains("never reaches"), "{message}");
     let effects = report.effects();
@@ -123,7 +123,7 @@ fn each_bad_record_reports_whether_rest_loads() {
         let path = project().join("tests/cases").join(case).join("__cluster_metadata-0");
         let report = report(&path);
         let all = report.problems.stored().iter();
-        let found: Vec<_> = all.filter_map(|f| Some((f.location.offset?.0, f.loads_without_record?))).collect();
+        let found: Vec<_> = all.filter_map(|f| Some((f.location.offset?.0, f.loads_if_record_skipped?))).collect();
         assert_eq!(found, expected, "{case}:\n{}", describe(&report));
         let step = report
             .at_start
@@ -267,7 +267,7 @@ fn recreated_topic_loses_its_partitions() {
         let report = dir.report();
         assert_codes(&report, &[(ERROR, Code::DuplicateTopicId)]);
         let problem = find_problem(&report, Code::DuplicateTopicId);
-        assert_eq!(problem.loads_without_record, rest_loads, "{name}");
+        assert_eq!(problem.loads_if_record_skipped, rest_loads, "{name}");
         let named =
             problem.summary.split(|c: char| !c.is_alphabetic()).filter(|word| ["orders", "audit"].contains(word));
         assert_eq!(named.collect::<Vec<_>>(), topics, "{}", problem.summary);
