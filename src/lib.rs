@@ -153,7 +153,7 @@ pub use base::problem::{
 };
 pub use diagnosis::{Cause, DiagnoseOptions, Diagnosis, Scope, Situation, diagnose};
 pub use diff::{Action as DiffAction, Difference, Selection, SelectionTerm, diff};
-pub use evidence::{Cluster, Evidence, Node, NodeRef, collect};
+pub use evidence::{Cluster, Evidence, Node, NodeIndex, collect};
 pub use image::{
     Broker, BrokerList, Cluster as ClusterImage, Controller, Features, Image, Partition, PartitionView, Progress,
     Provenance, Quorum, State, Topic, Topics, Voter, VoterSet,

@@ -3,7 +3,7 @@
 use crate::base::error::Location;
 use crate::base::problem::{Code, ConsequenceKind, Problem, Severity};
 use crate::base::text::{Thousands, counted, sentence};
-use crate::evidence::{Cluster, NodeRef};
+use crate::evidence::{Cluster, NodeIndex};
 use crate::log::FileKind;
 use serde::Serialize;
 
@@ -31,7 +31,7 @@ pub struct Cause {
     /// What it is about.
     pub scope: Scope,
     /// The nodes on which it was found. Empty for a problem of the cluster's state.
-    pub nodes: Vec<NodeRef>,
+    pub nodes: Vec<NodeIndex>,
     /// Problems that follow from it, or repeat it in another place.
     pub symptoms: Vec<Problem>,
     /// How many more problems of its code were counted, but not kept.
@@ -39,7 +39,7 @@ pub struct Cause {
 }
 
 impl Cause {
-    pub(super) fn new(problem: Problem, scope: Scope, nodes: impl IntoIterator<Item = NodeRef>) -> Self {
+    pub(super) fn new(problem: Problem, scope: Scope, nodes: impl IntoIterator<Item = NodeIndex>) -> Self {
         Self { problem, scope, nodes: nodes.into_iter().collect(), symptoms: Vec::new(), omitted: 0 }
     }
 

@@ -6,7 +6,7 @@ use crate::base::ids::Offset;
 use crate::base::problem::{Code, DataLoss, Defect, Defects, Fix, Problem, Problems, Severity, StartupEffect};
 use crate::base::text::join_and;
 use crate::evidence::checks::{check_every_record, check_snapshot};
-use crate::evidence::{Node, NodeRef};
+use crate::evidence::{Node, NodeIndex};
 use crate::image::State;
 use crate::log::{BaseSnapshot, Log};
 use crate::predict::{Election, StartupEvent, lost_objects};
@@ -93,7 +93,7 @@ fn check_access(log: &Log) -> Option<Defect> {
 }
 
 /// Orders a node's problems, and gives those that affect its start their effect and their final severity.
-pub(super) fn rank_problems(problems: &Problems, election: &Election<'_>, node: NodeRef) -> Vec<Problem> {
+pub(super) fn rank_problems(problems: &Problems, election: &Election<'_>, node: NodeIndex) -> Vec<Problem> {
     let mut all = problems.stored().to_vec();
     all.sort_by_key(|problem| Reverse(problem.severity));
     // A file that is damaged in the archive may be fine on the node.
@@ -160,14 +160,14 @@ fn is_symptom_of(other: &Problem, problem: &Problem, event: &StartupEvent) -> bo
 }
 
 /// Records that a node truncates or lacks are not lost if it can fetch them again.
-fn downgrade_if_refetchable(problem: &mut Problem, election: &Election<'_>, node: NodeRef) {
+fn downgrade_if_refetchable(problem: &mut Problem, election: &Election<'_>, node: NodeIndex) {
     let is_truncated = problem.effect == Some(StartupEffect::Truncates);
     if !is_truncated && problem.code != Code::MissingEnd {
         return;
     }
     let (cluster, own) = (election.cluster, &election.cluster.nodes[node]);
     let last = problem.lost.as_ref().and_then(|lost| lost.offsets).map(|(_, last)| last);
-    let has_them = |&other: &NodeRef| {
+    let has_them = |&other: &NodeIndex| {
         let end = election.startups[other].log_end.1;
         other != node && election.has_usable_log(other) && last.map_or(!cluster.is_damaged(other), |last| end > last)
     };

@@ -27,7 +27,7 @@ use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Code, Problems, Severity};
 use crate::base::text::{Thousands, counted, join_and};
 use crate::evidence::checks::{check_snapshot, total_size};
-use crate::evidence::{Cluster, Node, NodeRef};
+use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::image::{Progress, State};
 use crate::predict::replicas::DiskReport;
 use crate::predict::{Election, Startup};
@@ -62,9 +62,9 @@ pub struct Diagnosis {
     pub causes: Vec<Cause>,
     /// What the files could not show, each as a phrase.
     pub evidence_gaps: Vec<String>,
-    /// How each node would start, by [`NodeRef`].
+    /// How each node would start, by [`NodeIndex`].
     pub startups: Vec<Startup>,
-    /// What is in each node's log directories, by [`NodeRef`].
+    /// What is in each node's log directories, by [`NodeIndex`].
     pub disk_reports: Vec<DiskReport>,
     /// The state that the rules judged. After a shutdown, its brokers and partitions are as they were before.
     pub audited_state: State,
@@ -149,7 +149,7 @@ fn audit_state(node: &Node, parameters: &AuditOptions, progress: &dyn Progress) 
 
 fn node_causes(
     election: &Election<'_>,
-    node: NodeRef,
+    node: NodeIndex,
     file_problems: &Problems,
     dir_problems: &Problems,
 ) -> Vec<Cause> {

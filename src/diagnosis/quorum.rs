@@ -7,7 +7,7 @@ use crate::base::ids::{NodeId, Offset};
 use crate::base::problem::{Code, DataLoss, Defect, Fix, Problem, Severity, StartupEffect};
 use crate::base::text::{Thousands, Utc, counted, join_and};
 use crate::evidence::log_dirs::registered_dirs;
-use crate::evidence::{Cluster, Fork, ForkKind, NodeRef, compare_snapshots, normalize_cluster_id, overlap};
+use crate::evidence::{Cluster, Fork, ForkKind, NodeIndex, compare_snapshots, normalize_cluster_id, overlap};
 use crate::predict::Election;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -40,7 +40,7 @@ pub(super) fn check_quorum(election: &Election<'_>) -> Vec<Cause> {
 }
 
 /// A problem between nodes, located at the first of them.
-fn cause(cluster: &Cluster, code: Code, nodes: &[NodeRef], summary: String) -> Cause {
+fn cause(cluster: &Cluster, code: Code, nodes: &[NodeIndex], summary: String) -> Cause {
     let location = nodes.first().map_or_else(Location::default, |&node| Location::file(cluster.nodes[node].path()));
     Cause::new(Problem::new(code, location, summary), Scope::Quorum, nodes.iter().copied())
 }
@@ -51,7 +51,7 @@ impl Cause {
     }
 }
 
-fn singular_or_plural<'a>(nodes: &[NodeRef], one: &'a str, many: &'a str) -> &'a str {
+fn singular_or_plural<'a>(nodes: &[NodeIndex], one: &'a str, many: &'a str) -> &'a str {
     if nodes.len() == 1 { one } else { many }
 }
 
@@ -61,7 +61,7 @@ pub(crate) fn format_voters(ids: &[NodeId]) -> String {
 }
 
 fn damaged_headers(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
-    let report = |(&node, location): (&NodeRef, &Location)| {
+    let report = |(&node, location): (&NodeIndex, &Location)| {
         let summary =
             format!("a batch on {} has a damaged offset or epoch, which no CRC covers", cluster.node_name(node));
         let kafka = "may take this log for the newest, and then truncates the intact ones";
@@ -74,7 +74,7 @@ fn damaged_headers(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
 
 fn forks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
     // The nodes that have records of their side.
-    let side = |fork: &Fork, newest: NodeRef| -> Vec<NodeRef> {
+    let side = |fork: &Fork, newest: NodeIndex| -> Vec<NodeIndex> {
         let nodes = cluster.history_of(newest).nodes.iter().copied();
         nodes.filter(|&node| cluster.nodes[node].log_end().1 > fork.offset).collect()
     };
@@ -159,7 +159,7 @@ fn forks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
 
 // Checked with Kafka 4.4.0: it elects itself, and a healthy voter that follows it truncates its log.
 fn standalone_voters(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cause> {
-    let is_standalone = |&node: &NodeRef| {
+    let is_standalone = |&node: &NodeIndex| {
         let own = &cluster.nodes[node];
         let is_only_voter = own.id().is_some_and(|id| own.state().image().quorum().voter_ids() == [id]);
         !own.has_records() && is_only_voter && voters.ids != own.voter_ids()
@@ -175,15 +175,15 @@ fn standalone_voters(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cau
 
 fn cluster_id_mismatches(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
     let Some(cluster_id) = cluster.id() else { return Vec::new() };
-    let mut by_id: BTreeMap<&str, Vec<NodeRef>> = BTreeMap::new();
+    let mut by_id: BTreeMap<&str, Vec<NodeIndex>> = BTreeMap::new();
     for (index, node) in cluster.nodes.iter().enumerate() {
         if let Some(id) = node.cluster_id().filter(|id| *id != cluster_id) {
             by_id.entry(id).or_default().push(index);
         }
     }
-    let with_id: Vec<NodeRef> =
+    let with_id: Vec<NodeIndex> =
         cluster.node_refs().filter(|&node| cluster.nodes[node].cluster_id() == Some(cluster_id)).collect();
-    let report = |(id, nodes): (&str, Vec<NodeRef>)| {
+    let report = |(id, nodes): (&str, Vec<NodeIndex>)| {
         let names = cluster.node_names(&nodes);
         let mut summary =
             format!("the cluster.id is {id} on {names}, but {cluster_id} on {}", cluster.node_names(&with_id));
@@ -211,7 +211,7 @@ fn cluster_id_mismatches(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> 
 /// Several disks with one node id, unless they are that node at different times.
 fn repeated_node_ids(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cause> {
     let current = cluster.startable_nodes();
-    let report = |older: NodeRef| {
+    let report = |older: NodeIndex| {
         let node = &cluster.nodes[older];
         let id = node.id().filter(|_| cluster.agrees_with_best(older))?;
         let newer = current.iter().copied().find(|&other| cluster.nodes[other].id() == Some(id))?;
@@ -252,7 +252,7 @@ fn repeated_node_ids(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cau
 
 // Kafka: QuorumState of 3.x refuses to start with other voters in its configuration than in quorum-state.
 fn voter_list_mismatches(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cause> {
-    let mut lists: BTreeMap<Vec<NodeId>, Vec<NodeRef>> = BTreeMap::new();
+    let mut lists: BTreeMap<Vec<NodeId>, Vec<NodeIndex>> = BTreeMap::new();
     for node in cluster.startable_nodes().into_iter().filter(|&node| cluster.agrees_with_best(node)) {
         let file = cluster.nodes[node].log.side_files().quorum_state.as_ref();
         let mut ids = file.and_then(|file| file.current_voters.clone()).unwrap_or_default();
@@ -264,12 +264,12 @@ fn voter_list_mismatches(Election { cluster, voters, .. }: &Election<'_>) -> Vec
     if lists.len() < 2 {
         return Vec::new();
     }
-    let describe = |(ids, nodes): (&Vec<NodeId>, &Vec<NodeRef>)| {
+    let describe = |(ids, nodes): (&Vec<NodeId>, &Vec<NodeIndex>)| {
         format!("{} {} {}", cluster.node_names(nodes), singular_or_plural(nodes, "has", "have"), join_and(ids))
     };
     let each: Vec<String> = lists.iter().map(describe).collect();
     let summary = format!("the nodes do not agree on who votes: {}", each.join(", but "));
-    let nodes: Vec<NodeRef> = lists.into_values().flatten().collect();
+    let nodes: Vec<NodeIndex> = lists.into_values().flatten().collect();
     let fix = "stop all controllers, and give every node the same controller.quorum.voters. Delete quorum-state where it \
                has another list, and nothing else. Then start them all";
     vec![cause(cluster, Code::VoterListsDiffer, &nodes, summary).map_problem(|problem| {
@@ -287,7 +287,7 @@ fn records_at_risk(election: &Election<'_>) -> Vec<Cause> {
         return Vec::new();
     }
     let voting = election.voting_nodes();
-    let mut lacking: Vec<(Offset, NodeRef)> =
+    let mut lacking: Vec<(Offset, NodeIndex)> =
         voting.iter().filter_map(|&node| Some((election.first_missing_offset(node, source)?, node))).collect();
     lacking.sort_unstable();
     // At worst the majority with the shortest logs elects the longest of them.
@@ -298,8 +298,8 @@ fn records_at_risk(election: &Election<'_>) -> Vec<Cause> {
         return Vec::new();
     }
     let is_holder =
-        |&node: &NodeRef| election.has_usable_log(node) && election.first_missing_offset(node, source).is_none();
-    let mut holders: Vec<NodeRef> = voting.iter().copied().filter(is_holder).collect();
+        |&node: &NodeIndex| election.has_usable_log(node) && election.first_missing_offset(node, source).is_none();
+    let mut holders: Vec<NodeIndex> = voting.iter().copied().filter(is_holder).collect();
     let mut vote = "";
     if holders.is_empty() {
         holders.extend(cluster.node_refs().filter(|node| is_holder(node) && cluster.agrees_with_best(*node)));
@@ -308,7 +308,7 @@ fn records_at_risk(election: &Election<'_>) -> Vec<Cause> {
     let last = startups[source].log_end.1.plus(-1);
     let offsets = if from == last { format!("offset {from} is") } else { format!("offsets {from} to {last} are") };
     let summary = format!("{offsets} only on {}{vote}", cluster.node_names(&holders));
-    let nodes: Vec<NodeRef> = lacking.into_iter().map(|(_, node)| node).collect();
+    let nodes: Vec<NodeIndex> = lacking.into_iter().map(|(_, node)| node).collect();
     let kafka =
         format!("lets {} elect a leader without these records, which are then lost", cluster.node_names(&nodes));
     vec![cause(cluster, Code::RecordsAtRisk, &nodes, summary).map_problem(|mut problem| {
@@ -326,10 +326,11 @@ fn too_few_voters(election: &Election<'_>) -> Vec<Cause> {
         return Vec::new();
     }
     // Copies of a few nodes say nothing of the others. A node that was meant to vote and cannot does.
-    let has_lost_vote =
-        |node: &NodeRef| cluster.nodes[*node].id().is_some_and(|id| voters.ids.contains(&id)) && !voting.contains(node);
-    let lost: Vec<NodeRef> = current.iter().copied().filter(has_lost_vote).collect();
-    let is_new = |&node: &NodeRef| cluster.nodes[node].is_blank() && !cluster.nodes[node].uses_zookeeper();
+    let has_lost_vote = |node: &NodeIndex| {
+        cluster.nodes[*node].id().is_some_and(|id| voters.ids.contains(&id)) && !voting.contains(node)
+    };
+    let lost: Vec<NodeIndex> = current.iter().copied().filter(has_lost_vote).collect();
+    let is_new = |&node: &NodeIndex| cluster.nodes[node].is_blank() && !cluster.nodes[node].uses_zookeeper();
     let has_newcomer = !voting.is_empty() && current.iter().any(is_new);
     let votes = format!("{} of the {} that a leader needs", voting.len(), counted(voters.majority(), "vote", "votes"));
     let summary = if lost.is_empty() {
@@ -396,7 +397,7 @@ fn differing_snapshots(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
 
 fn stuck_followers(election: &Election<'_>) -> Vec<Cause> {
     let (cluster, Some(leader)) = (election.cluster, election.newest_usable_node()) else { return Vec::new() };
-    let is_stuck = |&node: &NodeRef| election.has_usable_log(node) && election.cannot_follow(node, leader);
+    let is_stuck = |&node: &NodeIndex| election.has_usable_log(node) && election.cannot_follow(node, leader);
     let report = |node| {
         let summary =
             format!("the log of {} ends inside a batch of {}", cluster.node_name(node), cluster.node_name(leader));
@@ -411,7 +412,7 @@ fn stuck_followers(election: &Election<'_>) -> Vec<Cause> {
 fn missing_identities(election: &Election<'_>) -> Vec<Cause> {
     let Election { cluster, voters, .. } = election;
     let (absent, voting) = (cluster.absent_voters(), election.voting_nodes());
-    let report = |node: NodeRef| {
+    let report = |node: NodeIndex| {
         let own = &cluster.nodes[node];
         let is_sibling = voting.iter().any(|&voter| cluster.nodes[voter].path().parent() == own.path().parent());
         // Two copies may just as well be a node and its backup.

@@ -3,7 +3,7 @@
 use super::{Cause, Scope};
 use crate::base::error::Location;
 use crate::base::problem::{Code, Fix, Problem, Severity};
-use crate::evidence::{Cluster, NodeRef};
+use crate::evidence::{Cluster, NodeIndex};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 
 const BOOTSTRAP_SERVERS: &str = "controller.quorum.bootstrap.servers";
@@ -16,7 +16,7 @@ type Endpoint = (i32, String, u16);
 // Checked with Kafka 4.4.0: a broker with wrong ports for all voters never catches up. With one it can start.
 pub(super) fn check_voter_addresses(cluster: &Cluster, known: &[Cause]) -> Vec<Cause> {
     let is_reported = |node| known.iter().any(|c| c.problem.code == Code::SERVER_PROPERTIES && c.nodes.contains(&node));
-    let check = |node: NodeRef| {
+    let check = |node: NodeIndex| {
         let file = cluster.nodes[node].config.as_ref().filter(|_| !is_reported(node))?;
         let is_dynamic = cluster.best_node().state().image().quorum().voters().is_some();
         let key =

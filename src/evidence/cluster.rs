@@ -7,7 +7,7 @@
 use super::damaged_header::find_damaged_header;
 use super::fork::{Fork, find_fork};
 use super::log_dirs::LogDir;
-use super::node::{Node, NodeRef, normalize_cluster_id};
+use super::node::{Node, NodeIndex, normalize_cluster_id};
 use super::overlap::overlap;
 use crate::base::error::Location;
 use crate::base::ids::{NodeId, Offset, Uuid};
@@ -27,11 +27,11 @@ pub struct Cluster {
     /// One for each pair of histories.
     pub forks: Vec<Fork>,
     /// Pairs of nodes with no offset in common, so that a shared history is assumed and not proven.
-    pub non_overlapping_pairs: Vec<(NodeRef, NodeRef)>,
+    pub non_overlapping_pairs: Vec<(NodeIndex, NodeIndex)>,
     /// Batches whose offset or epoch is damaged, as another copy shows. The CRC covers neither.
-    pub damaged_headers: BTreeMap<NodeRef, Location>,
+    pub damaged_headers: BTreeMap<NodeIndex, Location>,
     /// The copy to keep: the newest intact one of the history that has the best claim.
-    pub best_node_ref: NodeRef,
+    pub best_node_ref: NodeIndex,
 }
 
 /// Nodes whose logs differ only in length.
@@ -40,7 +40,7 @@ pub struct Cluster {
 #[serde(rename_all = "camelCase")]
 pub struct History {
     /// Indexes of nodes, the newest log first.
-    pub nodes: Vec<NodeRef>,
+    pub nodes: Vec<NodeIndex>,
     /// Offsets below this one are known to be committed.
     pub committed_below: Offset,
     /// How that is known; null if no offset is.
@@ -125,7 +125,7 @@ impl Cluster {
         cluster
     }
 
-    pub(crate) fn node_refs(&self) -> std::ops::Range<NodeRef> {
+    pub(crate) fn node_refs(&self) -> std::ops::Range<NodeIndex> {
         0..self.nodes.len()
     }
 
@@ -157,11 +157,11 @@ impl Cluster {
     }
 
     /// The nodes that a start would run: of several copies of a node only the best, and no single files.
-    pub fn startable_nodes(&self) -> Vec<NodeRef> {
-        let mut by_id: BTreeMap<Option<NodeId>, NodeRef> = BTreeMap::new();
+    pub fn startable_nodes(&self) -> Vec<NodeIndex> {
+        let mut by_id: BTreeMap<Option<NodeId>, NodeIndex> = BTreeMap::new();
         for node in self.node_refs().filter(|&node| self.nodes[node].metadata_dir().is_some()) {
             let rank =
-                |node: NodeRef| (node == self.best_node_ref, self.agrees_with_best(node), self.nodes[node].log_end());
+                |node: NodeIndex| (node == self.best_node_ref, self.agrees_with_best(node), self.nodes[node].log_end());
             let chosen = by_id.entry(self.nodes[node].id()).or_insert(node);
             if rank(node) > rank(*chosen) {
                 *chosen = node;
@@ -187,10 +187,10 @@ impl Cluster {
     }
 
     /// A recovery plan that is applied on a node that has not started since, and the nodes on which it is not.
-    pub(crate) fn partly_applied_plan(&self) -> Option<(&str, Vec<NodeRef>)> {
+    pub(crate) fn partly_applied_plan(&self) -> Option<(&str, Vec<NodeIndex>)> {
         let waiting = self.nodes.iter().filter(|node| node.log.segments().is_empty()).flat_map(|node| &node.log_dirs);
-        waiting.flat_map(|dir| &dir.repairs).find_map(|(plan, _)| {
-            let lacks = |dir: &LogDir| dir.repairs.iter().all(|(own, _)| own != plan);
+        waiting.flat_map(|dir| &dir.recovery_backups).find_map(|(plan, _)| {
+            let lacks = |dir: &LogDir| dir.recovery_backups.iter().all(|(own, _)| own != plan);
             let mut nodes = self.startable_nodes();
             nodes.retain(|&node| self.nodes[node].log_dirs.iter().any(lacks));
             (!nodes.is_empty()).then_some((plan.as_str(), nodes))
@@ -198,17 +198,17 @@ impl Cluster {
     }
 
     /// The history of a node.
-    pub(crate) fn history_of(&self, node: NodeRef) -> &History {
+    pub(crate) fn history_of(&self, node: NodeIndex) -> &History {
         self.histories.iter().find(|history| history.nodes.contains(&node)).unwrap_or(&self.histories[0])
     }
 
     /// Whether a node's log differs from the copy to keep only in length.
-    pub(crate) fn agrees_with_best(&self, node: NodeRef) -> bool {
+    pub(crate) fn agrees_with_best(&self, node: NodeIndex) -> bool {
         self.history_of(self.best_node_ref).nodes.contains(&node)
     }
 
     /// Whether a node's files have errors, or another copy shows that they do.
-    pub(crate) fn is_damaged(&self, node: NodeRef) -> bool {
+    pub(crate) fn is_damaged(&self, node: NodeIndex) -> bool {
         self.nodes[node].damage_errors_warnings().0 > 0 || self.damaged_headers.contains_key(&node)
     }
 
@@ -225,7 +225,7 @@ impl Cluster {
         let mut proofs: Vec<_> = snapshots.map(|end| (end, CommitProof::Snapshot)).collect();
         // Damage may hide a change of the voters.
         let is_current =
-            |node: &&NodeRef| !self.is_damaged(**node) && self.nodes[**node].log_end().0 == newest.log_end().0;
+            |node: &&NodeIndex| !self.is_damaged(**node) && self.nodes[**node].log_end().0 == newest.log_end().0;
         let voters = Voters::from_node(history.nodes.iter().find(is_current).map_or(newest, |&node| &self.nodes[node]));
         let mut ends: BTreeMap<Option<NodeId>, Offset> = BTreeMap::new();
         for (index, node) in self.nodes.iter().enumerate().filter(|(_, node)| voters.contains(node)) {
@@ -248,7 +248,7 @@ impl Cluster {
         proofs.into_iter().filter(|(end, _)| *end > Offset(0)).max_by_key(|(end, _)| *end)
     }
 
-    fn choose_best(&self) -> NodeRef {
+    fn choose_best(&self) -> NodeIndex {
         let priority = |history: &&History| {
             let is_rejected = self.forks.iter().any(|fork| fork.rejected == Some(history.nodes[0]));
             let has_intact = history.nodes.iter().any(|&node| !self.is_damaged(node));
@@ -260,7 +260,7 @@ impl Cluster {
         // Of equal ones `max_by_key` takes the last, and the newest come first.
         let history = self.histories.iter().rev().max_by_key(priority).unwrap_or(&self.histories[0]);
         let voters = Voters::from_node(&self.nodes[history.nodes[0]]);
-        let rank = |&index: &NodeRef| {
+        let rank = |&index: &NodeIndex| {
             let node = &self.nodes[index];
             let start = node.batches().next().map_or(node.log_end().1, |batch| batch.header().base_offset);
             let extent = (node.has_records(), !self.is_damaged(index), node.log_end());
@@ -271,18 +271,18 @@ impl Cluster {
 }
 
 /// Groups nodes whose logs differ only in length, newest first. Also returns the pairs that share no offset.
-pub(super) fn split_histories(nodes: &[Arc<Node>]) -> (Vec<Vec<NodeRef>>, Vec<(NodeRef, NodeRef)>) {
-    let mut sorted: Vec<NodeRef> = (0..nodes.len()).collect();
+pub(super) fn split_histories(nodes: &[Arc<Node>]) -> (Vec<Vec<NodeIndex>>, Vec<(NodeIndex, NodeIndex)>) {
+    let mut sorted: Vec<NodeIndex> = (0..nodes.len()).collect();
     // A damaged offset or epoch looks like the newest log, and would draw the shorter copies away from the intact one.
     let is_suspect = |node| nodes.len() > 1 && find_damaged_header(node, nodes).is_some();
     sorted.sort_by_cached_key(|&node| {
         (is_suspect(node), Reverse(nodes[node].log_end()), nodes[node].id(), nodes[node].path())
     });
-    let (mut histories, mut unconnected) = (Vec::<Vec<NodeRef>>::new(), Vec::new());
+    let (mut histories, mut unconnected) = (Vec::<Vec<NodeIndex>>::new(), Vec::new());
     for node in sorted {
-        let agrees = |history: &mut Vec<NodeRef>| {
+        let agrees = |history: &mut Vec<NodeIndex>| {
             let shared = overlap(&nodes[history[0]].log, &nodes[node].log);
-            let is_connected = |other: &NodeRef| overlap(&nodes[*other].log, &nodes[node].log).common_records > 0;
+            let is_connected = |other: &NodeIndex| overlap(&nodes[*other].log, &nodes[node].log).common_records > 0;
             if shared.difference.is_some() {
                 return false;
             }

@@ -1,7 +1,7 @@
 //! Finds damage to the offset or the epoch of a batch. The CRC does not cover them, so the damage looks like a newer
 //! history. Another copy of the same batch shows what they were.
 
-use super::{Node, NodeRef};
+use super::{Node, NodeIndex};
 use crate::base::error::Location;
 use crate::base::problem::Code;
 use crate::log::{Batch, FileKind};
@@ -12,7 +12,7 @@ const BYTES_OUTSIDE_CRC: usize = 16;
 
 /// The first batch of a node that is out of sequence, and that another node has with the right offset and epoch. The
 /// place has the right offset.
-pub(super) fn find_damaged_header(node: NodeRef, all_nodes: &[Arc<Node>]) -> Option<Location> {
+pub(super) fn find_damaged_header(node: NodeIndex, all_nodes: &[Arc<Node>]) -> Option<Location> {
     let log = &all_nodes[node].log;
     suspect_batches(&all_nodes[node]).into_iter().filter_map(|index| log.batch(index)).find_map(|batch| {
         let neighbor =

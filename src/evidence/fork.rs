@@ -1,7 +1,7 @@
 //! Finds where two histories diverge, and why.
 
 use super::overlap::{RecordDifference, overlap};
-use super::{Node, NodeRef};
+use super::{Node, NodeIndex};
 use crate::base::ids::{NodeId, Offset};
 use crate::base::text::join_and;
 use crate::image::EpochLeader;
@@ -15,14 +15,14 @@ use std::sync::Arc;
 #[serde(rename_all = "camelCase")]
 pub struct Fork {
     /// The index of the newest node of each history. The first would win an election.
-    pub nodes: [NodeRef; 2],
+    pub nodes: [NodeIndex; 2],
     /// The first offset at which their records differ.
     pub offset: Offset,
     /// The last offset that they have in common, if any.
     pub last_common: Option<Offset>,
     pub kind: ForkKind,
     /// The one of `nodes` whose history has no claim to be kept, if the files show that.
-    pub rejected: Option<NodeRef>,
+    pub rejected: Option<NodeIndex>,
     /// The evidence for `kind`, for people.
     pub reasons: Vec<String>,
 }
@@ -88,7 +88,7 @@ fn is_disk_rollback(left: &Node, right: &Node, difference: &RecordDifference) ->
 }
 
 /// Compares two histories, each given by its nodes, newest first. `left` is the one further ahead.
-pub(super) fn find_fork(all_nodes: &[Arc<Node>], left: &[NodeRef], right: &[NodeRef]) -> Option<Fork> {
+pub(super) fn find_fork(all_nodes: &[Arc<Node>], left: &[NodeIndex], right: &[NodeIndex]) -> Option<Fork> {
     let nodes = [left[0], right[0]];
     let (left_node, right_node) = (&all_nodes[left[0]], &all_nodes[right[0]]);
     let shared = overlap(&left_node.log, &right_node.log);

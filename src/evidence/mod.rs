@@ -29,7 +29,7 @@ pub(crate) use incomplete::IncompleteState;
 pub(crate) use manifest::{Manifest, sha256};
 pub(crate) use names::short_path;
 pub(crate) use node::{LogEnd, normalize_cluster_id, state_changing_records};
-pub use node::{Node, NodeRef};
+pub use node::{Node, NodeIndex};
 pub(crate) use overlap::first_difference;
 pub use overlap::overlap;
 pub use snapshots::compare_snapshots;

@@ -1,23 +1,23 @@
 //! What the nodes of a cluster are called in messages.
 
-use super::{Cluster, NodeRef};
+use super::{Cluster, NodeIndex};
 use crate::base::text::join_and;
 use std::path::Path;
 
 impl Cluster {
     /// A node's path, without the directories that all nodes have in common.
-    pub(crate) fn path_label(&self, node: NodeRef) -> String {
+    pub(crate) fn path_label(&self, node: NodeIndex) -> String {
         short_path(self.nodes[node].path(), self.nodes.iter().map(|node| node.path()))
     }
 
     /// `node 1`, or the label if the id is unknown or several copies have it.
-    pub(crate) fn node_name(&self, node: NodeRef) -> String {
+    pub(crate) fn node_name(&self, node: NodeIndex) -> String {
         self.node_names(&[node])
     }
 
     /// `nodes 1 and 2`, or their labels if an id is unknown or several copies have it.
-    pub(crate) fn node_names(&self, nodes: &[NodeRef]) -> String {
-        let unique_id = |&node: &NodeRef| {
+    pub(crate) fn node_names(&self, nodes: &[NodeIndex]) -> String {
+        let unique_id = |&node: &NodeIndex| {
             let id = self.nodes[node].id()?;
             (self.nodes.iter().filter(|other| other.id() == Some(id)).count() == 1).then_some(id)
         };

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 /// An index into the nodes of a cluster.
-pub type NodeRef = usize;
+pub type NodeIndex = usize;
 
 /// The epoch of a log's last record, and the offset after it. Raft compares logs in this order.
 pub(crate) type LogEnd = (Epoch, Offset);

@@ -3,7 +3,7 @@
 //! Each node writes its own snapshot from the same records, so the bytes differ but the content should not. If it does,
 //! nodes that start from them diverge permanently, even if their logs agree.
 
-use super::{Cluster, NodeRef};
+use super::{Cluster, NodeIndex};
 use crate::base::ids::Offset;
 use crate::diff::{Difference, Selection, diff};
 use crate::image::State;
@@ -19,7 +19,7 @@ const MAX_LISTED: usize = 10;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SnapshotMismatch {
     /// The first node that has the snapshot and the node that differs, each with its file.
-    pub files: [(NodeRef, Arc<Path>); 2],
+    pub files: [(NodeIndex, Arc<Path>); 2],
     /// How many objects differ.
     pub differing_count: u64,
     /// The tree paths of the first ten.
@@ -29,7 +29,7 @@ pub struct SnapshotMismatch {
 /// Compares each snapshot with the first one that has the same id in its history. Skips damaged snapshots, so that
 /// damage is not reported as a difference. This reads every snapshot that two nodes share.
 pub fn compare_snapshots(cluster: &Cluster) -> Vec<SnapshotMismatch> {
-    let mut by_id = BTreeMap::<_, Vec<(NodeRef, Arc<Path>)>>::new();
+    let mut by_id = BTreeMap::<_, Vec<(NodeIndex, Arc<Path>)>>::new();
     for (index, node) in cluster.nodes.iter().enumerate() {
         for path in node.log.snapshot_paths() {
             // format writes the 0-0 snapshot independently on each node.
@@ -41,7 +41,7 @@ pub fn compare_snapshots(cluster: &Cluster) -> Vec<SnapshotMismatch> {
             }
         }
     }
-    let read = |(node, path): (NodeRef, Arc<Path>)| {
+    let read = |(node, path): (NodeIndex, Arc<Path>)| {
         let state = State::read(Arc::new(Log::open(&path, cluster.nodes[node].log.options()).ok()?));
         (!state.defects().has_damage_errors()).then_some(((node, path), state))
     };

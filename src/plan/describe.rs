@@ -4,7 +4,7 @@ use super::{Action, Condition, FileEdit, Plan, Safety, Step};
 use crate::base::problem::Command;
 use crate::base::text::{Thousands, counted, join_and, shell_quote};
 use crate::diagnosis::format_voters;
-use crate::evidence::{Cluster, NodeRef};
+use crate::evidence::{Cluster, NodeIndex};
 use crate::predict::{Loss, ReplicaFate};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -19,7 +19,7 @@ fn quote_all(paths: &[PathBuf]) -> String {
 }
 
 /// Running nodes by their ids. Unlike in other lists, none is left out.
-fn format_all_node_ids(cluster: &Cluster, nodes: &[NodeRef]) -> String {
+fn format_all_node_ids(cluster: &Cluster, nodes: &[NodeIndex]) -> String {
     let ids: Option<Vec<String>> = nodes.iter().map(|&node| Some(cluster.nodes[node].id()?.to_string())).collect();
     match ids.as_deref() {
         _ if nodes.len() > 1 && nodes.len() == cluster.startable_nodes().len() => "all nodes".to_owned(),

@@ -18,7 +18,7 @@ use crate::base::ids::{NodeId, Offset, Uuid};
 use crate::base::problem::{Code, Command, Fix, Severity};
 use crate::base::text::{sentence, serialize_path, serialize_paths};
 use crate::diagnosis::{Cause, DiagnoseOptions, Diagnosis, diagnose};
-use crate::evidence::{Cluster, NodeRef};
+use crate::evidence::{Cluster, NodeIndex};
 use crate::image::Progress;
 use crate::predict::Loss;
 use serde::Serialize;
@@ -68,7 +68,7 @@ pub enum Action {
     /// Stop these nodes, and keep them from restarting.
     Stop {
         /// Never empty.
-        nodes: Vec<NodeRef>,
+        nodes: Vec<NodeIndex>,
     },
     /// Copy these directories to a safe place.
     Backup {
@@ -91,19 +91,19 @@ pub enum Action {
     /// Diagnose again with the original files: the repair copies this node's metadata, of which only a masked copy is here.
     UseOriginal {
         /// The node whose metadata is masked.
-        node: NodeRef,
+        node: NodeIndex,
     },
     /// Change a stopped node's files.
     Edit {
         /// Whose files they are.
-        node: NodeRef,
+        node: NodeIndex,
         /// The change.
         edit: FileEdit,
     },
     /// Start these nodes, and no others yet.
     Start {
         /// Never empty.
-        nodes: Vec<NodeRef>,
+        nodes: Vec<NodeIndex>,
     },
     /// Wait until a leader has committed this offset, as the command shows.
     WaitForLeader {
@@ -119,7 +119,7 @@ pub enum Action {
         /// Its directory id, in a dynamic quorum (KIP-853).
         directory_id: Option<Uuid>,
         /// The node whose log is copied.
-        source: NodeRef,
+        source: NodeIndex,
     },
     /// Follow the advice of a problem, which is an index into the causes of the diagnosis.
     Fix {

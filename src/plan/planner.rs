@@ -8,7 +8,7 @@ use crate::base::problem::{Code, Fix, Severity};
 use crate::base::text::sentence_to_clause;
 use crate::diagnosis::audit::means_no_leader;
 use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
-use crate::evidence::{Cluster, ForkKind, Node, NodeRef, Voters};
+use crate::evidence::{Cluster, ForkKind, Node, NodeIndex, Voters};
 use crate::image::State;
 use crate::kafka::tools::AdminCommand;
 use crate::log::Log;
@@ -57,21 +57,21 @@ struct Planner<'a> {
     diagnosis: &'a Diagnosis,
     voters: Voters,
     /// The nodes that a start would run.
-    startable: Vec<NodeRef>,
+    startable: Vec<NodeIndex>,
     simulation: Simulation,
     /// The nodes whose metadata files the steps take care of.
-    handled_nodes: Vec<NodeRef>,
+    handled_nodes: Vec<NodeIndex>,
     plan: Plan,
 }
 
 /// How the nodes come up after the edits.
 struct Restart {
     /// The nodes that have to be down before the first edit.
-    to_stop: Vec<NodeRef>,
+    to_stop: Vec<NodeIndex>,
     /// The voters to start first. Any leader that they elect has all that can be kept.
-    first_voters: Vec<NodeRef>,
+    first_voters: Vec<NodeIndex>,
     /// The nodes that drop their log once there is a leader, and fetch it again.
-    refetching: Vec<NodeRef>,
+    refetching: Vec<NodeIndex>,
 }
 
 impl Planner<'_> {
@@ -86,7 +86,7 @@ impl Planner<'_> {
     }
 
     /// Adds the simulated edits, except those on nodes that drop their log anyway.
-    fn push_edits(&mut self, except: &[NodeRef], only_if: Option<&Condition>) {
+    fn push_edits(&mut self, except: &[NodeIndex], only_if: Option<&Condition>) {
         for (node, edit) in self.simulation.edits().to_vec().into_iter().filter(|(node, _)| !except.contains(node)) {
             self.push(Action::Edit { node, edit }, only_if.cloned());
         }
@@ -118,24 +118,24 @@ impl Planner<'_> {
         self.push(Action::Inspect { voters: self.cluster.absent_voters() }, None);
     }
 
-    fn startable_where(&self, predicate: impl Fn(NodeRef) -> bool) -> Vec<NodeRef> {
+    fn startable_where(&self, predicate: impl Fn(NodeIndex) -> bool) -> Vec<NodeIndex> {
         self.startable.iter().copied().filter(|&node| predicate(node)).collect()
     }
 
-    fn nodes_with(&self, code: Code) -> Vec<NodeRef> {
+    fn nodes_with(&self, code: Code) -> Vec<NodeIndex> {
         let causes = self.diagnosis.problems().filter(|cause| cause.problem.code == code);
         causes.flat_map(|cause| cause.nodes.iter().copied()).collect()
     }
 
     /// The current nodes that have a voter's node id, whatever their disk.
-    fn controllers(&self) -> Vec<NodeRef> {
+    fn controllers(&self) -> Vec<NodeIndex> {
         self.startable_where(|node| self.cluster.nodes[node].id().is_some_and(|id| self.voters.ids.contains(&id)))
     }
 
     /// The current nodes, without controllers that were removed from the voters.
-    fn active_members(&self) -> Vec<NodeRef> {
+    fn active_members(&self) -> Vec<NodeIndex> {
         let removed = self.diagnosis.causes.iter().filter(|cause| cause.problem.code == Code::REMOVED_CONTROLLER);
-        let removed: Vec<NodeRef> = removed.flat_map(|cause| cause.nodes.iter().copied()).collect();
+        let removed: Vec<NodeIndex> = removed.flat_map(|cause| cause.nodes.iter().copied()).collect();
         self.startable_where(|node| !removed.contains(&node) && !self.cluster.nodes[node].uses_zookeeper())
     }
 
@@ -217,7 +217,7 @@ impl Planner<'_> {
         }
     }
 
-    fn simulate_edit(&mut self, node: NodeRef, edit: FileEdit) {
+    fn simulate_edit(&mut self, node: NodeIndex, edit: FileEdit) {
         if let Some(next) = self.simulation.with_edit(node, edit) {
             self.simulation = next;
         }
@@ -225,7 +225,7 @@ impl Planner<'_> {
 
     /// Gives a disk that holds nothing of value the identity that the cluster expects. With `needs_vote`, any disk of a
     /// voter gets that voter's directory id.
-    fn fix_meta_properties(&mut self, index: NodeRef, needs_vote: bool) {
+    fn fix_meta_properties(&mut self, index: NodeIndex, needs_vote: bool) {
         let node = self.simulation.node(index);
         let (Some(dir), Some(id), Some(cluster_id)) = (node.log_dirs.first(), node.id(), self.cluster.id()) else {
             return;
@@ -249,10 +249,10 @@ impl Planner<'_> {
     }
 
     /// The current nodes that must not start with the log that they have.
-    fn broken_nodes(&self, election: &Election<'_>) -> Vec<NodeRef> {
+    fn broken_nodes(&self, election: &Election<'_>) -> Vec<NodeIndex> {
         let (cluster, source) = (election.cluster, election.newest_usable_node());
         let standalone = self.nodes_with(Code::StandaloneVoter);
-        let has_diverged = |node: NodeRef| {
+        let has_diverged = |node: NodeIndex| {
             let side = cluster.history_of(node).nodes[0];
             let is_tail =
                 cluster.forks.iter().any(|fork| fork.kind == ForkKind::UncommittedTail && fork.nodes[1] == side);
@@ -268,7 +268,7 @@ impl Planner<'_> {
 
     /// The plan if the voters that are not here can have a leader without the damaged nodes. That they have one is not
     /// enough: it may lack records that only these nodes have.
-    fn rely_on_absent_voters(&mut self, election: &Election<'_>, broken: &[NodeRef]) {
+    fn rely_on_absent_voters(&mut self, election: &Election<'_>, broken: &[NodeIndex]) {
         let affected = self.startable_where(|node| {
             let (own, end) = (&self.cluster.nodes[node], election.startups[node].log_end.1);
             let repaired = &election.cluster.nodes[node];
@@ -281,7 +281,7 @@ impl Planner<'_> {
             broken.contains(&node) || is_empty_voter || has_lost || self.loses_quorum_state(node)
         });
         let edited = self.edited_nodes();
-        let all: Vec<NodeRef> =
+        let all: Vec<NodeIndex> =
             self.cluster.node_refs().filter(|node| affected.contains(node) || edited.contains(node)).collect();
         if all.is_empty() {
             return self.plan_plain_start();
@@ -302,47 +302,47 @@ impl Planner<'_> {
     }
 
     /// Whether an edit removes a voter's quorum-state. It could then vote twice in one epoch.
-    fn loses_quorum_state(&self, node: NodeRef) -> bool {
+    fn loses_quorum_state(&self, node: NodeIndex) -> bool {
         let removes_it = |edit: &FileEdit| edit.moved_paths().iter().any(|path| path.ends_with("quorum-state"));
         let is_voter = self.voters.ids.len() != 1 && (self.voters.ids.is_empty() || self.controllers().contains(&node));
         is_voter && self.simulation.edits().iter().any(|(own, edit)| *own == node && removes_it(edit))
     }
 
-    fn edited_nodes(&self) -> Vec<NodeRef> {
+    fn edited_nodes(&self) -> Vec<NodeIndex> {
         self.cluster.node_refs().filter(|node| self.simulation.edits().iter().any(|(own, _)| own == node)).collect()
     }
 
     /// The current copies of these nodes.
-    fn startable_copies(&self, nodes: &[NodeRef]) -> Vec<NodeRef> {
-        let id = |node: NodeRef| self.cluster.nodes[node].id();
+    fn startable_copies(&self, nodes: &[NodeIndex]) -> Vec<NodeIndex> {
+        let id = |node: NodeIndex| self.cluster.nodes[node].id();
         self.startable_where(|node| nodes.iter().any(|&other| id(other) == id(node)))
     }
 
-    fn back_up(&mut self, nodes: &[NodeRef]) {
+    fn back_up(&mut self, nodes: &[NodeIndex]) {
         let dirs = nodes.iter().filter_map(|&node| self.cluster.nodes[node].log.dir());
         self.push(Action::Backup { paths: dirs.map(Into::into).collect() }, None);
     }
 
     /// Adds the steps after which these nodes fetch the whole log from the leader.
-    fn push_refetch(&mut self, nodes: &[NodeRef], condition: Option<Condition>) {
+    fn push_refetch(&mut self, nodes: &[NodeIndex], condition: Option<Condition>) {
         for &node in nodes {
             self.push(Action::Edit { node, edit: self.drop_log_edit(node) }, condition.clone());
         }
     }
 
-    fn drop_log_edit(&self, node: NodeRef) -> FileEdit {
+    fn drop_log_edit(&self, node: NodeIndex) -> FileEdit {
         FileEdit::MoveAway { paths: self.cluster.nodes[node].metadata_dir().into_iter().collect() }
     }
 
     /// Makes sure that a majority of the voters can elect a leader with the log of `source`.
-    fn prepare_restart(&mut self, election: &Election<'_>, source: NodeRef, has_fork: bool) -> Restart {
+    fn prepare_restart(&mut self, election: &Election<'_>, source: NodeIndex, has_fork: bool) -> Restart {
         let mut refetching = self.broken_nodes(election);
         let mut intact = election.voting_nodes();
         intact.retain(|node| !refetching.contains(node) && election.cluster.nodes[*node].has_records());
-        let is_complete = |node: &NodeRef| election.first_missing_offset(*node, source).is_none();
+        let is_complete = |node: &NodeIndex| election.first_missing_offset(*node, source).is_none();
         let majority = self.voters.majority();
         // A voter that has forgotten its vote joins later, if the others can do without it.
-        let with_vote_state: Vec<NodeRef> =
+        let with_vote_state: Vec<NodeIndex> =
             intact.iter().copied().filter(|&node| !self.loses_quorum_state(node)).collect();
         if with_vote_state.len() >= majority && with_vote_state.iter().any(is_complete) {
             intact = with_vote_state;
@@ -358,13 +358,13 @@ impl Planner<'_> {
             let edited = self.edited_nodes();
             let must_stop_all = self.diagnosis.has_code(Code::VoterListsDiffer)
                 || first.iter().any(|&node| self.loses_quorum_state(node));
-            let is_stopped = |node: &NodeRef| {
+            let is_stopped = |node: &NodeIndex| {
                 has_fork
                     || refetching.contains(node)
                     || edited.contains(node)
                     || self.controllers().contains(node) && (must_stop_all || !first.contains(node))
             };
-            let stopped: Vec<NodeRef> = self.cluster.node_refs().filter(is_stopped).collect();
+            let stopped: Vec<NodeIndex> = self.cluster.node_refs().filter(is_stopped).collect();
             return Restart { to_stop: self.startable_copies(&stopped), first_voters: first, refetching };
         }
         // Checked with Kafka 4.4.0: voters on new disks with a copy of a broker's log elect a leader, and lose nothing.
@@ -384,11 +384,11 @@ impl Planner<'_> {
     // Checked with Kafka 4.4.0: it stops, with "leader ... is inconsistent with current leader".
     fn forget_former_leader(&mut self, restart: &mut Restart) {
         let leader_of =
-            |node: NodeRef| Some(self.simulation.node(node).log.side_files().quorum_state.as_ref()?.leader_id);
+            |node: NodeIndex| Some(self.simulation.node(node).log.side_files().quorum_state.as_ref()?.leader_id);
         let first = restart.first_voters.iter().copied();
         let unaware = first.clone().filter(|&node| leader_of(node).is_none());
         let unaware: Vec<_> = unaware.filter_map(|node| self.cluster.nodes[node].id()).collect();
-        let followers: Vec<NodeRef> =
+        let followers: Vec<NodeIndex> =
             first.filter(|&node| leader_of(node).is_some_and(|id| unaware.contains(&id))).collect();
         for node in followers {
             let paths =
@@ -433,13 +433,13 @@ impl Planner<'_> {
             let stops_all = restart.to_stop.len() == self.startable.len();
             let saves_all = stops_all || self.diagnosis.has_code(Code::RecordsAtRisk);
             let needs_backup =
-                |node: &NodeRef| saves_all || self.diagnosis.problems().any(|cause| cause.nodes.contains(node));
+                |node: &NodeIndex| saves_all || self.diagnosis.problems().any(|cause| cause.nodes.contains(node));
             self.back_up(&self.cluster.node_refs().filter(needs_backup).collect::<Vec<_>>());
             if self.has_unknown_voters() && (stops_all || self.diagnosis.has_code(Code::EmptyVoter)) {
                 self.ask_for_absent_voters();
             }
         }
-        let is_copy = |(_, edit): &(NodeRef, FileEdit)| matches!(edit, FileEdit::CopyLog { .. });
+        let is_copy = |(_, edit): &(NodeIndex, FileEdit)| matches!(edit, FileEdit::CopyLog { .. });
         let copies_log = self.simulation.edits().iter().any(is_copy);
         if copies_log {
             self.push(Action::InspectBrokers { brokers: self.absent_brokers(&surviving) }, None);
@@ -472,7 +472,7 @@ impl Planner<'_> {
         let best = election.cluster.best_node_ref;
         let (loss, surviving) = self.predict_metadata_loss(election, best);
         self.plan.loss = self.add_replica_loss(&surviving, loss);
-        let is_lost = |node: NodeRef| {
+        let is_lost = |node: NodeIndex| {
             !election.has_usable_log(node) || self.cluster.nodes[node].log.find_missing_records().is_some()
         };
         if !self.forbid_lossy_start(&surviving) && self.startable.iter().copied().any(is_lost) {
@@ -487,7 +487,7 @@ impl Planner<'_> {
     }
 
     /// What the metadata loses if `leader` is elected, and the state that it then has.
-    fn predict_metadata_loss(&self, election: &Election<'_>, leader: NodeRef) -> (Loss, State) {
+    fn predict_metadata_loss(&self, election: &Election<'_>, leader: NodeIndex) -> (Loss, State) {
         let (node, startup) = (&election.cluster.nodes[leader], &election.startups[leader]);
         let end = startup.applied_end();
         let as_kafka = (!startup.events.is_empty()).then(|| node.log.reopen_as_kafka().ok()).flatten();
@@ -508,7 +508,7 @@ impl Planner<'_> {
     }
 
     /// Brokers that lack the only complete replica of a partition.
-    fn brokers_missing_data(&self) -> Vec<NodeRef> {
+    fn brokers_missing_data(&self) -> Vec<NodeIndex> {
         let is_reported =
             |node| self.diagnosis.causes.iter().any(|cause| lacks_replicas(cause) && cause.nodes.contains(&node));
         self.startable_where(|node| {
@@ -521,7 +521,7 @@ impl Planner<'_> {
         let brokers = self.diagnosis.audited_state.image().cluster().brokers();
         // A broker that was down may have missed the deletion of a topic, in records that are gone by now.
         let was_up =
-            |node: NodeRef| self.cluster.nodes[node].id().and_then(|id| brokers.get(&id.0)).is_none_or(|b| !b.fenced);
+            |node: NodeIndex| self.cluster.nodes[node].id().and_then(|id| brokers.get(&id.0)).is_none_or(|b| !b.fenced);
         let is_certain = !self.has_unknown_voters() || surviving.image().provenance().offset < Offset(0);
         let strays = self.plan.loss.replicas.iter().filter(|replica| replica.fate == ReplicaFate::Strayed);
         let has_strays = is_certain && strays.clone().any(|replica| was_up(replica.node));
@@ -538,9 +538,9 @@ impl Planner<'_> {
         self.plan.safety == Safety::DoNotStart
     }
 
-    fn plan_do_not_start(&mut self, nodes: Vec<NodeRef>, needs_copy: bool) {
+    fn plan_do_not_start(&mut self, nodes: Vec<NodeIndex>, needs_copy: bool) {
         self.plan.safety = Safety::DoNotStart;
-        let has_data = |&node: &NodeRef| self.plan.loss.replicas.iter().any(|replica| replica.node == node);
+        let has_data = |&node: &NodeIndex| self.plan.loss.replicas.iter().any(|replica| replica.node == node);
         let paths = self.cluster.node_refs().flat_map(|index| {
             let node = &self.cluster.nodes[index];
             let log_dirs = node.log_dirs.iter().filter(move |_| has_data(&index)).map(|dir| dir.path.to_path_buf());
@@ -630,7 +630,7 @@ impl Planner<'_> {
         let is_handled = match cause.scope {
             Scope::Quorum => has_steps,
             Scope::Files => {
-                let is_handled = |node: &NodeRef| self.handled_nodes.contains(node) || !self.startable.contains(node);
+                let is_handled = |node: &NodeIndex| self.handled_nodes.contains(node) || !self.startable.contains(node);
                 has_steps && cause.nodes.iter().all(is_handled) && !code.depends_on_release()
             }
             Scope::Node => edits()

@@ -3,7 +3,7 @@
 use super::{FileEdit, Simulation};
 use crate::base::problem::{Code, Problem, Severity, StartupEffect};
 use crate::diagnosis::Cause;
-use crate::evidence::{Node, NodeRef};
+use crate::evidence::{Node, NodeIndex};
 use crate::log::FileKind;
 use crate::predict::Startup;
 use std::path::{Path, PathBuf};
@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 const MAX_TRIES: usize = 12;
 
 /// Applies the edits that remove one of a node's problems without costing it a readable record.
-pub(super) fn repair_node(mut simulation: Simulation, node: NodeRef, causes: &[Cause]) -> Simulation {
+pub(super) fn repair_node(mut simulation: Simulation, node: NodeIndex, causes: &[Cause]) -> Simulation {
     let own = causes.iter().filter(|cause| cause.needs_action() && cause.nodes.contains(&node));
     let mut edits: Vec<FileEdit> = Vec::new();
     for edit in own.flat_map(Cause::problems).filter_map(|problem| propose_edit(problem, simulation.node(node))) {
@@ -80,7 +80,7 @@ fn loses_nothing(before: &Node, after: &Node) -> bool {
 }
 
 /// The last resort for a log on which no node starts: going back to the snapshot before it.
-pub(super) fn fall_back_to_snapshot(simulation: &Simulation, node: NodeRef) -> Option<Simulation> {
+pub(super) fn fall_back_to_snapshot(simulation: &Simulation, node: NodeIndex) -> Option<Simulation> {
     let log = &simulation.node(node).log;
     let snapshot = &log.snapshot().filter(|file| !file.kind.is_bootstrap())?.path;
     let newer = log.snapshot_paths().filter(|path| path.file_name() > snapshot.file_name());

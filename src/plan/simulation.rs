@@ -1,7 +1,7 @@
 //! Carries out file edits in memory, and reads the changed nodes again.
 
 use super::FileEdit;
-use crate::evidence::{Cluster, Node, NodeRef};
+use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::log::LogOptions;
 use crate::source::Overlay;
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use std::sync::Arc;
 pub(crate) struct Simulation {
     nodes: Vec<Arc<Node>>,
     overlay: Overlay,
-    edits: Vec<(NodeRef, FileEdit)>,
+    edits: Vec<(NodeIndex, FileEdit)>,
 }
 
 impl Simulation {
@@ -20,7 +20,7 @@ impl Simulation {
     }
 
     /// The simulation after one more edit. `None` if the node's files cannot be opened afterwards.
-    pub(crate) fn with_edit(&self, node: NodeRef, edit: FileEdit) -> Option<Self> {
+    pub(crate) fn with_edit(&self, node: NodeIndex, edit: FileEdit) -> Option<Self> {
         let options = |overlay: &Overlay| LogOptions {
             overlay: Some(Arc::new(overlay.clone())),
             ..self.nodes[node].log.options().clone()
@@ -43,12 +43,12 @@ impl Simulation {
         Some(next)
     }
 
-    pub(crate) fn node(&self, node: NodeRef) -> &Node {
+    pub(crate) fn node(&self, node: NodeIndex) -> &Node {
         &self.nodes[node]
     }
 
     /// The edits so far, in order.
-    pub(crate) fn edits(&self) -> &[(NodeRef, FileEdit)] {
+    pub(crate) fn edits(&self) -> &[(NodeIndex, FileEdit)] {
         &self.edits
     }
 

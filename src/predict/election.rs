@@ -4,7 +4,7 @@
 
 use super::Startup;
 use crate::base::ids::Offset;
-use crate::evidence::{Cluster, NodeRef, Voters, first_difference, state_changing_records};
+use crate::evidence::{Cluster, NodeIndex, Voters, first_difference, state_changing_records};
 use crate::history::activity::Shutdown;
 use crate::image::DecodedRecord;
 use crate::log::{FileKind, Record};
@@ -17,7 +17,7 @@ pub struct Election<'a> {
     pub cluster: &'a Cluster,
     /// According to the copy to keep.
     pub voters: Voters,
-    /// How each node starts, by [`NodeRef`].
+    /// How each node starts, by [`NodeIndex`].
     pub startups: Vec<Startup>,
 }
 
@@ -29,33 +29,33 @@ impl<'a> Election<'a> {
     }
 
     /// The nodes here that have a vote, whether or not they can start.
-    pub fn voting_nodes(&self) -> Vec<NodeRef> {
+    pub fn voting_nodes(&self) -> Vec<NodeIndex> {
         let mut nodes = self.cluster.startable_nodes();
         nodes.retain(|&node| self.voters.contains(&self.cluster.nodes[node]));
         nodes
     }
 
     /// Whether a node gets past opening its log, with a state that lacks nothing up to the log's end.
-    pub(crate) fn has_usable_log(&self, node: NodeRef) -> bool {
+    pub(crate) fn has_usable_log(&self, node: NodeIndex) -> bool {
         !self.startups[node].is_log_unusable() && !self.cluster.damaged_headers.contains_key(&node)
     }
 
     /// The node whose log is the newest after a start, among the usable ones of the history to keep.
-    pub(crate) fn newest_usable_node(&self) -> Option<NodeRef> {
+    pub(crate) fn newest_usable_node(&self) -> Option<NodeIndex> {
         let cluster = self.cluster;
-        let is_usable = |&node: &NodeRef| {
+        let is_usable = |&node: &NodeIndex| {
             let own = &cluster.nodes[node];
             own.has_records() && own.log.dir().is_some() && cluster.agrees_with_best(node) && self.has_usable_log(node)
         };
-        let rank = |&node: &NodeRef| {
+        let rank = |&node: &NodeIndex| {
             (self.startups[node].log_end, self.startups[node].events.is_empty(), node == cluster.best_node_ref)
         };
         cluster.node_refs().rev().filter(is_usable).max_by_key(rank)
     }
 
     /// The nodes that can become leader if exactly these voters run, the newest log first. Empty if they are too few.
-    pub(crate) fn possible_leaders(&self, running: &[NodeRef]) -> Vec<NodeRef> {
-        let log_end = |node: NodeRef| self.startups[node].log_end;
+    pub(crate) fn possible_leaders(&self, running: &[NodeIndex]) -> Vec<NodeIndex> {
+        let log_end = |node: NodeIndex| self.startups[node].log_end;
         let mut nodes = running.to_vec();
         nodes.sort_by_key(|&node| Reverse(log_end(node)));
         // The majority with the oldest logs elects the newest of these.
@@ -66,7 +66,7 @@ impl<'a> Election<'a> {
 
     /// The offset from which `node` lacks changes that `source` has, after both have started. `None` if all that it
     /// lacks is idle records, elections, or the last records of an orderly shutdown.
-    pub(crate) fn first_missing_offset(&self, node: NodeRef, source: NodeRef) -> Option<Offset> {
+    pub(crate) fn first_missing_offset(&self, node: NodeIndex, source: NodeIndex) -> Option<Offset> {
         let (own, log) = (&self.cluster.nodes[node], &self.cluster.nodes[source].log);
         let fork = (!self.cluster.history_of(source).nodes.contains(&node)).then(|| first_difference(log, &own.log));
         let (from, end) = (self.startups[node].log_end.1, self.startups[source].log_end.1);
@@ -92,7 +92,7 @@ impl<'a> Election<'a> {
 
     /// Whether a node stops when it fetches from `leader`, because its log ends inside one of the leader's batches.
     // Kafka: UnifiedLog.appendAsFollower refuses a batch that begins before the log's end: "Unexpected offset in append".
-    pub(crate) fn cannot_follow(&self, node: NodeRef, leader: NodeRef) -> bool {
+    pub(crate) fn cannot_follow(&self, node: NodeIndex, leader: NodeIndex) -> bool {
         let end = self.startups[node].log_end.1;
         let batch = self.cluster.nodes[leader].log.batch_at_offset(end).filter(|_| self.cluster.agrees_with_best(node));
         batch.is_some_and(|batch| batch.header().base_offset < end)

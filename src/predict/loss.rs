@@ -3,8 +3,8 @@
 use super::replicas::{DirClass, DirFate, DiskReport};
 use crate::base::ids::Offset;
 use crate::base::problem::{Code, Severity};
-use crate::evidence::log_dirs::{DirSuffix, ReferenceState};
-use crate::evidence::{Cluster, ForkKind, Node, NodeRef, first_difference, state_changing_records};
+use crate::evidence::log_dirs::{DirSuffix, StateWithDeletedTopics};
+use crate::evidence::{Cluster, ForkKind, Node, NodeIndex, first_difference, state_changing_records};
 use crate::image::{DecodedRecord, State};
 use crate::log::Log;
 use crate::model::{Id, TopicNames};
@@ -37,7 +37,7 @@ pub struct Loss {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ReplicaLoss {
     /// The index of the node that has it.
-    pub node: NodeRef,
+    pub node: NodeIndex,
     /// The topic, as the directory's name gives it.
     pub topic: String,
     /// The partition's number.
@@ -126,9 +126,10 @@ impl Loss {
         cluster: &Cluster,
         surviving: &State,
         is_behind: bool,
-        emptied: &[NodeRef],
+        emptied: &[NodeIndex],
     ) {
-        let (image, deleted) = (surviving.image(), ReferenceState::new(surviving, cluster.log_dirs()).deleted_topics);
+        let (image, deleted) =
+            (surviving.image(), StateWithDeletedTopics::new(surviving, cluster.log_dirs()).deleted_topics);
         let is_in_kraft =
             |node: &Node| !node.uses_zookeeper() || node.has_kraft_config() && !cluster.best_node().has_records();
         let nodes = cluster.startable_nodes().into_iter().filter(|&node| is_in_kraft(&cluster.nodes[node]));

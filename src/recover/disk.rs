@@ -145,7 +145,7 @@ pub(super) fn index_partitions<'a>(disks: &'a [Disk<'a>], notes: &mut Notes) -> 
                 }
             }
         }
-        for old in disk.dir.repairs.iter().map(|(_, backup)| backup.join("old")) {
+        for old in disk.dir.recovery_backups.iter().map(|(_, backup)| backup.join("old")) {
             let Ok(dir) = LogDir::read(&old, disk.node.log.options()) else { continue };
             for partition in dir.partitions.iter().filter(|partition| partition.has_messages()) {
                 notes.add(NoteCode::SetAsideEarlier, old.join(&*partition.name).display(), "");

@@ -3,7 +3,7 @@
 use crate::support::copy_dir;
 use kraftlens::internal::base::problem::{Problem, Severity};
 use kraftlens::internal::diagnosis::DiagnoseOptions;
-use kraftlens::internal::evidence::{Cluster, Evidence, NodeRef, collect};
+use kraftlens::internal::evidence::{Cluster, Evidence, NodeIndex, collect};
 use kraftlens::internal::log::{Log, LogOptions, ServerProperties};
 use kraftlens::internal::plan::{Action, Assessment, FileEdit, assess};
 use std::path::{Path, PathBuf};
@@ -70,7 +70,7 @@ pub(crate) fn find<'a>(answer: &'a Assessment, code: &str) -> Option<&'a Problem
 }
 
 /// The node ids of some nodes, with -1 for a copy that has none.
-pub(crate) fn ids(cluster: &Cluster, nodes: &[NodeRef]) -> Vec<i32> {
+pub(crate) fn ids(cluster: &Cluster, nodes: &[NodeIndex]) -> Vec<i32> {
     nodes.iter().map(|&node| cluster.nodes[node].id().map_or(-1, |id| id.0)).collect()
 }
 

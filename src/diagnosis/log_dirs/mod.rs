@@ -8,7 +8,7 @@ use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, Fix, Problem, Problems, Severity, StartupEffect};
 use crate::base::text::{counted, join_and};
 use crate::evidence::log_dirs::{
-    DirSuffix, LogDir, METADATA_TOPIC, PartitionDir, ReferenceState, is_controller, registered_dirs,
+    DirSuffix, LogDir, METADATA_TOPIC, PartitionDir, StateWithDeletedTopics, is_controller, registered_dirs,
 };
 use crate::evidence::{Cluster, Node};
 use crate::image::Image;
@@ -18,7 +18,7 @@ use std::sync::Arc;
 
 /// Checks the log directories of every node against the metadata to keep, or against its own if that has diverged.
 pub(super) fn check_log_dirs(cluster: &Cluster) -> Vec<(DiskReport, Problems)> {
-    let load = |node: &Node| ReferenceState::new(node.state(), cluster.log_dirs());
+    let load = |node: &Node| StateWithDeletedTopics::new(node.state(), cluster.log_dirs());
     let best = load(cluster.best_node());
     let diverged =
         cluster.node_refs().map(|node| (!cluster.agrees_with_best(node)).then(|| load(&cluster.nodes[node])));
@@ -39,7 +39,12 @@ pub(super) fn check_log_dirs(cluster: &Cluster) -> Vec<(DiskReport, Problems)> {
     checked.collect()
 }
 
-fn check_node(cluster: &Cluster, node: &Node, metadata: Option<&ReferenceState>, report: &DiskReport) -> Problems {
+fn check_node(
+    cluster: &Cluster,
+    node: &Node,
+    metadata: Option<&StateWithDeletedTopics>,
+    report: &DiskReport,
+) -> Problems {
     let (mut problems, image) = (Problems::default(), metadata.map(|metadata| metadata.state.image()));
     identity::check_ensemble(node, image, &mut problems);
     if let Some((metadata, id)) = metadata.zip(node.id()) {
@@ -112,7 +117,7 @@ fn check_dir_entries(node: &Node, dir: &LogDir, image: Option<&Image>, problems:
 }
 
 /// Whether the metadata is the one that the node's partitions would be compared with.
-fn metadata_applies_to(metadata: &ReferenceState, node: &Node) -> bool {
+fn metadata_applies_to(metadata: &StateWithDeletedTopics, node: &Node) -> bool {
     let image = metadata.state.image();
     let voters = image.quorum().voter_ids();
     let is_observer = image.log().side_files().meta_properties.as_ref().and_then(|file| file.node_id);
@@ -124,7 +129,7 @@ fn metadata_applies_to(metadata: &ReferenceState, node: &Node) -> bool {
 }
 
 /// Finds partitions that have seen leader epochs which the metadata has not handed out yet.
-fn check_partition_epochs(node: &Node, metadata: &ReferenceState) -> Option<Problem> {
+fn check_partition_epochs(node: &Node, metadata: &StateWithDeletedTopics) -> Option<Problem> {
     let topics = metadata.state.image().topics();
     let partitions = node.log_dirs.iter().flat_map(|log_dir| log_dir.partitions.iter().map(move |dir| (log_dir, dir)));
     let mut ahead = partitions.filter_map(|(log_dir, dir)| {
@@ -182,7 +187,7 @@ fn check_identity_only(cluster: &Cluster, node: &Node) -> Option<Problem> {
 }
 
 /// Reports the messages of deleted topics that are still on the disk: the last chance to undo a mistake.
-fn check_deleted_topics(node: &Node, metadata: &ReferenceState) -> Option<Problem> {
+fn check_deleted_topics(node: &Node, metadata: &StateWithDeletedTopics) -> Option<Problem> {
     let is_deleted = |dir: &&PartitionDir| {
         let has_no_topic = dir.valid_topic_id().is_some_and(|id| metadata.state.image().topics().by_id(id).is_none());
         dir.suffix == Some(DirSuffix::Delete)

@@ -5,7 +5,7 @@ use crate::base::ids::NodeId;
 use crate::base::problem::{Code, Fix, Problem, Severity, StartupEffect};
 use crate::base::text::{Rfc3339, Thousands, join_and};
 use crate::evidence::Node;
-use crate::evidence::log_dirs::{LogDir, PartitionDir, ReferenceState, TopicIdFile};
+use crate::evidence::log_dirs::{LogDir, PartitionDir, StateWithDeletedTopics, TopicIdFile};
 use crate::image::record_location;
 use crate::log::Origin;
 use crate::predict::replicas::{Classification, DirClass, DirFate, DiskReport};
@@ -18,7 +18,7 @@ const STRAY_EFFECT: &str = "renames it to -stray at start and does not serve it 
 pub(super) fn check_partition_dirs<'a>(
     node: &'a Node,
     report: &'a DiskReport,
-    metadata: Option<&'a ReferenceState>,
+    metadata: Option<&'a StateWithDeletedTopics>,
 ) -> impl Iterator<Item = Problem> {
     report.partitions(&node.log_dirs).filter_map(move |(log_dir, dir, classification)| {
         let mut problem = check_dir(log_dir, dir, classification)
@@ -79,7 +79,12 @@ fn check_dir(log_dir: &LogDir, dir: &PartitionDir, classification: &Classificati
 }
 
 /// The problem of a directory that is none of the replicas which the metadata assigns to its broker.
-fn check_unassigned(dir: &PartitionDir, class: DirClass, broker: NodeId, metadata: &ReferenceState) -> Option<Problem> {
+fn check_unassigned(
+    dir: &PartitionDir,
+    class: DirClass,
+    broker: NodeId,
+    metadata: &StateWithDeletedTopics,
+) -> Option<Problem> {
     let (image, id, name, partition) = (metadata.state.image(), dir.valid_topic_id()?, &dir.name, dir.partition);
     let deleted = metadata.deleted_topics.get(&id);
     let problem = match (class, deleted) {
@@ -146,7 +151,11 @@ fn describe_origin(origin: Option<&Origin>) -> String {
 
 /// Returns a single problem if a node has directories of several topics and the metadata knows none of them, even as
 /// deleted. The metadata then belongs to another cluster, or to a reformatted one.
-pub(super) fn check_foreign_metadata(node: &Node, report: &DiskReport, metadata: &ReferenceState) -> Option<Problem> {
+pub(super) fn check_foreign_metadata(
+    node: &Node,
+    report: &DiskReport,
+    metadata: &StateWithDeletedTopics,
+) -> Option<Problem> {
     let in_use = report.partitions(&node.log_dirs);
     let in_use =
         in_use.filter(|(.., classification)| !matches!(classification.class, DirClass::Stray | DirClass::Delete));

@@ -129,7 +129,7 @@ pub struct LogDir {
     /// Directories that Kafka would not create here.
     pub unexpected_dirs: Vec<Box<str>>,
     /// The directories in which `apply` keeps old files, each with the id of its recovery plan.
-    pub repairs: Vec<(String, PathBuf)>,
+    pub recovery_backups: Vec<(String, PathBuf)>,
     /// The metadata log, when it is here.
     pub metadata_dir: Option<PathBuf>,
     /// The broker epoch from `.kafka_cleanshutdown`, if the last shutdown was clean and the release records the epoch.
@@ -157,7 +157,7 @@ impl LogDir {
             identity: read_identity(&storage, &path.join("meta.properties")),
             partitions: partitions.collect(),
             unexpected_dirs: Vec::new(),
-            repairs: Vec::new(),
+            recovery_backups: Vec::new(),
             metadata_dir: None,
             clean_shutdown_epoch: read_clean_shutdown(&storage, path),
             checkpointed_offsets: BTreeMap::new(),
@@ -169,7 +169,7 @@ impl LogDir {
             if let Some((plan, _)) =
                 name.strip_prefix(crate::log::BACKUP_DIR_PREFIX).and_then(|rest| rest.split_once('-'))
             {
-                dir.repairs.push((plan.to_owned(), entry.path.clone()));
+                dir.recovery_backups.push((plan.to_owned(), entry.path.clone()));
             }
             match DirName::parse(&name) {
                 DirName::Metadata => dir.metadata_dir = Some(entry.path.clone()),
@@ -182,7 +182,7 @@ impl LogDir {
             (a.topic(), a.partition, a.suffix, &a.name).cmp(&(b.topic(), b.partition, b.suffix, &b.name))
         });
         dir.unexpected_dirs.sort();
-        dir.repairs.sort();
+        dir.recovery_backups.sort();
         dir.read_offset_checkpoints(&storage);
         dir.find_lost_messages();
         Ok(dir)

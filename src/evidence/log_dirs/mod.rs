@@ -9,7 +9,7 @@ mod summary;
 
 pub(crate) use dir_name::{DirName, DirSuffix, METADATA_TOPIC};
 pub(crate) use log_dir::{IdentityError, LogDir, PartitionDir, TopicIdFile, parse_offset_checkpoint};
-pub(crate) use reference_state::ReferenceState;
+pub(crate) use reference_state::StateWithDeletedTopics;
 pub use summary::PartitionSummary;
 pub(crate) use summary::{BundledPartition, SUMMARY_FILE};
 

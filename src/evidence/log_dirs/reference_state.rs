@@ -18,14 +18,14 @@ pub(crate) struct DeletedTopic {
 
 /// The state that a node starts with, plus the deleted topics.
 #[derive(Clone, Debug)]
-pub(crate) struct ReferenceState {
+pub(crate) struct StateWithDeletedTopics {
     pub state: State,
     pub deleted_topics: HashMap<Uuid, DeletedTopic>,
     /// Whether the log is readable from the cluster's creation to its end, and so has every topic up to that point.
     pub has_full_history: bool,
 }
 
-impl ReferenceState {
+impl StateWithDeletedTopics {
     /// Replays the log again for its deletions, but only if one of these directories has a topic that `state` lacks.
     pub(crate) fn new<'a>(state: &State, dirs: impl Iterator<Item = &'a LogDir>) -> Self {
         let (image, mut deleted_topics) = (state.image(), HashMap::new());

@@ -1,7 +1,7 @@
 //! The nodes of a cluster side by side: their logs for `compare`, their files and log directories for `verify`.
 
 use crate::base::text::{ByteSize, Thousands, counted, join_and};
-use crate::evidence::{Cluster, CommitProof, NodeRef, state_changing_records};
+use crate::evidence::{Cluster, CommitProof, NodeIndex, state_changing_records};
 use crate::plan::Assessment;
 use crate::predict::replicas::DirClass;
 use crate::render::{Page, Row, Tone};
@@ -101,7 +101,7 @@ impl Page {
     }
 }
 
-fn log_row(cluster: &Cluster, index: NodeRef) -> Row {
+fn log_row(cluster: &Cluster, index: NodeIndex) -> Row {
     let (node, history) = (&cluster.nodes[index], cluster.history_of(index));
     let ((epoch, end), is_damaged) = (node.log_end(), cluster.is_damaged(index));
     let mut parts = vec![match cluster.damaged_headers.get(&index).and_then(|place| place.offset) {

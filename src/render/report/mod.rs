@@ -11,7 +11,7 @@ use super::{Page, Row, loss_rows, step_rows};
 use crate::base::ids::Offset;
 use crate::base::problem::Severity;
 use crate::base::text::{ShortUtc, Thousands, Utc, capitalize, counted, escape, sentence};
-use crate::evidence::{IncompleteState, NodeRef};
+use crate::evidence::{IncompleteState, NodeIndex};
 use crate::history::{ClusterEvent, ClusterEventKind, ClusterHistory, HistoryBounds};
 use crate::log::ServerProperties;
 use crate::model::{DerivedState, Kind};
@@ -54,7 +54,7 @@ pub(crate) struct ClusterReport<'a> {
     /// The period of the histories.
     pub(crate) bounds: HistoryBounds,
     /// The history of the copy to keep, then one for each group of copies that diverged from it.
-    pub(crate) histories: Vec<(Vec<NodeRef>, ClusterHistory)>,
+    pub(crate) histories: Vec<(Vec<NodeIndex>, ClusterHistory)>,
 }
 
 impl Report<'_> {
@@ -136,7 +136,7 @@ impl ClusterReport<'_> {
         let (end, derived) = (state.image().provenance(), || DerivedState::with_files(state, &self.server_properties));
         let objects = |kind| object_table(derived().with_full_replay(), kind);
         let timeline =
-            |(nodes, history): &(Vec<NodeRef>, _)| Timeline::new(history, &cluster.nodes[nodes[0]].log, self.bounds);
+            |(nodes, history): &(Vec<NodeIndex>, _)| Timeline::new(history, &cluster.nodes[nodes[0]].log, self.bounds);
         let timelines: Vec<_> = self.histories.iter().map(timeline).collect();
         let count = |severity| diagnosis.problems().filter(|cause| cause.problem.severity == severity).count();
         let unknown_configs = describe_unknown_configs(&derived());
@@ -206,7 +206,7 @@ impl ClusterReport<'_> {
     }
 
     /// Says whose records follow, if the copies diverged.
-    fn source(&self, nodes: &[NodeRef], from: Option<Offset>) -> Markup {
+    fn source(&self, nodes: &[NodeIndex], from: Option<Offset>) -> Markup {
         html! { @if self.histories.len() > 1 { p.source {
             "According to " (text(&self.assessment.cluster.node_names(nodes)))
             @if let Some(offset) = from { ", from offset " (offset) " on" }
@@ -244,7 +244,7 @@ impl ClusterReport<'_> {
 
     /// Every change, however many there are. Of diverged copies, each has its own.
     fn access_changes(&self, has_history: bool) -> Markup {
-        let mut changes: BTreeMap<_, Vec<NodeRef>> = BTreeMap::new();
+        let mut changes: BTreeMap<_, Vec<NodeIndex>> = BTreeMap::new();
         for (nodes, history) in &self.histories {
             for event in history.unfolded_events().into_iter().filter(|event| is_access_change(event)) {
                 changes.entry((event.start, event.summary())).or_default().extend(nodes);

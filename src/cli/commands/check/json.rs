@@ -6,7 +6,7 @@ use crate::base::problem::{Problem, Severity};
 use crate::cli::outcome::Failure;
 use crate::cli::output::console::Console;
 use crate::diagnosis::{BackupStatus, Cause, Situation};
-use crate::evidence::{Fork, History, IdCollision, NodeRef, Subject};
+use crate::evidence::{Fork, History, IdCollision, NodeIndex, Subject};
 use crate::plan::{Assessment, Safety, Step};
 use crate::predict::replicas::MissingReplica;
 use crate::predict::{Loss, StartupEvent};
@@ -46,7 +46,7 @@ struct ClusterEntry<'a> {
     /// What the files could not show.
     not_seen: &'a [String],
     /// The index of the copy to keep. The state of the cluster is read from it.
-    best: NodeRef,
+    best: NodeIndex,
     /// Empty if they are unknown.
     voters: Vec<NodeId>,
     /// Voters of which no disk is here.
@@ -145,7 +145,7 @@ impl<'a> ClusterEntry<'a> {
 }
 
 impl<'a> NodeEntry<'a> {
-    fn new(Assessment { cluster, diagnosis, .. }: &'a Assessment, index: NodeRef) -> Self {
+    fn new(Assessment { cluster, diagnosis, .. }: &'a Assessment, index: NodeIndex) -> Self {
         let (node, disks, startup) =
             (&cluster.nodes[index], &diagnosis.disk_reports[index], &diagnosis.startups[index]);
         let log_dirs = node.log_dirs.iter().zip(&disks.classifications).map(|(dir, classifications)| {

@@ -9,7 +9,7 @@ use crate::cli::outcome::{CommandResult, Failure, Outcome, print_error};
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::ReplayProgress;
 use crate::diagnosis::DiagnoseOptions;
-use crate::evidence::{Cluster, NodeRef};
+use crate::evidence::{Cluster, NodeIndex};
 use crate::export::bundle::masked_config;
 use crate::export::{OutputFile, OutputOptions};
 use crate::history::{ClusterHistory, HistoryOptions};
@@ -110,12 +110,12 @@ fn histories(
     cluster: &Cluster,
     options: &HistoryOptions,
     common: &GlobalArgs,
-) -> Result<Vec<(Vec<NodeRef>, ClusterHistory)>, Failure> {
-    let mut groups: Vec<Vec<NodeRef>> = cluster.histories.iter().map(|history| history.nodes.clone()).collect();
+) -> Result<Vec<(Vec<NodeIndex>, ClusterHistory)>, Failure> {
+    let mut groups: Vec<Vec<NodeIndex>> = cluster.histories.iter().map(|history| history.nodes.clone()).collect();
     groups.iter_mut().for_each(|nodes| nodes.sort_by_key(|node| *node != cluster.best_node_ref));
     groups.sort_by_key(|nodes| !nodes.contains(&cluster.best_node_ref));
     let progress = ReplayProgress::new("reading the history", &common.interrupted);
-    let replay = |nodes: Vec<NodeRef>| {
+    let replay = |nodes: Vec<NodeIndex>| {
         let history = ClusterHistory::replay_longest(&cluster.nodes[nodes[0]].log, options, &progress);
         Ok((nodes, history.ok_or_else(interrupted_error)?))
     };
