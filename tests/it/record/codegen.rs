@@ -54,7 +54,7 @@ fn metadata(records: &[Arc<Record>]) -> String {
     out.push_str("use crate::base::bytes::{Cursor, CursorResult};\nuse crate::base::ids::Uuid;\nuse crate::record::schema::Schemas;\n");
     out.push_str("use crate::record::structs::record_structs;\n");
     out.push_str(
-        "use crate::record::tags::{TagReader, UnknownTags};\nuse crate::record::value::{self, Array, Field, SpanSink, Text, Decode};\n",
+        "use crate::record::tags::{TagReader, UnknownTags};\nuse crate::record::value::{self, Array, Decode, Field, SpanSink, Text};\n",
     );
     out.push_str("use crate::record::{Frame, ParseError, ParsedRecord, read_body};\n\n");
     structs(&mut out, records, "apiKey", "api_key");
@@ -67,7 +67,7 @@ fn control(records: &[Arc<Record>]) -> String {
     out.push_str("use crate::base::bytes::{Cursor, CursorResult};\nuse crate::base::ids::Uuid;\n");
     out.push_str("use crate::record::structs::record_structs;\n");
     out.push_str(
-        "use crate::record::tags::{TagReader, UnknownTags};\nuse crate::record::value::{self, Array, Field, SpanSink, Text, Decode};\n\n",
+        "use crate::record::tags::{TagReader, UnknownTags};\nuse crate::record::value::{self, Array, Decode, Field, SpanSink, Text};\n\n",
     );
     structs(&mut out, records, "type", "control_type");
     out
