@@ -138,9 +138,7 @@ impl Replay {
                 None => context.report_conflict(no_open_transaction(handle, "is aborted")),
             },
             _ => {
-                if let Some(aborted) = self.aborted_in_batch.take() {
-                    self.report_records_after_abort(handle, aborted, context);
-                }
+                self.report_records_after_abort(handle, context);
                 match &mut self.open_transaction {
                     Some(open) => open.pending_records.push(handle),
                     None => self.apply(handle, record, context),
@@ -157,10 +155,8 @@ impl Replay {
     ) {
         /// The queue limit, in entries of 24 bytes.
         const MAX_DEFERRED: usize = 1 << 17;
-        if let Some((.., first)) = changes.first()
-            && let Some(aborted) = self.aborted_in_batch.take()
-        {
-            self.report_records_after_abort(*first, aborted, context);
+        if let Some((.., first)) = changes.first() {
+            self.report_records_after_abort(*first, context);
         }
         if let Some(open) = &mut self.open_transaction {
             return open.pending_records.extend(changes.into_iter().map(|(.., handle)| handle));
@@ -216,9 +212,7 @@ impl Replay {
     ) {
         let handle = partition.creation_record();
         if !in_snapshot {
-            if let Some(aborted) = self.aborted_in_batch.take() {
-                self.report_records_after_abort(handle, aborted, context);
-            }
+            self.report_records_after_abort(handle, context);
             if let Some(open) = &mut self.open_transaction {
                 return open.pending_records.push(handle);
             }
@@ -329,12 +323,9 @@ impl Replay {
 
     // Kafka: MetadataBatchLoader forgets that it must drop the aborted records when another record
     // follows before its next flush.
-    fn report_records_after_abort(
-        &self,
-        handle: RecordRef,
-        aborted: usize,
-        context: &mut ReplayContext<'_, impl Observer>,
-    ) {
+    #[inline(always)]
+    fn report_records_after_abort(&mut self, handle: RecordRef, context: &mut ReplayContext<'_, impl Observer>) {
+        let Some(aborted) = self.aborted_in_batch.take() else { return };
         let transaction = &self.closed_transactions[aborted];
         let count = transaction.record_count;
         let message = format!("records follow an abort in one batch; its {count} aborted records are not applied here");
