@@ -107,20 +107,20 @@ impl Seeds {
         };
         let mut history: Vec<Vec<u8>> = Vec::new();
         for batch in log.batches() {
-            let codec = batch.header().codec();
+            let codec = batch.header.codec();
             if codec != Codec::None && batch.bytes().len() < 4096 && self.compressed.len() < 200 {
                 self.compressed.push((codec, batch.bytes()[61..].to_vec()));
             }
             for record in batch.records().filter_map(Result::ok) {
                 let value = record.value.unwrap_or_default().to_vec();
                 let key_and_value = [record.key.unwrap_or_default(), &value].concat();
-                let kind = ..if batch.header().is_control() { 4 } else { 2 };
+                let kind = ..if batch.header.is_control() { 4 } else { 2 };
                 if key_and_value.len() < 400
                     && history.iter().filter(|other| other.get(kind) == key_and_value.get(kind)).count() < 2
                 {
                     history.push(key_and_value);
                 }
-                if batch.header().is_control() {
+                if batch.header.is_control() {
                     let key = record.key.unwrap_or_default().to_vec();
                     controls.insert((key.clone(), value.len()), (key, value));
                 } else if value.len() < 2048 {

@@ -88,7 +88,7 @@ fn forks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
         }
         let (winning_names, names) = (cluster.node_names(&winning), cluster.node_names(&other));
         let batch = cluster.nodes[winning[0]].log.batch_at_offset(fork.offset);
-        let time = batch.map_or_else(String::new, |batch| format!(" ({})", Utc(batch.header().base_timestamp)));
+        let time = batch.map_or_else(String::new, |batch| format!(" ({})", Utc(batch.header.base_timestamp)));
         let (code, summary) = match (fork.kind, fork.last_common) {
             (ForkKind::SplitBrain, Some(last)) => (
                 Code::SplitBrain,

@@ -241,7 +241,7 @@ impl Cluster {
             proofs.extend(ends.last().map(|end| (*end, CommitProof::AllVoters)));
         }
         let is_of_last_epoch = |end: &&Offset| {
-            newest.log.batch_at_offset(end.plus(-1)).is_some_and(|batch| batch.header().epoch == newest.log_end().0)
+            newest.log.batch_at_offset(end.plus(-1)).is_some_and(|batch| batch.header.epoch == newest.log_end().0)
         };
         proofs
             .extend(ends.get(voters.majority() - 1).filter(is_of_last_epoch).map(|end| (*end, CommitProof::Majority)));
@@ -262,7 +262,7 @@ impl Cluster {
         let voters = Voters::from_node(&self.nodes[history.nodes[0]]);
         let rank = |&index: &NodeIndex| {
             let node = &self.nodes[index];
-            let start = node.batches().next().map_or(node.log_end().1, |batch| batch.header().base_offset);
+            let start = node.batches().next().map_or(node.log_end().1, |batch| batch.header.base_offset);
             let extent = (node.has_records(), !self.is_damaged(index), node.log_end());
             (extent, Reverse(node.damage_errors_warnings()), Reverse(start), voters.contains(node))
         };

@@ -16,17 +16,17 @@ pub(super) fn find_damaged_header(node: NodeIndex, all_nodes: &[Arc<Node>]) -> O
     let log = &all_nodes[node].log;
     suspect_batches(&all_nodes[node]).into_iter().filter_map(|index| log.batch(index)).find_map(|batch| {
         let neighbor =
-            |step| batch.index().checked_add_signed(step).filter(|index| batch.file().batch_range.contains(index));
+            |step| batch.index.checked_add_signed(step).filter(|index| batch.file.batch_range.contains(index));
         let [before, after] = [-1, 1].map(|step| log.batch(neighbor(step)?));
-        let FileKind::Segment { base_offset: base } = batch.file().kind else { return None };
-        let offset = before.map_or(base, |before| before.header().next_offset());
+        let FileKind::Segment { base_offset: base } = batch.file.kind else { return None };
+        let offset = before.map_or(base, |before| before.header.next_offset());
         let is_same =
             |a: &Batch<'_>, b: &Batch<'_>| a.bytes().get(BYTES_OUTSIDE_CRC..) == b.bytes().get(BYTES_OUTSIDE_CRC..);
         // If the log continued from the wrong header, the histories really differ.
         let is_followed = |intact: &Batch<'_>, after: Batch<'_>| {
-            let right = intact.log().batch_at_offset(intact.header().next_offset());
-            let follows = after.header().base_offset == intact.header().next_offset()
-                && right.is_none_or(|right| right.header().epoch == after.header().epoch);
+            let right = intact.log.batch_at_offset(intact.header.next_offset());
+            let follows = after.header.base_offset == intact.header.next_offset()
+                && right.is_none_or(|right| right.header.epoch == after.header.epoch);
             follows || right.is_some_and(|right| is_same(&right, &after))
         };
         let has_intact = |other: &Arc<Node>| {
@@ -34,7 +34,7 @@ pub(super) fn find_damaged_header(node: NodeIndex, all_nodes: &[Arc<Node>]) -> O
                 intact.bytes() != batch.bytes()
                     && is_same(&intact, &batch)
                     && after.is_none_or(|after| is_followed(&intact, after))
-                    && !suspect_batches(other).contains(&intact.index())
+                    && !suspect_batches(other).contains(&intact.index)
             })
         };
         all_nodes.iter().any(has_intact).then(|| batch.location().with_offset(offset))
@@ -47,6 +47,6 @@ fn suspect_batches(node: &Node) -> Vec<usize> {
     let breaks = node.state().defects().stored().iter().filter(|defect| {
         matches!(defect.code, EpochDecreases | LeaderChangeMismatch | MisnumberedBatch | OffsetGap | OffsetOverlap)
     });
-    let batches = breaks.filter_map(|defect| Some(node.log.locate(&defect.location)?.0.index()));
+    let batches = breaks.filter_map(|defect| Some(node.log.locate(&defect.location)?.0.index));
     batches.flat_map(|index| [index.saturating_sub(1), index]).collect()
 }

@@ -154,7 +154,7 @@ impl Node {
 
     /// The end of its readable records, damage notwithstanding.
     pub fn log_end(&self) -> LogEnd {
-        let last = self.batches().next_back().map(|batch| batch.header().epoch);
+        let last = self.batches().next_back().map(|batch| batch.header.epoch);
         let snapshot = self.log.snapshot().and_then(|file| file.kind.epoch());
         (last.max(snapshot).unwrap_or(Epoch(-1)), self.log.end().unwrap_or(Offset(0)))
     }
@@ -167,10 +167,10 @@ impl Node {
         });
         end = end.max(self.snapshot_end());
         for batch in self.batches() {
-            if end.is_some_and(|end| batch.header().base_offset > end) {
+            if end.is_some_and(|end| batch.header.base_offset > end) {
                 break;
             }
-            end = end.max(Some(batch.header().next_offset()));
+            end = end.max(Some(batch.header.next_offset()));
         }
         end.unwrap_or(Offset(0)).min(self.log_end().1)
     }
@@ -208,7 +208,7 @@ impl Node {
 
     /// When its first and its last record were written.
     pub(crate) fn time_span(&self) -> Option<(Timestamp, Timestamp)> {
-        let first = self.batches().next()?.header().base_timestamp;
+        let first = self.batches().next()?.header.base_timestamp;
         Some((first, self.state().image().provenance().time.max(first)))
     }
 
@@ -221,7 +221,7 @@ impl Node {
 /// The records from offset `from` on that change the state: all but control records and `NoOpRecord`s.
 pub(crate) fn state_changing_records(log: &Log, from: Offset) -> impl Iterator<Item = Record<'_>> {
     let batches = log.segments().iter().flat_map(|file| log.file_batches(file));
-    let batches = batches.filter(move |batch| batch.header().next_offset() > from && !batch.header().is_control());
+    let batches = batches.filter(move |batch| batch.header.next_offset() > from && !batch.header.is_control());
     let records =
         batches.filter(Batch::is_applicable).flat_map(|batch| batch.records().map_while(std::result::Result::ok));
     records.filter(move |record| record.offset >= from && !record.is_no_op())

@@ -46,11 +46,7 @@ pub fn overlap(left: &Log, right: &Log) -> Overlap {
             && let (Some(x), Some(y)) = (a.batch, b.batch)
             && x.bytes() == y.bytes()
         {
-            overlap.add_common(
-                u64::try_from(x.header().count).unwrap_or(0),
-                x.header().last_offset(),
-                x.header().epoch,
-            );
+            overlap.add_common(u64::try_from(x.header.count).unwrap_or(0), x.header.last_offset(), x.header.epoch);
             a.next_batch();
             b.next_batch();
             continue;
@@ -64,7 +60,7 @@ pub fn overlap(left: &Log, right: &Log) -> Overlap {
             behind.advance();
             continue;
         }
-        let epochs = (batch_x.header().epoch, batch_y.header().epoch);
+        let epochs = (batch_x.header.epoch, batch_y.header.epoch);
         if records_equal(&x, &batch_x, &y, &batch_y) {
             overlap.add_common(1, x.offset, epochs.0);
         } else {
@@ -74,7 +70,7 @@ pub fn overlap(left: &Log, right: &Log) -> Overlap {
                 left: left_record,
                 right: right_record,
             });
-            let is_idle = |record: &Record<'_>, batch: &Batch<'_>| batch.header().is_control() || record.is_no_op();
+            let is_idle = |record: &Record<'_>, batch: &Batch<'_>| batch.header.is_control() || record.is_no_op();
             if epochs.0 != epochs.1 || !is_idle(&x, &batch_x) || !is_idle(&y, &batch_y) {
                 let last = left.log_end().min(right.log_end()).unwrap_or_default().plus(-1);
                 let batches = left.batch_at_offset(last).zip(right.batch_at_offset(last));
@@ -102,12 +98,12 @@ pub(crate) fn first_difference(left: &Log, right: &Log) -> Option<Offset> {
 }
 
 fn records_equal(x: &Record<'_>, batch_x: &Batch<'_>, y: &Record<'_>, batch_y: &Batch<'_>) -> bool {
-    batch_x.header().epoch == batch_y.header().epoch
-        && batch_x.header().is_control() == batch_y.header().is_control()
+    batch_x.header.epoch == batch_y.header.epoch
+        && batch_x.header.is_control() == batch_y.header.is_control()
         && x.timestamp == y.timestamp
         && x.key == y.key
         && (x.value == y.value
-            || (batch_x.header().is_masked() || batch_y.header().is_masked())
+            || (batch_x.header.is_masked() || batch_y.header.is_masked())
                 && are_equal_unless_masked(x.value.unwrap_or_default(), y.value.unwrap_or_default()))
 }
 
@@ -160,7 +156,7 @@ impl<'a> LogCursor<'a> {
 
     /// Consumes the peeked record.
     fn advance(&mut self) {
-        let is_last = self.record.take().zip(self.batch).is_some_and(|(r, b)| r.offset == b.header().last_offset());
+        let is_last = self.record.take().zip(self.batch).is_some_and(|(r, b)| r.offset == b.header.last_offset());
         // Back at a batch boundary, whole batches can be compared again.
         if is_last {
             self.next_batch();

@@ -95,7 +95,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         if log.snapshot().is_none() {
             return self;
         }
-        let batches = log.batches().filter(|b| !b.in_snapshot() && b.is_applicable() && !b.header().is_control());
+        let batches = log.batches().filter(|b| !b.in_snapshot() && b.is_applicable() && !b.header.is_control());
         for record in batches.flat_map(|batch| batch.records().map_while(Result::ok)) {
             if record.offset >= log.apply_from() {
                 break;
@@ -237,8 +237,7 @@ fn metadata_version_name(id: &Id, after: Option<ObjectData<'_>>) -> Option<Strin
 impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
     fn batch(&mut self, batch: &Batch<'_>) {
         // Fetch the batch from the log again to get the longer lifetime.
-        let Some(batch) = self.log.batch(batch.index()).filter(|b| !b.is_applicable() && !b.header().is_control())
-        else {
+        let Some(batch) = self.log.batch(batch.index).filter(|b| !b.is_applicable() && !b.header.is_control()) else {
             return;
         };
         for record in batch.records().map_while(Result::ok) {
@@ -301,7 +300,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
 
 /// The name of the schema of a record.
 pub(crate) fn schema_name(log: &Log, record_ref: RecordRef) -> Option<&'static str> {
-    let control = log.batch_of_record(record_ref)?.header().is_control();
+    let control = log.batch_of_record(record_ref)?.header.is_control();
     let record = log.record(record_ref)?;
     if control {
         let kind = crate::log::control_type(record.key.unwrap_or_default())?;

@@ -74,7 +74,7 @@ impl<'a> RecordResolver<'a> {
 
     /// The lowest metadata.version that writes this record's type; `None` if every level does.
     pub(crate) fn min_metadata_version(self, handle: RecordRef) -> Option<&'static Level> {
-        if self.0.batch_of_record(handle)?.header().is_control() {
+        if self.0.batch_of_record(handle)?.header.is_control() {
             return None;
         }
         levels::first_level_writing(Frame::parse(self.value(handle)?).ok()?.api_key, 0)

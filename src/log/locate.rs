@@ -57,7 +57,7 @@ impl Log {
     fn find_decompressed_record<'a>(&'a self, batch: &Batch<'a>, offset: Offset) -> Option<Record<'a>> {
         let mut last = self.record_cache.0.lock().unwrap_or_else(PoisonError::into_inner);
         let mut records: Records<'a> = batch.records();
-        if last.batch == batch.index() && last.offset <= offset {
+        if last.batch == batch.index && last.offset <= offset {
             records = records.resume_at(last.position, last.index);
         }
         loop {
@@ -65,7 +65,7 @@ impl Log {
             let (position, index) = records.resume_point();
             let record = records.next()?.ok()?;
             if record.offset == offset {
-                *last = LastLookup { batch: batch.index(), offset, position, index, ..*last };
+                *last = LastLookup { batch: batch.index, offset, position, index, ..*last };
                 return Some(record);
             }
         }

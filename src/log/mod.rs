@@ -445,7 +445,7 @@ impl Log {
         let first = self.segments().first()?.batch_range.start;
         let after = self.batch_entries.partition_point(first..self.batch_entries.len(), |e| e.base_offset <= offset);
         let batch = self.batch(after.checked_sub(1).filter(|index| *index >= first)?)?;
-        (batch.is_trusted() && batch.header().last_offset() >= offset).then_some(batch)
+        (batch.is_trusted() && batch.header.last_offset() >= offset).then_some(batch)
     }
 
     /// The index of the batch that contains `position`.

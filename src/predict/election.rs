@@ -95,6 +95,6 @@ impl<'a> Election<'a> {
     pub(crate) fn cannot_follow(&self, node: NodeIndex, leader: NodeIndex) -> bool {
         let end = self.startups[node].log_end.1;
         let batch = self.cluster.nodes[leader].log.batch_at_offset(end).filter(|_| self.cluster.agrees_with_best(node));
-        batch.is_some_and(|batch| batch.header().base_offset < end)
+        batch.is_some_and(|batch| batch.header.base_offset < end)
     }
 }

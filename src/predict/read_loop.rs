@@ -17,7 +17,7 @@ pub(super) fn find_read_loop(log: &Log) -> Option<StartupEvent> {
         if next <= log.apply_from() || truncation.is_some_and(|truncation| file.path >= *truncation) {
             return None;
         }
-        let end = |batch: &Batch<'_>| batch.header().last_offset().plus(1);
+        let end = |batch: &Batch<'_>| batch.header.last_offset().plus(1);
         let last = log.file_batches(file).next_back()?;
         let next_read: Offset = end(&last);
         let reread = log.file_batches(file).find(|batch| end(batch) > next_read);
@@ -28,7 +28,7 @@ pub(super) fn find_read_loop(log: &Log) -> Option<StartupEvent> {
              one at byte {} at {}",
             next_read.plus(-1),
             reread.position(),
-            reread.header().last_offset(),
+            reread.header.last_offset(),
         );
         Some(StartupEvent {
             effect: StartupEffect::FailsReading,

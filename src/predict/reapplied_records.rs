@@ -44,9 +44,9 @@ pub(super) fn find_reapplied_record(log: &Log) -> Option<StartupEvent> {
         .iter()
         .flat_map(|file| log.file_batches(file))
         .filter(Batch::is_applicable)
-        .take_while(|batch| batch.header().base_offset < end)
+        .take_while(|batch| batch.header.base_offset < end)
         .last()
-        .filter(|batch| end <= batch.header().last_offset() && !batch.header().is_control())?;
+        .filter(|batch| end <= batch.header.last_offset() && !batch.header.is_control())?;
     let records = || {
         let all = batch.records().filter_map(Result::ok);
         all.take_while(|record| record.offset < end).filter_map(|record| {
@@ -77,7 +77,7 @@ pub(super) fn find_reapplied_record(log: &Log) -> Option<StartupEvent> {
         let description = format!(
             "stops as a controller at offset {}: it applies offsets {} to {} again, and a {name} cannot apply twice",
             record.offset,
-            batch.header().base_offset,
+            batch.header.base_offset,
             end.plus(-1),
         );
         return Some(StartupEvent {

@@ -72,7 +72,7 @@ impl Startup {
         for event in events.iter().filter(|event| event.effect == StartupEffect::Truncates) {
             end = event.lost.as_ref().and_then(|lost| lost.offsets).map_or(end, |(first, _)| end.min(first));
         }
-        let epoch = node.log.batch_at_offset(end.plus(-1)).map_or(epoch, |batch| batch.header().epoch.min(epoch));
+        let epoch = node.log.batch_at_offset(end.plus(-1)).map_or(epoch, |batch| batch.header.epoch.min(epoch));
         Self { events, log_end: (epoch, end) }
     }
 
@@ -191,7 +191,7 @@ fn predict_truncation(log: &Log, defects: &Defects) -> Option<StartupEvent> {
     let (first_salvageable, salvageable_end) = salvageable_range(log, defects).unzip();
     let snapshot_end = latest_snapshot(log).map_or(Offset(0), |(_, end, _)| end);
     let from = location.offset.or(first_salvageable).map(|from| from.max(snapshot_end));
-    let lost = from.zip(last.map(|batch| batch.header().next_offset()).max(salvageable_end));
+    let lost = from.zip(last.map(|batch| batch.header.next_offset()).max(salvageable_end));
     let lost = lost.filter(|(from, end)| from < end).map(|(from, end)| DataLoss::from_offsets(from..end));
     let leaves_nothing = position == Position(0) && log.snapshot().is_none() && log.segments().len() == 1;
     let loss = match lost.as_ref().and_then(|lost| lost.offsets) {

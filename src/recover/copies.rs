@@ -95,7 +95,7 @@ impl<'a> Candidate<'a> {
             (Epoch(-1), Offset(0))
         } else {
             let end = node.contiguous_end();
-            let epoch = node.log.batch_at_offset(end.plus(-1)).map(|batch| batch.header().epoch);
+            let epoch = node.log.batch_at_offset(end.plus(-1)).map(|batch| batch.header.epoch);
             (epoch.max(node.log.snapshot().and_then(|file| file.kind.epoch())).unwrap_or(Epoch(-1)), end)
         };
         Self { node, has_damaged_header, complete_until, deleted: BTreeMap::new(), known_topics: 0 }

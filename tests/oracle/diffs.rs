@@ -113,8 +113,8 @@ fn sample_moments() -> Vec<Vec<(PathBuf, i64)>> {
         let segments = log.segments().iter();
         let mut ends: BTreeSet<i64> = segments
             .flat_map(|file| log.file_batches(file))
-            .filter(|batch| !batch.header().is_control() && batch.is_applicable())
-            .map(|batch| batch.header().last_offset().0)
+            .filter(|batch| !batch.header.is_control() && batch.is_applicable())
+            .map(|batch| batch.header.last_offset().0)
             .filter(|last| reach.iter().any(|r| (r.first.0..=r.last.0).contains(last)))
             .map(|last| last + 1)
             .collect();

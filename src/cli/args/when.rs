@@ -69,7 +69,7 @@ impl When {
                 let log = common.with_moment(None).open(path)?;
                 let last = log.batches().rev().find(|batch| batch.is_applicable());
                 let last = last.ok_or_else(|| usage("the log has no record to count a relative time from"))?;
-                let end = last.header().max_timestamp;
+                let end = last.header.max_timestamp;
                 Ok(Moment::Time(time.resolve(end, end)))
             }
             Self::End => {

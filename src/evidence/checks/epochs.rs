@@ -47,7 +47,7 @@ impl EpochTracker {
             self.next_offset = None;
             return;
         }
-        let header = batch.header();
+        let header = &batch.header;
         let (base, epoch) = (header.base_offset, header.epoch);
         // Only a new highest epoch counts. A decrease is reported elsewhere.
         let is_epoch_start = match self.highest_epoch {
@@ -88,13 +88,13 @@ impl EpochTracker {
     // to a leader that has not written yet.
     fn check_leader_epochs(&self, file: &LeaderEpochs, log: &Log, defects: &mut Defects) {
         let first_batch = log.segments().first().and_then(|segment| log.batch(segment.batch_range.start));
-        let Some((start, end)) = first_batch.map(|batch| batch.header().base_offset).zip(log.log_end()) else { return };
+        let Some((start, end)) = first_batch.map(|batch| batch.header.base_offset).zip(log.log_end()) else { return };
         let first = file.entries.first().map_or(start, |entry| entry.1);
         let mut wrong = Vec::new();
         // Entries past the end of the log are reported separately.
         for &(epoch, offset) in file.entries.iter().filter(|(_, offset)| (start..end).contains(offset)) {
             let Some(batch) = log.batch_at_offset(offset) else { continue };
-            let (actual, base) = (batch.header().epoch, batch.header().base_offset);
+            let (actual, base) = (batch.header.epoch, batch.header.base_offset);
             // Kafka: deleting old snapshots truncates the entries before the oldest remaining one.
             if actual != epoch || (base != offset && offset != first) {
                 wrong.push(format!(
@@ -189,7 +189,7 @@ fn join_ids(ids: &[NodeId]) -> String {
 
 /// The new leader, if the batch starts with a leader change.
 fn leader_change(batch: &Batch<'_>) -> Option<NodeId> {
-    if !batch.header().is_control() {
+    if !batch.header.is_control() {
         return None;
     }
     let first = batch.records().next()?.ok()?;

@@ -31,7 +31,7 @@ pub(super) fn check_frames(log: &Log) -> Defects {
 }
 
 fn is_replayed(batch: &Batch<'_>, log: &Log) -> bool {
-    !batch.in_snapshot() && batch.header().next_offset() > log.apply_from()
+    !batch.in_snapshot() && batch.header.next_offset() > log.apply_from()
 }
 
 fn check_frame(batch: &Batch<'_>, defects: &mut Defects) {
@@ -50,7 +50,7 @@ pub(super) fn check_records(log: &Log) -> Defects {
             check_frame(batch, defects);
         }
         for record in batch.records().filter_map(Result::ok) {
-            if batch.header().is_control() {
+            if batch.header.is_control() {
                 check_control_record(batch, &record, defects);
             } else {
                 check_data_record(log, batch, &record, defects);

@@ -8,10 +8,10 @@ use crate::record::{SnapshotFooterRecord, SnapshotHeaderRecord};
 
 /// Reports a header that is not first or a footer that is not last. Missing ones are reported when the log is opened.
 pub(super) fn check_structure(file: &LogFile, log: &Log, defects: &mut Defects) {
-    for batch in log.file_batches(file).filter(|batch| batch.is_trusted() && batch.header().is_control()) {
+    for batch in log.file_batches(file).filter(|batch| batch.is_trusted() && batch.header.is_control()) {
         for (index, record) in (0..).zip(batch.records()).filter_map(|(index, record)| Some((index, record.ok()?))) {
-            let is_first = batch.index() == file.batch_range.start && index == 0;
-            let is_last = batch.index() + 1 == file.batch_range.end && index + 1 == i64::from(batch.header().count);
+            let is_first = batch.index == file.batch_range.start && index == 0;
+            let is_last = batch.index + 1 == file.batch_range.end && index + 1 == i64::from(batch.header.count);
             let message = match record.key.and_then(control_type) {
                 Some(SnapshotHeaderRecord::TYPE) if !is_first => "a header inside the snapshot",
                 Some(SnapshotFooterRecord::TYPE) if !is_last => "a footer before the end of the snapshot",
@@ -32,10 +32,10 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
     // A snapshot from a different history is reported when the log is opened.
     let last = log.segments().last();
     let last = last.and_then(|file| log.file_batches(file).next_back());
-    if last.is_some_and(|last| last.header().epoch < epoch) {
+    if last.is_some_and(|last| last.header.epoch < epoch) {
         return;
     }
-    let found = batch.header().epoch;
+    let found = batch.header.epoch;
     if found != epoch {
         let message = format!(
             "the snapshot's name has epoch {epoch}, but the log has epoch {found} at its last offset {}",
@@ -48,8 +48,8 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
                 .kafka_behavior("does not compare them; the newest name wins"),
         );
     }
-    let is_on_boundary = batch.header().last_offset().plus(1) == end;
-    let time = batch.header().max_timestamp;
+    let is_on_boundary = batch.header.last_offset().plus(1) == end;
+    let time = batch.header.max_timestamp;
     // A leader of Kafka 3.5 writes a slightly later time than its batch has.
     if let Some(header) = file.last_contained_time.filter(|header| header.0.abs_diff(time.0) > 60_000 && is_on_boundary)
     {
@@ -69,7 +69,7 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
     // The snapshot in use was already checked when the log was opened.
     let is_used = log.snapshot().is_some_and(|used| used.path == file.path);
     if !is_on_boundary && !is_used {
-        let (from, to) = (batch.header().base_offset, batch.header().last_offset());
+        let (from, to) = (batch.header.base_offset, batch.header.last_offset());
         let message = format!("the snapshot ends at {end}, inside the batch of offsets {from} to {to}");
         defects.push(
             Defect::new(Code::SnapshotInsideBatch, file_location(file), message)

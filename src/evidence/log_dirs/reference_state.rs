@@ -61,5 +61,5 @@ fn has_full_history(state: &State) -> bool {
     if state.image().zk_migration().is_some_and(|(state, _)| state != 0) {
         return false;
     }
-    log.snapshot().is_none() && first.is_some_and(|batch| batch.header().base_offset == Offset(0))
+    log.snapshot().is_none() && first.is_some_and(|batch| batch.header.base_offset == Offset(0))
 }

@@ -64,7 +64,7 @@ pub(super) fn empty_buckets(LogSpan { from, to, .. }: LogSpan) -> (Vec<TimeBucke
 
 /// Divides a batch's size on disk among its record types.
 pub(super) fn tally_batch(batch: &Batch<'_>) -> BTreeMap<RecordType, TypeTally> {
-    let header = batch.header();
+    let header = &batch.header;
     let mut types: BTreeMap<RecordType, TypeTally> = BTreeMap::new();
 
     for record in batch.records().map_while(Result::ok) {

@@ -120,7 +120,7 @@ impl LogActivity {
     pub fn from_log(log: &Log) -> Self {
         let valid_batches = || {
             log.batches().filter(|batch| {
-                let base = batch.header().base_offset;
+                let base = batch.header.base_offset;
                 !batch.in_snapshot() && batch.is_applicable() && log.includes_offset(base)
             })
         };
@@ -130,7 +130,7 @@ impl LogActivity {
         let mut collector = RegistrationCollector::default();
         let mut before: Option<(Offset, Timestamp)> = None;
         for batch in valid_batches() {
-            let header = batch.header();
+            let header = &batch.header;
             let (last, time) = (header.last_offset(), header.max_timestamp);
             match before {
                 None => activity.first_batch_bytes = header.length.into(),
@@ -165,7 +165,7 @@ impl LogActivity {
 
     /// Collects the elections and registrations in a batch.
     fn scan_batch(&mut self, batch: &Batch<'_>, collector: &mut RegistrationCollector) {
-        let header = batch.header();
+        let header = &batch.header;
         if let Some(election) = self.elections.last_mut().filter(|e| e.epoch == header.epoch && !header.is_control()) {
             election.active_until = Some(header.max_timestamp);
         }
@@ -244,7 +244,7 @@ impl LogActivity {
 
 fn span<'a>(batches: impl Iterator<Item = Batch<'a>>) -> Option<LogSpan> {
     batches.fold(None, |span, batch| {
-        let header = batch.header();
+        let header = &batch.header;
         let (last, time) = (header.last_offset(), header.max_timestamp);
         let span = span.unwrap_or(LogSpan { first: header.base_offset, last, from: time, to: time });
         Some(LogSpan { last, from: span.from.min(time), to: span.to.max(time), ..span })
@@ -258,7 +258,7 @@ fn snapshots(log: &Log) -> Vec<SnapshotInfo> {
         let name = path.file_name()?.to_string_lossy();
         let kind = FileKind::from_name(&name).filter(|_| name.ends_with(".checkpoint"))?;
         let FileKind::Snapshot { snapshot_end: end, epoch } = kind else { return None };
-        let time = log.batch_at_offset(end.plus(-1)).map(|batch| batch.header().max_timestamp);
+        let time = log.batch_at_offset(end.plus(-1)).map(|batch| batch.header.max_timestamp);
         let is_listed = !kind.is_bootstrap() && log.includes_offset(end.plus(-1));
         is_listed.then(|| SnapshotInfo { end, epoch, bytes: log.storage().size(path).unwrap_or(0), time })
     };

@@ -113,7 +113,7 @@ impl RegistrationCollector {
         if !Frame::parse(record.value.unwrap_or_default()).is_ok_and(|frame| API_KEYS.contains(&frame.api_key)) {
             return;
         }
-        let decoded = DecodedRecord::decode(batch.log(), record);
+        let decoded = DecodedRecord::decode(batch.log, record);
         let (role, id, incarnation, host) = match decoded.record_even_if_trailing() {
             Some(MetadataRecord::RegisterBroker(r)) => {
                 (NodeRole::Broker, r.broker_id, r.incarnation_id, r.end_points.iter().next().map(|e| e.host))

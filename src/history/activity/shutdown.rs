@@ -146,7 +146,7 @@ impl Shutdown {
                 E::Fenced(_) => first_fencing_batch(log, entry.batch_index),
                 _ => entry.batch_index,
             };
-            run.start_offset = log.batch(run.first_batch).map_or(entry.offset, |batch| batch.header().base_offset);
+            run.start_offset = log.batch(run.first_batch).map_or(entry.offset, |batch| batch.header.base_offset);
             let departure = run.departures.entry(id).or_default();
             match entry.event {
                 E::ShutdownStarted(_) => {
@@ -285,15 +285,15 @@ fn read_tail(log: &Log) -> LogTail {
     let mut next_batch: Option<Batch<'_>> = None;
     let (mut elapsed_ms, mut last_event_ms, mut has_seen_no_op) = (0i64, None::<i64>, false);
     let batches = (0..log.batch_count()).rev().take(MAX_SCANNED_BATCHES).filter_map(|index| log.batch(index));
-    let batches = batches.filter(|batch| batch.is_applicable() && log.includes_offset(batch.header().base_offset));
+    let batches = batches.filter(|batch| batch.is_applicable() && log.includes_offset(batch.header.base_offset));
     'log: for batch in batches.take_while(|batch| !batch.in_snapshot()) {
-        let (batch_index, time) = (batch.index(), batch.header().max_timestamp);
+        let (batch_index, time) = (batch.index, batch.header.max_timestamp);
         if let Some(later) = next_batch {
-            let gap = later.header().max_timestamp.millis_since(time).max(0);
-            let silent = gap >= MIN_SILENCE_MS && (has_seen_no_op || later.header().epoch > batch.header().epoch);
+            let gap = later.header.max_timestamp.millis_since(time).max(0);
+            let silent = gap >= MIN_SILENCE_MS && (has_seen_no_op || later.header.epoch > batch.header.epoch);
             elapsed_ms = elapsed_ms.saturating_add(if silent { 0 } else { gap });
             if last_event_ms.is_none() && is_controller_restart(&batch, &later) {
-                controller_restart.get_or_insert((later.header().base_offset, later.header().max_timestamp));
+                controller_restart.get_or_insert((later.header.base_offset, later.header.max_timestamp));
             }
         }
         next_batch = Some(batch);
@@ -333,7 +333,7 @@ fn read_tail(log: &Log) -> LogTail {
 
 /// Whether the controllers were off between two adjacent batches. A failover takes only a few seconds.
 fn is_controller_restart(earlier: &Batch<'_>, later: &Batch<'_>) -> bool {
-    let (earlier, later) = (earlier.header(), later.header());
+    let (earlier, later) = (&earlier.header, &later.header);
     later.epoch > earlier.epoch && later.max_timestamp.millis_since(earlier.max_timestamp) > MAX_FAILOVER_MS
 }
 
@@ -344,12 +344,12 @@ fn millis_after_cutoff(log: &Log) -> i64 {
     let batches = (from..log.batch_count()).filter_map(|index| log.batch(index));
     let mut batches = batches.filter(|batch| batch.is_applicable() && !batch.in_snapshot());
     let Some(mut last) = batches.next() else { return 0 };
-    let (start, mut ahead) = (last.header().max_timestamp.0, 0);
+    let (start, mut ahead) = (last.header.max_timestamp.0, 0);
     for batch in batches {
         if ahead > MAX_DEPARTURE_GAP_MS || is_controller_restart(&last, &batch) {
             break;
         }
-        ahead = batch.header().max_timestamp.0.saturating_sub(start).max(0);
+        ahead = batch.header.max_timestamp.0.saturating_sub(start).max(0);
         last = batch;
     }
     ahead
@@ -373,7 +373,7 @@ fn departed_voter_majority(image: &Image, has_left: impl Fn(i32) -> bool) -> Opt
 /// The index of the first batch of a fencing. The controller writes the partition changes first, in separate batches if
 /// there are many.
 fn first_fencing_batch(log: &Log, last: usize) -> usize {
-    let time = |batch: &Batch<'_>| batch.header().max_timestamp.0;
+    let time = |batch: &Batch<'_>| batch.header.max_timestamp.0;
     let Some(fenced_at) = log.batch(last).as_ref().map(time) else { return last };
     let is_part = |batch: &Batch<'_>| {
         let mut values = batch.records().map_while(Result::ok).filter_map(|record| record.value);
@@ -396,11 +396,11 @@ fn broker_events(batch: &Batch<'_>, has_seen_no_op: &mut bool, include_elections
         BrokerRegistrationChangeRecord::API_KEY,
     ];
     let mut events = Vec::new();
-    if batch.header().is_control() {
+    if batch.header.is_control() {
         return events;
     }
     let records = batch.records().map_while(Result::ok);
-    for record in records.take_while(|record| batch.log().includes_offset(record.offset)) {
+    for record in records.take_while(|record| batch.log.includes_offset(record.offset)) {
         let Ok(frame) = Frame::parse(record.value.unwrap_or_default()) else { continue };
         *has_seen_no_op |= frame.api_key == NoOpRecord::API_KEY;
         let is_wanted = include_elections && frame.api_key == PartitionChangeRecord::API_KEY;
@@ -408,7 +408,7 @@ fn broker_events(batch: &Batch<'_>, has_seen_no_op: &mut bool, include_elections
             continue;
         }
         let mut add = |event| events.push((record.offset, event));
-        match DecodedRecord::decode(batch.log(), &record).record_even_if_trailing() {
+        match DecodedRecord::decode(batch.log, &record).record_even_if_trailing() {
             Some(MetadataRecord::RegisterBroker(r)) if r.fenced => add(E::Registered(r.broker_id)),
             Some(MetadataRecord::RegisterBroker(_) | MetadataRecord::UnfenceBroker(_)) => add(E::Unfenced),
             Some(MetadataRecord::UnregisterBroker(r)) => add(E::Unregistered(r.broker_id)),

@@ -72,7 +72,7 @@ pub(crate) struct HistoryRecorder {
 impl HistoryRecorder {
     /// Creates an observer for a pass over `log`.
     pub(crate) fn new(log: &Arc<Log>, options: HistoryOptions) -> Self {
-        let first = log.batches().find(|batch| is_replayed(batch)).map(|batch| batch.header().max_timestamp);
+        let first = log.batches().find(|batch| is_replayed(batch)).map(|batch| batch.header.max_timestamp);
         let time = first.or_else(|| log.snapshot()?.last_contained_time).unwrap_or(Timestamp(-1));
         Self {
             image: Image::empty(Arc::clone(log)),
@@ -285,11 +285,11 @@ impl HistoryRecorder {
 
 /// Whether a batch has records that are applied on top of the snapshot.
 fn is_replayed(batch: &Batch<'_>) -> bool {
-    !batch.in_snapshot() && batch.is_applicable() && batch.header().last_offset() >= batch.log().apply_from()
+    !batch.in_snapshot() && batch.is_applicable() && batch.header.last_offset() >= batch.log.apply_from()
 }
 
 fn is_no_op_batch(batch: &Batch<'_>) -> bool {
-    !batch.header().is_control() && matches!(batch.records().next(), Some(Ok(record)) if record.is_no_op())
+    !batch.header.is_control() && matches!(batch.records().next(), Some(Ok(record)) if record.is_no_op())
 }
 
 impl Observer for HistoryRecorder {
@@ -301,7 +301,7 @@ impl Observer for HistoryRecorder {
         if !is_replayed(batch) {
             return;
         }
-        let header = batch.header();
+        let header = &batch.header;
         if self.is_initial_state {
             self.open_initial_leadership(batch);
             self.open_initial_out_of_sync();

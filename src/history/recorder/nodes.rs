@@ -204,9 +204,9 @@ impl HistoryRecorder {
 
     /// Opens the interval of the leader that was elected before the history begins.
     pub(super) fn open_initial_leadership(&mut self, first: &Batch<'_>) {
-        let epoch = first.header().epoch;
+        let epoch = first.header.epoch;
         // A control batch is usually the election itself.
-        if self.nodes.leader.is_none() && !first.header().is_control() {
+        if self.nodes.leader.is_none() && !first.header.is_control() {
             let state = self.log().side_files().quorum_state.as_ref();
             let id = state.filter(|state| state.leader_epoch == epoch && state.leader_id.0 >= 0).map(|s| s.leader_id);
             let interval = self.open_interval(IntervalKind::Leader { id, epoch }, self.history_start);

@@ -40,7 +40,7 @@ fn name_removed_topics(defects: &mut Defects, log: &Log) {
     let mut names: BTreeMap<Uuid, String> = BTreeMap::new();
     let mut removals: BTreeMap<Uuid, (Location, Offset)> = BTreeMap::new();
     for batch in log.batches().filter(Batch::is_applicable) {
-        if batch.header().is_control() {
+        if batch.header.is_control() {
             continue;
         }
         for record in batch.records().filter_map(Result::ok) {
@@ -368,7 +368,7 @@ fn skipped_range(defect: &Defect, log: &Log) -> Option<SkippedRange> {
 fn untrusted_objects(log: &Log) -> BTreeMap<ObjectKey, (ReadPosition, Location, &'static str)> {
     let mut found = BTreeMap::new();
     for batch in log.batches() {
-        if batch.is_applicable() || batch.is_trusted() || batch.header().is_control() {
+        if batch.is_applicable() || batch.is_trusted() || batch.header.is_control() {
             continue;
         }
         for record in batch.records().filter_map(Result::ok) {

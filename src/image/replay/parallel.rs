@@ -104,13 +104,13 @@ fn split_chunks(log: &Log, batches: Range<usize>, min_bytes: u64) -> Vec<Range<u
     let mut chunks = Vec::new();
     let (mut start, mut size) = (batches.start, 0u64);
     for batch in batches.clone().filter_map(|index| log.batch(index)) {
-        let header = batch.header();
+        let header = &batch.header;
         // Tiny batches take many times their size once decoded.
         let items = u64::try_from(header.count).unwrap_or(0).min(header.length.into()).saturating_add(1);
         let decoded = items.saturating_mul(size_of::<ReplayItem<'_>>() as u64);
         size = size.saturating_add(header.length.into()).saturating_add(decoded);
         if size >= min_bytes {
-            let end = batch.index() + 1;
+            let end = batch.index + 1;
             chunks.push(start..end);
             (start, size) = (end, 0);
         }
@@ -129,7 +129,7 @@ pub(crate) fn read_sequential<'a>(
     consume: &mut impl FnMut(ReplayItem<'a>),
 ) {
     for batch in batches.filter_map(|index| log.batch(index)) {
-        if batch.in_snapshot() || log.includes_offset(batch.header().base_offset) {
+        if batch.in_snapshot() || log.includes_offset(batch.header.base_offset) {
             read_batch(log, batch, groups_changes, consume);
         }
     }
@@ -168,9 +168,9 @@ impl RecordRun {
         groups_changes: bool,
         expected_partitions: &mut usize,
     ) -> Option<Self> {
-        let (log, in_snapshot) = (batch.log(), batch.in_snapshot());
+        let (log, in_snapshot) = (batch.log, batch.in_snapshot());
         let applies = |offset| in_snapshot || (offset >= log.apply_from() && log.includes_offset(offset));
-        let first = records.peek_fast().filter(|first| !batch.header().is_control() && applies(first.offset))?;
+        let first = records.peek_fast().filter(|first| !batch.header.is_control() && applies(first.offset))?;
         let Frame { api_key, version, .. } = Frame::parse(first.value?).ok()?;
         if !log.has_only_built_in_schemas() && !log.schemas().uses_builtin_layout(api_key, version) {
             return None;
@@ -240,7 +240,7 @@ mod tests {
             let mut items = Vec::new();
             read_chunks(&log, chunks, true, &mut |item| {
                 items.push(match item {
-                    ReplayItem::Batch(batch) => format!("batch {}", batch.index()),
+                    ReplayItem::Batch(batch) => format!("batch {}", batch.index),
                     item => format!("{item:?}"),
                 });
             });

@@ -46,7 +46,7 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
         let Some(batch) = self.batch else { return };
         match item {
             ReplayItem::RecordRun(run) => self.read_run(&batch, run, replay),
-            ReplayItem::Record(record) if batch.header().is_control() => {
+            ReplayItem::Record(record) if batch.header.is_control() => {
                 self.read_control_record(&batch, &record, replay);
             }
             ReplayItem::Record(record) => self.read_metadata_record(&batch, &record, replay),
@@ -107,7 +107,7 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
                 let old = !in_snapshot && record.offset < self.log.apply_from();
                 // Skip voter sets older than the snapshot, but keep the leaders of all epochs.
                 if !old || matches!(control, ControlRecord::LeaderChange(_)) {
-                    replay.apply_control_record(record.reference, batch.header().epoch, &control, self);
+                    replay.apply_control_record(record.reference, batch.header.epoch, &control, self);
                 }
                 // Kafka: RecordsIterator throws on control types that Raft does not write.
                 let reason = match control {
@@ -243,5 +243,5 @@ fn lost_record(record: &Record<'_>, in_snapshot: bool) -> DataLoss {
 }
 
 fn provenance_at(batch: &Batch<'_>, offset: Offset) -> Provenance {
-    Provenance { offset, epoch: batch.header().epoch, time: batch.header().max_timestamp }
+    Provenance { offset, epoch: batch.header.epoch, time: batch.header.max_timestamp }
 }

@@ -258,7 +258,7 @@ pub(crate) fn next_chunk(log: &Log, index: usize, end: usize) -> Range<usize> {
 
 /// The total size of the batches in bytes.
 pub(crate) fn total_bytes(log: &Log, batches: Range<usize>) -> usize {
-    batches.filter_map(|index| log.batch(index)).map(|batch| batch.header().length as usize).sum()
+    batches.filter_map(|index| log.batch(index)).map(|batch| batch.header.length as usize).sum()
 }
 
 fn snapshot_provenance(log: &Log) -> Option<Provenance> {

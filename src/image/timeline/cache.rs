@@ -43,7 +43,7 @@ impl ReplayCache {
                 (base.unwrap_or(Offset(-1)), base)
             }
             None => {
-                let first = log.batch(0).map(|batch| batch.header().base_offset);
+                let first = log.batch(0).map(|batch| batch.header.base_offset);
                 (first.map_or(Offset(-1), |first| first.plus(-1)), first)
             }
         };

@@ -65,7 +65,7 @@ fn find_next_record(
             .filter(|offset| if forward { *offset > from } else { *offset < from })
             .reduce(|a, b| if forward { a.min(b) } else { a.max(b) }),
         _ => {
-            let last = batch.header().last_offset();
+            let last = batch.header.last_offset();
             let beyond = if forward { last > from } else { last < from };
             (beyond && non_noop_records(batch).next().is_some()).then_some(last)
         }
@@ -92,13 +92,13 @@ fn find_next_record(
 /// The first offset of the stride that ends at a moment.
 pub(super) fn stride_start(log: &Log, end: Offset, stride: StepSize) -> Offset {
     match (stride, log.batch_at_offset(end)) {
-        (StepSize::Batch, Some(batch)) => batch.header().base_offset,
+        (StepSize::Batch, Some(batch)) => batch.header.base_offset,
         _ => end,
     }
 }
 
 /// The records of a batch, except NoOpRecords.
 fn non_noop_records(batch: Batch<'_>) -> impl Iterator<Item = Record<'_>> {
-    let control = batch.header().is_control();
+    let control = batch.header.is_control();
     batch.records().filter_map(Result::ok).filter(move |record| control || !record.is_no_op())
 }

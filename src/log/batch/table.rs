@@ -116,32 +116,16 @@ pub struct Batch<'a> {
     pub(crate) log: &'a Log,
     pub(crate) file: &'a LogFile,
     pub(crate) entry: &'a BatchEntry,
-    pub(crate) index: usize,
-    pub(crate) header: BatchHeader,
+    /// Its index in the batch table.
+    pub index: usize,
+    /// Its header.
+    pub header: BatchHeader,
 }
 
 impl<'a> Batch<'a> {
-    /// Its header.
-    pub fn header(&self) -> &BatchHeader {
-        &self.header
-    }
-
-    pub(crate) fn log(&self) -> &'a Log {
-        self.log
-    }
-
-    pub(crate) fn file(&self) -> &'a LogFile {
-        self.file
-    }
-
     /// Where it begins in the file.
     pub fn position(&self) -> Position {
         self.entry.position
-    }
-
-    /// Its index in the batch table.
-    pub fn index(&self) -> usize {
-        self.index
     }
 
     /// Its bytes as they are in the file.

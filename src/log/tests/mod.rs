@@ -358,8 +358,8 @@ fn magic_1_message_uses_legacy_crc() {
     assert_eq!(only_defect(&log).code, Code::UnsupportedMagic);
     let batch = log.batches().last().unwrap();
     assert!(batch.has_valid_crc() && !batch.is_trusted());
-    assert_eq!(batch.header().base_offset, Offset(6));
-    assert_eq!(batch.header().max_timestamp, TIME);
+    assert_eq!(batch.header.base_offset, Offset(6));
+    assert_eq!(batch.header.max_timestamp, TIME);
 }
 
 #[test]

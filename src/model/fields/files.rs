@@ -43,12 +43,12 @@ pub(super) static FILE: &[Field] = &[
         .read(|o, to| to.put(file(o).map(|file| file.batch_range.len()))),
     Field::number("firstOffset", "offset", "first offset of a segment")
         .default_column()
-        .read(|o, to| to.put(segment(o).and_then(|s| o.log().file_batches(s).next()).map(|b| b.header().base_offset))),
+        .read(|o, to| to.put(segment(o).and_then(|s| o.log().file_batches(s).next()).map(|b| b.header.base_offset))),
     Field::number("lastOffset", "offset", "last offset of a segment").default_column().read(|o, to| {
-        to.put(segment(o).and_then(|s| o.log().file_batches(s).next_back()).map(|b| b.header().last_offset()))
+        to.put(segment(o).and_then(|s| o.log().file_batches(s).next_back()).map(|b| b.header.last_offset()))
     }),
     Field::time("lastTime", "time of the last batch of a segment").read(|o, to| {
-        to.put(segment(o).and_then(|s| o.log().file_batches(s).next_back()).map(|b| b.header().max_timestamp))
+        to.put(segment(o).and_then(|s| o.log().file_batches(s).next_back()).map(|b| b.header.max_timestamp))
     }),
     Field::time("lastContainedLogTime", "time of the last record that a snapshot contains")
         .read(|o, to| to.put(file(o).and_then(|file| file.last_contained_time))),

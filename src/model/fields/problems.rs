@@ -29,7 +29,7 @@ pub(super) static PROBLEM: &[Field] = &[
         .defect(|p, to| to.put(p.location.offset)),
     Field::time("time", "the time of that record").read(|o, to| {
         let record = problem(o).and_then(|p| o.log().locate(&p.location));
-        to.put(record.map(|(batch, record)| record.map_or(batch.header().max_timestamp, |r| batch.origin(&r).time)));
+        to.put(record.map(|(batch, record)| record.map_or(batch.header.max_timestamp, |r| batch.origin(&r).time)));
     }),
     Field::text("expected", "what should be there").defect(|p, to| to.put(p.expected.as_deref())),
     Field::text("found", "what is there").defect(|p, to| to.put(p.found.as_deref())),

@@ -86,7 +86,7 @@ fn is_applied(record: &MetadataRecord<'_>) -> bool {
 // readable records.
 fn provenance(log: &Log) -> Provenance {
     let batch_provenance = |batch: Batch<'_>| {
-        if batch.header().is_control() || !batch.is_applied() {
+        if batch.header.is_control() || !batch.is_applied() {
             return None;
         }
         let read = batch.records().flatten().filter(|record| match DecodedRecord::decode(log, record) {
@@ -96,9 +96,9 @@ fn provenance(log: &Log) -> Provenance {
         });
         let last = i64::try_from(read.count()).ok()?.checked_sub(1).filter(|n| *n >= 0)?;
         Some(Provenance {
-            offset: batch.header().base_offset.plus(last),
-            epoch: batch.header().epoch,
-            time: batch.header().max_timestamp,
+            offset: batch.header.base_offset.plus(last),
+            epoch: batch.header.epoch,
+            time: batch.header.max_timestamp,
         })
     };
     log.batches().rev().find_map(batch_provenance).unwrap_or(Provenance::EMPTY)

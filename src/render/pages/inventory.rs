@@ -90,7 +90,7 @@ fn file_rows(node: &Node) -> Vec<Row> {
     if let Some((first, end)) = first.zip(log.log_end()) {
         let segments = counted(Thousands(log.segments().len() as u64), "segment", "segments");
         let size = ByteSize(log.segments().iter().map(|file| file.size).sum());
-        let (first, last) = (first.header().base_offset, end.plus(-1));
+        let (first, last) = (first.header.base_offset, end.plus(-1));
         rows.push(Row::new("log", format!("offsets {first} to {last}, {size:#} in {segments}")));
         // A snapshot is made of committed records, and a single voter commits without waiting for anyone.
         let (from, last) = (log.apply_from(), log.until().unwrap_or(last));
@@ -122,7 +122,7 @@ fn file_rows(node: &Node) -> Vec<Row> {
 
 /// Describes a batch that is larger than any that Kafka writes.
 fn describe_oversized_batch(batch: &Batch<'_>) -> Option<String> {
-    let header = batch.header();
+    let header = &batch.header;
     let limit = if header.length > MAX_BATCH_BYTES {
         format!("a leader writes at most {MAX_BATCH_BYTES} bytes")
     } else if header.count > MAX_BATCH_RECORDS {

@@ -43,7 +43,7 @@ pub(crate) struct ByteField<'a> {
 
 /// The fields of a batch header; empty for magic 0 and 1.
 pub(crate) fn header_fields<'a>(batch: &Batch<'a>) -> Vec<ByteField<'a>> {
-    if batch.header().magic < 2 {
+    if batch.header.magic < 2 {
         return Vec::new();
     }
     let to_field = |&(path, start, length): &(&str, usize, usize)| {
@@ -69,11 +69,11 @@ pub(crate) fn header_fields<'a>(batch: &Batch<'a>) -> Vec<ByteField<'a>> {
 /// The fields of a record, starting with its length. Positions are relative to its buffer.
 pub(crate) fn record_fields<'a>(batch: &Batch<'a>, record: &Record<'_>, reveal: bool) -> Vec<ByteField<'a>> {
     let has_valid_crc = batch.has_valid_crc();
-    let is_control = batch.header().is_control();
+    let is_control = batch.header.is_control();
     let value = record.value.unwrap_or_default();
     let frame = Frame::parse(value).ok();
     let key = frame.map(|frame| frame.api_key);
-    let schemas = batch.log().schemas();
+    let schemas = batch.log.schemas();
     let hides_value = !is_control
         && (redaction::hides_value(has_valid_crc, key, value)
             || frame.is_some_and(|frame| redaction::hides_by_schema(schemas, &frame)));

@@ -26,13 +26,13 @@ pub(crate) enum RecordContent<'l> {
 impl<'l> RecordContent<'l> {
     pub(crate) fn decode(batch: &Batch<'l>, record: &Record<'l>) -> Self {
         let value = record.value.unwrap_or_default();
-        if batch.header().is_control() {
+        if batch.header.is_control() {
             let key = record.key.unwrap_or_default();
             Self::Control(record::read_control_with(key, value, &mut ()))
-        } else if batch.log().has_only_built_in_schemas() {
+        } else if batch.log.has_only_built_in_schemas() {
             Self::Data(record::read(value))
         } else {
-            match DecodedRecord::decode(batch.log(), record) {
+            match DecodedRecord::decode(batch.log, record) {
                 DecodedRecord::Typed(parsed) => Self::Data(Ok(parsed)),
                 DecodedRecord::Undecodable(error) => Self::Data(Err(error)),
                 external => Self::ExternalSchema(external),
@@ -94,7 +94,7 @@ pub(crate) struct RecordContext<'w, 'l> {
 
 impl<'l> RecordContext<'_, 'l> {
     pub(crate) fn subject(&self) -> Subject<'l> {
-        self.content.subject(self.names, self.batch.header().epoch)
+        self.content.subject(self.names, self.batch.header.epoch)
     }
 
     /// Whether the record matches `selector`, including through any voter or static config that it contains.

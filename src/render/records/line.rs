@@ -99,7 +99,7 @@ impl<'l, P: Highlighter> RecordLine<'_, '_, 'l, P> {
         let hides_bytes = self.hides_bytes(key);
         let hidden = !self.reveal && redaction::hides_value(self.context.batch.has_valid_crc(), key, value);
         if !self.value_only {
-            f.write_str(&type_name(self.context.batch.log().schemas(), frame))?;
+            f.write_str(&type_name(self.context.batch.log.schemas(), frame))?;
         }
         let (frame, error) = match content {
             Ok(_) | Err(ParseError::TrailingBytes(..)) if hidden => return write!(f, "  {REDACTED}"),
@@ -288,7 +288,7 @@ impl<'l, P: Highlighter> RecordLine<'_, '_, 'l, P> {
     fn write_envelope(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let record = self.context.record;
         let hidden = !self.reveal && !self.context.batch.has_valid_crc();
-        if let Some(key) = record.key.filter(|_| !self.context.batch.header().is_control()) {
+        if let Some(key) = record.key.filter(|_| !self.context.batch.header.is_control()) {
             write!(f, "  key: {}", hex(key, hidden))?;
         }
         for (key, value) in record.headers() {
@@ -302,7 +302,7 @@ impl<'l, P: Highlighter> RecordLine<'_, '_, 'l, P> {
         if record.attributes != 0 {
             write!(f, "  attributes {}", record.attributes)?;
         }
-        if record.timestamp != self.context.batch.header().max_timestamp {
+        if record.timestamp != self.context.batch.header.max_timestamp {
             write!(f, "  at {}", Rfc3339(record.timestamp))?;
         }
         Ok(())
@@ -316,7 +316,7 @@ pub(crate) fn record_type_label(context: &RecordContext<'_, '_>) -> String {
         RecordContent::Control(Err(_)) => String::new(),
         _ => {
             let value = context.record.value.unwrap_or_default();
-            type_name(context.batch.log().schemas(), Frame::parse(value).ok())
+            type_name(context.batch.log.schemas(), Frame::parse(value).ok())
         }
     }
 }

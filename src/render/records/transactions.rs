@@ -60,9 +60,8 @@ impl Transactions {
         let mut spans = Vec::from_iter(before);
 
         let batches =
-            batches.filter(|batch| batch.is_applicable() && !batch.in_snapshot() && !batch.header().is_control());
-        for (log, record) in
-            batches.flat_map(|batch| batch.records().flatten().map(move |record| (batch.log(), record)))
+            batches.filter(|batch| batch.is_applicable() && !batch.in_snapshot() && !batch.header.is_control());
+        for (log, record) in batches.flat_map(|batch| batch.records().flatten().map(move |record| (batch.log, record)))
         {
             let value = record.value.unwrap_or_default();
             if !Frame::parse(value).is_ok_and(|frame| matches!(frame.api_key, 23..=25)) {

@@ -102,7 +102,7 @@ impl Timeline {
         let (first, last) = history.range.filter(|(first, last)| bounds.overlaps(*first, *last))?;
         let time = |bound: Option<Moment>| match bound? {
             Moment::Time(time) => Some(time),
-            Moment::Offset(offset) => Some(log.batch_at_offset(offset)?.header().max_timestamp),
+            Moment::Offset(offset) => Some(log.batch_at_offset(offset)?.header.max_timestamp),
         };
         let from = time(bounds.from).map_or(first.time, |time| time.max(first.time)).0.max(0);
         let to = time(bounds.to).map_or(last.time, |time| time.min(last.time)).0.max(from.saturating_add(1));

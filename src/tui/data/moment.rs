@@ -35,10 +35,10 @@ impl LogPosition {
         let image = point.state.image();
         let log = image.log();
         let batch = log.batch_at_offset(point.offset);
-        let epoch = batch.as_ref().map(|batch| batch.header().epoch);
+        let epoch = batch.as_ref().map(|batch| batch.header.epoch);
         let leader = epoch.and_then(|epoch| image.quorum().leader_of(epoch));
         let provenance = image.provenance();
-        let time = batch.map_or(provenance.time, |batch| batch.header().max_timestamp);
+        let time = batch.map_or(provenance.time, |batch| batch.header.max_timestamp);
         let first = first_difference(point);
         let mut records = batch.into_iter().flat_map(|batch| batch.records());
         // Name the record whose change is shown.

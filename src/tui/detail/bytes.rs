@@ -103,7 +103,7 @@ impl HexView {
             });
         }
         let length = counted(bytes.len() as u64, "byte", "bytes");
-        let file = escape(&file_name(&batch.file().path)).into_owned();
+        let file = escape(&file_name(&batch.file.path)).into_owned();
         let inside =
             batch.is_decompressed().then(|| format!(" of the decompressed batch at byte {}", batch.position()));
         let location = format!("{length} at byte {start}{} of {file}", inside.unwrap_or_default());

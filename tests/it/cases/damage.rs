@@ -20,7 +20,7 @@ fn flipped_bit_loses_one_batch() {
     let trusted: Vec<_> = case.batches().iter().map(|b| b.1).collect();
     assert_eq!(trusted, [true, true, false, true, true, true], "{}", case.context("batches"));
     let batch = case.log.batches().nth(2).unwrap();
-    assert_eq!(batch.header().epoch, Epoch(1), "{}", case.context("epoch"));
+    assert_eq!(batch.header.epoch, Epoch(1), "{}", case.context("epoch"));
     case.assert_topics(&["audit", "payments"]);
     assert_eq!(
         case.kafka_text("/image/configs/TOPIC:payments/retention.ms").trim(),

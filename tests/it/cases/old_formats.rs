@@ -38,7 +38,7 @@ fn kafka_2_8_preview_records_are_not_applied() {
     }
     let batches = case.log.batches().map(|b| {
         assert!(b.is_trusted(), "{}", case.context("CRCs are valid"));
-        (b.header().base_offset.0, b.header().last_offset().0)
+        (b.header.base_offset.0, b.header.last_offset().0)
     });
     assert_eq!(batches.collect::<Vec<_>>(), [(0, 0), (1, 2), (3, 3)], "{}", case.context("batches"));
     case.assert_topics(&[]);

@@ -164,7 +164,7 @@ fn static_default_and_override_keep_their_origins() {
     assert_eq!(default["originOffset"], 70, "{}", case.context("set after the checkpoint"));
     assert_eq!(default["originTime"], "2026-01-01T00:00:04Z", "{}", case.context("set when"));
     let set = case.log.file_batches(&case.log.segments()[0]);
-    let set = set.rev().find(|b| b.header().base_offset.0 <= 70).unwrap();
+    let set = set.rev().find(|b| b.header.base_offset.0 <= 70).unwrap();
     assert_eq!(set.position().0, 2317, "{}", case.context("position of its batch"));
     let own = case.fields("/image/configs/BROKER:2/num.io.threads");
     assert_eq!(own["value"], "6", "{}", case.context("override of broker 2"));

@@ -32,7 +32,7 @@ fn level_is_20_since_1609(case: &Case) {
     assert_eq!(level["originOffset"], 1609, "{}", case.context("raised at"));
     assert_eq!(level["originTime"], "2026-01-01T00:00:04.750Z", "{}", case.context("raised when"));
     let log = &case.log;
-    let batch = log.batches().find(|b| b.header().last_offset().0 >= 1609).unwrap();
+    let batch = log.batches().find(|b| b.header.last_offset().0 >= 1609).unwrap();
     assert_eq!(batch.position().0, 19_787, "{}", case.context("position of its batch"));
 }
 

@@ -89,9 +89,9 @@ fn healthy_restarts_raise_no_alarm() {
         let log = open(&case(node)).reopen(None, BaseSnapshot::Earliest).unwrap();
         // An idle batch has 72 bytes.
         for batch in log.batches().filter(|batch| {
-            !batch.in_snapshot() && batch.header().base_offset >= log.apply_from() && batch.bytes().len() > 72
+            !batch.in_snapshot() && batch.header.base_offset >= log.apply_from() && batch.bytes().len() > 72
         }) {
-            let offset = batch.header().last_offset();
+            let offset = batch.header.last_offset();
             let then = Arc::new(log.reopen(Some(offset), BaseSnapshot::Newest).unwrap());
             assert_eq!(codes(&assess_log(then)), [""; 0], "{node} at {offset}");
         }

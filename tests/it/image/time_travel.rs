@@ -44,7 +44,7 @@ fn state_at_batch_end_matches_truncated_log() {
         let end = batch.position().0 as usize + batch.bytes().len();
         std::fs::write(copy.path().join(segment), &bytes[..end]).unwrap();
         let ended = lines(open(copy.path(), None).unwrap());
-        let last = batch.header().last_offset();
+        let last = batch.header.last_offset();
         let actual = lines(open(&dir, Some(Moment::Offset(last))).unwrap());
         assert_eq!(actual, ended, "at offset {last}");
         seen += 1;

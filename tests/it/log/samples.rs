@@ -16,7 +16,7 @@ fn batches_and_record_offsets_match_kafka() {
         let mut found = Vec::new();
         for batch in log.batches() {
             assert!(batch.is_trusted());
-            let h = batch.header();
+            let h = &batch.header;
             found.push(format!(
                 "batch {} to {} epoch {} at {} size {} control {} codec {} crc {} count {}",
                 h.base_offset,
@@ -35,7 +35,7 @@ fn batches_and_record_offsets_match_kafka() {
                 let reread = log.record(record.reference).unwrap();
                 assert_eq!(reread.value, record.value);
                 assert_eq!(reread.offset, record.offset);
-                assert_eq!(log.batch_of_record(record.reference).unwrap().index(), batch.index());
+                assert_eq!(log.batch_of_record(record.reference).unwrap().index, batch.index);
             }
         }
         let expected: Vec<_> = file.text().lines().map(line).collect();

@@ -21,7 +21,7 @@ fn records(path: &std::path::Path) -> Vec<(bool, Vec<u8>, Option<Vec<u8>>)> {
     let log = Log::open(path, &LogOptions::default()).unwrap();
     log.batches()
         .flat_map(|batch| {
-            let control = batch.header().is_control();
+            let control = batch.header.is_control();
             batch.records().map(move |record| {
                 let record = record.unwrap();
                 let key = record.key.unwrap_or_default().to_vec();
@@ -370,7 +370,7 @@ fn labeled_spans_cover_record_in_order() {
                     let bytes = batch.record_bytes(&record);
                     let position = record.reference.position().0 as usize;
                     assert_eq!(buffer.get(position..position + bytes.len()), Some(bytes));
-                    let control = batch.header().is_control();
+                    let control = batch.header.is_control();
                     let mut end = 0;
                     for piece in label_bytes(bytes, control, schemas) {
                         assert!(piece.span.start <= piece.span.end, "{piece:?}");

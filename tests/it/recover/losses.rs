@@ -54,7 +54,7 @@ fn records_have_the_versions_of_the_level() {
     for (release, broker, partition) in [("3.3", 1, 0), ("3.9", 3, 1), ("4.4", 4, 2)] {
         let recovery = Drill::new("metadata-lost").recover(&with_release(release));
         let log = recovery.plan.open_snapshot().unwrap();
-        let records = log.batches().filter(|batch| !batch.header().is_control()).flat_map(|batch| batch.records());
+        let records = log.batches().filter(|batch| !batch.header.is_control()).flat_map(|batch| batch.records());
         // A frame is its own version, the type and the record's version.
         let frames = records.map(|record| record.unwrap().value.unwrap()[1..3].to_vec());
         let frames: std::collections::BTreeSet<_> = frames.filter(|frame| [0, 3].contains(&frame[0])).collect();

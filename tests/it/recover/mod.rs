@@ -70,7 +70,7 @@ impl Drill {
         {
             let log = Log::open(&node.join("data").join(METADATA), &LogOptions::default()).unwrap();
             let last = log.batches().next_back().unwrap();
-            let (end, header) = (log.end().unwrap(), last.header());
+            let (end, header) = (log.end().unwrap(), &last.header);
             let batch = crate::support::builder::batch_bytes(end, header.epoch, header.base_timestamp, records);
             let path = &log.segments().last().unwrap().path;
             fs::write(path, [fs::read(path).unwrap(), batch].concat()).unwrap();

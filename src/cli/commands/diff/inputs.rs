@@ -30,7 +30,7 @@ impl DiffInput<'_> {
         let log = self.state.image().log();
         let end = match moment.filter(|_| !log.has_records_past_until())? {
             Moment::Time(time) => {
-                let end = log.batches().rev().find(|batch| batch.is_applicable())?.header().max_timestamp;
+                let end = log.batches().rev().find(|batch| batch.is_applicable())?.header.max_timestamp;
                 (time.0.saturating_sub(end.0) > max_lag_ms).then(|| Utc(end).to_string())
             }
             Moment::Offset(offset) => {

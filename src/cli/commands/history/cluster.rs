@@ -105,7 +105,7 @@ fn build_page(args: &HistoryArgs, log: &Log, history: &ClusterHistory) -> Page {
     let (mut page, mut days) = (Page::default(), DayHeadings::default());
     if let (Some(_), Some((first, _)), None) = (log.snapshot(), history.range, args.from) {
         let when = ShortUtc(first.time);
-        let is_older = |batch: Batch<'_>| !batch.in_snapshot() && batch.header().base_offset < log.apply_from();
+        let is_older = |batch: Batch<'_>| !batch.in_snapshot() && batch.header.base_offset < log.apply_from();
         let note = if log.batches().any(is_older) {
             format!(
                 "What happened before {when} is unknown: no snapshot has the earlier state. The records are still \

@@ -43,8 +43,8 @@ pub(super) fn follow(
                 }
                 session.live_state.apply_new_records(NoObserver);
                 let new = log.batches().filter(|b| !b.in_snapshot());
-                let new = new.filter(|batch| batch.header().base_offset >= divergence.diverges_at);
-                let first = new.map(|batch| batch.index()).next();
+                let new = new.filter(|batch| batch.header.base_offset >= divergence.diverges_at);
+                let first = new.map(|batch| batch.index).next();
                 let batches = first.unwrap_or(log.batch_count())..log.batch_count();
                 transactions = Transactions::default().scan_more(batches_in(&log, &batches));
                 (batches, session.live_state.image().clone(), None, 0)

@@ -130,7 +130,7 @@ pub(crate) fn run(args: &RecordsArgs, common: &GlobalArgs, console: &mut Console
     }
     printer.emit(|formatter, out| formatter.finish(out))?;
     if !filter.matches_everything() && summary.shown_count == 0 && session.is_none() {
-        let begins = log.batches().next().map_or(Offset(0), |first| first.header().base_offset);
+        let begins = log.batches().next().map_or(Offset(0), |first| first.header.base_offset);
         let begins = if begins.0 > 0 { format!("; the first one here has offset {begins}") } else { String::new() };
         writeln!(console.err, "kraftlens: no record matches{begins}")?;
     }
@@ -153,10 +153,10 @@ fn covers_offsets_below(log: &Log, end: Offset) -> bool {
         if next >= end {
             break;
         }
-        if !batch.is_applicable() || batch.header().base_offset != next {
+        if !batch.is_applicable() || batch.header.base_offset != next {
             return false;
         }
-        next = batch.header().next_offset();
+        next = batch.header.next_offset();
     }
     // The 0-0 snapshot contains records that are not in the log.
     end.0 > 0 && next >= end

@@ -33,7 +33,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let snapshots = context.activity().snapshots.iter();
     let since = snapshots.map(|s| s.end).max().unwrap_or(Offset(0));
     let after = log.batches().filter(|batch| {
-        let base = batch.header().base_offset;
+        let base = batch.header.base_offset;
         !batch.in_snapshot() && batch.is_applicable() && base >= since && log.includes_offset(base)
     });
     let (mut bytes, mut batches) = (0u64, 0u64);
@@ -44,7 +44,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let restarts: BTreeSet<Offset> = own.flat_map(|node| &node.registrations).map(|restart| restart.offset).collect();
     let (mut longest_run, mut current_run, mut before) = (0i64, 0i64, None);
     for batch in after {
-        let header = *batch.header();
+        let header = batch.header;
         bytes += u64::from(header.length);
         batches += 1;
         let Some(before) = before.replace(header) else { continue };

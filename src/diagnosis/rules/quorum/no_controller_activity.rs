@@ -27,6 +27,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             Utc(silence.to),
             HumanDuration(silence.to.0.saturating_sub(silence.from.0))
         );
-        violations.add_file(&batch.file().path, record.map(|record| record.reference), detail);
+        violations.add_file(&batch.file.path, record.map(|record| record.reference), detail);
     }
 }

@@ -21,7 +21,7 @@ impl RecordFormatter for CsvFormatter {
         let value = RecordLine { context, reveal: self.reveal, highlighter: NoHighlight, value_only: true }.to_string();
         let cells = [
             context.offset.to_string(),
-            context.batch.header().epoch.to_string(),
+            context.batch.header.epoch.to_string(),
             if context.time.0 < 0 { String::new() } else { Rfc3339(context.time).to_string() },
             context.batch.is_applicable().to_string(),
             record_type_label(context),

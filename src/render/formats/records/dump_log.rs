@@ -125,7 +125,7 @@ fn length_or_minus_one(bytes: Option<&[u8]>) -> i64 {
 
 /// Kafka's name for the batch's timestamp type.
 fn timestamp_type_name(batch: &Batch<'_>) -> &'static str {
-    match (batch.header().magic, batch.header().timestamp_type()) {
+    match (batch.header.magic, batch.header.timestamp_type()) {
         (0, _) => "NoTimestampType",
         (_, TimestampType::CreateTime) => "CreateTime",
         (_, TimestampType::LogAppendTime) => "LogAppendTime",
@@ -164,7 +164,7 @@ impl RecordFormatter for DumpLogFormatter {
     }
 
     fn batch(&mut self, batch: &Batch<'_>, out: &mut String) {
-        let header = batch.header();
+        let header = &batch.header;
         if header.magic < 2 {
             // Kafka: the offset of a compressed message is that of its last record.
             out.push_str(&format!("offset: {}", header.base_offset));
@@ -213,7 +213,7 @@ impl RecordFormatter for DumpLogFormatter {
         out.add("| offset: ").number(record.offset.0).add(" ").add(timestamp_type_name(batch));
         out.add(": ").number(record.timestamp.0).add(" keySize: ").number(length_or_minus_one(record.key));
         out.add(" valueSize: ").number(length_or_minus_one(record.value)).add(" sequence: ");
-        out.number(batch.header().sequence(record.offset_delta)).add(" headerKeys: [");
+        out.number(batch.header.sequence(record.offset_delta)).add(" headerKeys: [");
         let hidden = !self.reveal && !batch.has_valid_crc();
         for (n, (key, _)) in record.headers().enumerate() {
             out.push_str(if n > 0 { "," } else { "" });
@@ -222,7 +222,7 @@ impl RecordFormatter for DumpLogFormatter {
             out.push_str(if hidden { redaction::REDACTED } else { &key });
         }
         out.push(']');
-        if batch.header().is_control() {
+        if batch.header.is_control() {
             self.write_control(record, out);
         } else {
             self.write_payload(batch, record.offset, record.value, out);
@@ -232,7 +232,7 @@ impl RecordFormatter for DumpLogFormatter {
     fn fault(&mut self, batch: &Batch<'_>, fault: &RecordError, out: &mut String) {
         match fault.kind {
             // Already reported with the batch.
-            _ if matches!(batch.header().codec(), Codec::Unknown(_)) => {}
+            _ if matches!(batch.header.codec(), Codec::Unknown(_)) => {}
             // The batch may just exceed our size limit, so Kafka might still read it.
             RecordErrorKind::NotDecompressed => out.push_str(&format!("{NOTE_PREFIX}{fault}\n")),
             _ => self.report_fatal(fault, out),

@@ -42,7 +42,7 @@ impl RecordFormatter for JsonlFormatter {
     }
 
     fn batch(&mut self, batch: &Batch<'_>, out: &mut String) {
-        let header = batch.header();
+        let header = &batch.header;
         let is_crc_wrong = !batch.has_valid_crc();
         out.add("{\"kind\":\"batch\",\"file\":").add(&self.file_json).add(",\"position\":").number(batch.position().0);
         out.add(",\"baseOffset\":").number(header.base_offset.0).add(",\"lastOffset\":").number(header.last_offset().0);
@@ -147,7 +147,7 @@ impl RecordLine<'_, '_, '_> {
         let value = record.value.unwrap_or_default();
         let frame = Frame::parse(value).ok();
         let key = frame.map(|frame| frame.api_key);
-        let is_control = batch.header().is_control();
+        let is_control = batch.header.is_control();
         let trusted = batch.has_valid_crc();
         let hidden = !self.reveal
             && match content {
@@ -217,10 +217,10 @@ impl RecordLine<'_, '_, '_> {
     /// Writes the keys from `epoch` to `version`.
     fn write_epoch_to_version(&self, frame: Option<Frame<'_>>, out: &mut String) {
         let RecordContext { batch, record, content, time, .. } = self.context;
-        let (key, is_control) = (frame.map(|frame| frame.api_key), batch.header().is_control());
-        let epoch = match batch.file().kind.epoch() {
+        let (key, is_control) = (frame.map(|frame| frame.api_key), batch.header.is_control());
+        let epoch = match batch.file.kind.epoch() {
             Some(epoch) if batch.in_snapshot() => epoch,
-            _ => batch.header().epoch,
+            _ => batch.header.epoch,
         };
         out.add(",\"epoch\":").number(epoch.0).add(",\"time\":");
         add_time(out, *time);
@@ -231,7 +231,7 @@ impl RecordLine<'_, '_, '_> {
         add_bool(out, ",\"applied\":", batch.is_applicable());
         let (name, code, number) = match content {
             RecordContent::Data(_) | RecordContent::ExternalSchema(_) => {
-                let schema = key.and_then(|key| batch.log().schemas().metadata(key));
+                let schema = key.and_then(|key| batch.log.schemas().metadata(key));
                 (schema.map(|schema| schema.kafka_name()), ",\"apiKey\":", key)
             }
             RecordContent::Control(read) => {

@@ -58,8 +58,8 @@ impl TextFormatter {
     }
 
     fn batch_line(&self, batch: &Batch<'_>) -> String {
-        let header = batch.header();
-        let name = batch.file().path.file_name().unwrap_or_default();
+        let header = &batch.header;
+        let name = batch.file.path.file_name().unwrap_or_default();
         let mut line =
             self.paint.text(Tone::Heading, format_args!("{}@{}", Escaped(&name.to_string_lossy()), batch.position()));
         let mut add = |part: fmt::Arguments<'_>| {
@@ -140,7 +140,7 @@ impl RecordFormatter for TextFormatter {
     }
 
     fn record(&self, context: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
-        let last = context.batch.header().last_offset().to_string();
+        let last = context.batch.header.last_offset().to_string();
         let mark = match (context.batch.is_trusted(), context.batch.is_applicable()) {
             (true, true) => " ",
             (false, true) => "+",

@@ -89,7 +89,7 @@ pub(crate) fn walk_appended<'l>(
     let mut last = appended.last_shown_file.clone();
     let mut defects = appended.defects.iter().peekable();
     for batch in appended.batches.clone().filter_map(|index| appended.log.batch(index)) {
-        let file = batch.file();
+        let file = batch.file;
         if last.as_ref() != Some(&file.path) {
             if let Some(before) = last.as_deref().and_then(file_of) {
                 walk.printer.emit(|formatter, out| formatter.file_end(before, tail(appended.log, before), out))?;
@@ -195,7 +195,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
                     }
                 }
                 // Legacy batches are already reported as a defect, and their records are not read.
-                Err(_) if batch.header().magic < 2 => {}
+                Err(_) if batch.header.magic < 2 => {}
                 Err(fault) => {
                     self.print_records(batch, &pending, &mut is_batch_printed)?;
                     pending.clear();
@@ -236,7 +236,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
             }
             Ok(())
         };
-        if pending.len() > PARALLEL_THRESHOLD && !batch.header().is_control() {
+        if pending.len() > PARALLEL_THRESHOLD && !batch.header.is_control() {
             let formatter = self.printer.formatter.fork();
             let make = |rows| context.format(&*formatter, batch, pending, rows);
             return format_in_order(0..pending.len(), &make, &mut |chunk, _| print(self.printer, chunk));
@@ -312,7 +312,7 @@ impl<'l> FormatContext<'_, 'l> {
         let pending = &all[rows.clone()];
         let mut chunk = Chunk { spare_buffer: chunk_buffer(&rows), ..Chunk::default() };
         let snapshot_end = batch.in_snapshot().then(|| {
-            let file = batch.file();
+            let file = batch.file;
             let end = file.kind.snapshot_end().map_or(Offset(-1), |end| end.plus(-1));
             (end, file.last_contained_time)
         });
@@ -326,7 +326,7 @@ impl<'l> FormatContext<'_, 'l> {
             let content = RecordContent::decode(batch, record);
             if batch.is_trusted() || batch.is_applicable() {
                 let location = || {
-                    Location::file(Arc::clone(&batch.file().path))
+                    Location::file(Arc::clone(&batch.file.path))
                         .with_position(record.reference.position())
                         .with_offset(record.offset)
                 };

@@ -36,7 +36,7 @@ impl AllTopicNames {
     pub(super) fn read(state: Arc<State>, progress: &TaskProgress) -> Option<Self> {
         let names = Self::try_new(state, |state| {
             let (image, mut names) = (state.image(), TopicNames::from_image(state.image()));
-            for batch in image.log().batches().filter(|batch| !batch.header().is_control()) {
+            for batch in image.log().batches().filter(|batch| !batch.header.is_control()) {
                 progress.check_canceled().ok_or(())?;
                 for record in batch.records().flatten().filter(|record| api_key(record) == Some(TOPIC_API_KEY)) {
                     if let Some(topic @ MetadataRecord::Topic(_)) = image.records().read(record.reference) {
@@ -77,7 +77,7 @@ impl RecordPosition {
         let batch = log.batch_of_record(record_ref)?;
         let mut records = batch.records();
         let nth = records.position(|r| r.is_ok_and(|record| record.reference == record_ref))?;
-        Some(Self { batch: batch.index(), record_index: nth })
+        Some(Self { batch: batch.index, record_index: nth })
     }
 }
 
@@ -197,7 +197,7 @@ impl RecordFilter {
 
 /// Whether it is a NoOp record.
 pub(super) fn is_noop(batch: &Batch<'_>, record: &Record<'_>) -> bool {
-    !batch.header().is_control() && api_key(record) == Some(NOOP_API_KEY)
+    !batch.header.is_control() && api_key(record) == Some(NOOP_API_KEY)
 }
 
 /// The texts of a record, escaped: offset, time, type, subject, value and epoch.
@@ -226,7 +226,7 @@ pub(super) fn cells(record: &RecordContext<'_, '_>, secrets: Secrets) -> [String
         highlighter: NoHighlight,
         value_only: true,
     };
-    let epoch = record.batch.header().epoch.to_string();
+    let epoch = record.batch.header.epoch.to_string();
     let value = line.to_string().trim_start().to_owned();
     [offset, time, type_name, about, value, epoch]
 }
@@ -256,8 +256,8 @@ pub(super) fn describe(
         let batch = log.batch(row.position.batch);
         let fault = batch.and_then(|batch| batch.records().nth(row.position.record_index)?.err());
         let reason = fault.map_or_else(String::new, |fault| fault.to_string());
-        let offset = batch.map_or_else(String::new, |b| b.header().base_offset.to_string());
-        let epoch = batch.map_or_else(String::new, |b| b.header().epoch.to_string());
+        let offset = batch.map_or_else(String::new, |b| b.header.base_offset.to_string());
+        let epoch = batch.map_or_else(String::new, |b| b.header.epoch.to_string());
         (Status::Error, [&offset, "-", "unreadable", "-", &escape(&reason), &epoch].map(str::to_owned))
     })
 }

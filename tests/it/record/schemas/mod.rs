@@ -128,7 +128,7 @@ fn samples_decode_identically_with_schema_files() {
     let mut compared = 0;
     for Golden { sample, .. } in support::files("dump.txt") {
         let log = Log::open(&sample, &LogOptions::default()).unwrap();
-        for batch in log.batches().filter(|b| !b.header().is_control()) {
+        for batch in log.batches().filter(|b| !b.header.is_control()) {
             for record in batch.records() {
                 let record = record.unwrap();
                 let value = record.value.unwrap();
