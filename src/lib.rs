@@ -148,12 +148,12 @@ compile_error!("kraftlens needs Linux, macOS or another Unix. On Windows, build 
 pub use base::error::{Error, ErrorKind, Location, Result};
 pub use base::ids::{Epoch, NodeId, Offset, Position, Timestamp, Uuid};
 pub use base::problem::{
-    AffectedObject, AffectedObjects, Circumstance, Code, Command, Consequence, ConsequenceKind, DataLoss, Defect,
+    AffectedObject, AffectedObjects, Code, Command, Consequence, ConsequenceKind, DataLoss, Defect, DefectDetail,
     Defects, Fix, Problem, Severity, StartupEffect,
 };
 pub use diagnosis::{Cause, DiagnoseOptions, Diagnosis, Scope, Situation, diagnose};
 pub use diff::{Action as DiffAction, Difference, Selection, SelectionTerm, diff};
-pub use evidence::{Cluster, Evidence, Node, NodeRef, collect};
+pub use evidence::{Cluster, Evidence, Node, NodeIndex, collect};
 pub use image::{
     Broker, BrokerList, Cluster as ClusterImage, Controller, Features, Image, Partition, PartitionView, Progress,
     Provenance, Quorum, State, Topic, Topics, Voter, VoterSet,

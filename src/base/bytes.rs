@@ -137,6 +137,18 @@ impl<'a> Cursor<'a> {
         }
     }
 
+    /// Checks that `wanted` bytes remain for the items whose count is at `position`. This bounds loops over them.
+    ///
+    /// # Errors
+    /// When fewer remain.
+    #[inline(always)]
+    pub(crate) fn require(&self, wanted: u64, position: usize) -> CursorResult<()> {
+        if wanted > self.remaining() as u64 {
+            return Err(CursorError { position, ..self.unexpected_end(wanted) });
+        }
+        Ok(())
+    }
+
     /// Creates an error at the current position.
     #[inline]
     pub(crate) fn error(&self, kind: CursorErrorKind) -> CursorError {
@@ -266,11 +278,6 @@ pub fn crc32c(bytes: &[u8]) -> u32 {
     let (first, second) = bytes.split_at(bytes.len() / 2);
     let (one, other) = rayon::join(|| crc32c(first), || crc32c(second));
     crc32c::crc32c_combine(one, other, second.len())
-}
-
-/// Extends the CRC-32C `before` with more bytes.
-pub(crate) fn crc32c_append(before: u32, bytes: &[u8]) -> u32 {
-    crc32c::crc32c_append(before, bytes)
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use crate::base::ids::Offset;
 use crate::base::problem::{Code, DataLoss, Defect, Defects, Fix, Problem, Problems, Severity, StartupEffect};
 use crate::base::text::join_and;
 use crate::evidence::checks::{check_every_record, check_snapshot};
-use crate::evidence::{Node, NodeRef};
+use crate::evidence::{Node, NodeIndex};
 use crate::image::State;
 use crate::log::{BaseSnapshot, Log};
 use crate::predict::{Election, StartupEvent, lost_objects};
@@ -19,7 +19,7 @@ pub(super) fn open_earliest(log: &Log) -> Option<Arc<Log>> {
     if log.dir().is_none() || log.has_earliest_base() || has_damaged_records(log.defects()) {
         return None;
     }
-    let base = |log: &Log| log.snapshot().map(|file| Arc::clone(file.path()));
+    let base = |log: &Log| log.snapshot().map(|file| Arc::clone(&file.path));
     let earliest = log.reopen(log.until(), BaseSnapshot::Earliest).ok()?;
     (base(&earliest) != base(log) && !has_damaged_records(earliest.defects())).then(|| Arc::new(earliest))
 }
@@ -93,7 +93,7 @@ fn check_access(log: &Log) -> Option<Defect> {
 }
 
 /// Orders a node's problems, and gives those that affect its start their effect and their final severity.
-pub(super) fn rank_problems(problems: &Problems, election: &Election<'_>, node: NodeRef) -> Vec<Problem> {
+pub(super) fn rank_problems(problems: &Problems, election: &Election<'_>, node: NodeIndex) -> Vec<Problem> {
     let mut all = problems.stored().to_vec();
     all.sort_by_key(|problem| Reverse(problem.severity));
     // A file that is damaged in the archive may be fine on the node.
@@ -107,7 +107,7 @@ pub(super) fn rank_problems(problems: &Problems, election: &Election<'_>, node: 
         let mut problem = all.remove(index).severity(Severity::Error).startup_effect(event.effect, &event.description);
         problem.lost = problem.lost.take().or_else(|| event.lost.clone());
         // Of several unfinished snapshots Kafka takes the newest, and the reader the fullest.
-        let used = election.cluster.nodes[node].log.snapshot().map(|file| file.path());
+        let used = election.cluster.nodes[node].log.snapshot().map(|file| &file.path);
         let is_unfinished =
             |path| all.iter().any(|other| other.code == Code::NoFooter && other.location.file.as_ref() == Some(path));
         if let Some(path) = used.filter(|path| problem.code == Code::NoFooter && is_unfinished(path)) {
@@ -160,14 +160,14 @@ fn is_symptom_of(other: &Problem, problem: &Problem, event: &StartupEvent) -> bo
 }
 
 /// Records that a node truncates or lacks are not lost if it can fetch them again.
-fn downgrade_if_refetchable(problem: &mut Problem, election: &Election<'_>, node: NodeRef) {
+fn downgrade_if_refetchable(problem: &mut Problem, election: &Election<'_>, node: NodeIndex) {
     let is_truncated = problem.effect == Some(StartupEffect::Truncates);
     if !is_truncated && problem.code != Code::MissingEnd {
         return;
     }
     let (cluster, own) = (election.cluster, &election.cluster.nodes[node]);
     let last = problem.lost.as_ref().and_then(|lost| lost.offsets).map(|(_, last)| last);
-    let has_them = |&other: &NodeRef| {
+    let has_them = |&other: &NodeIndex| {
         let end = election.startups[other].log_end.1;
         other != node && election.has_usable_log(other) && last.map_or(!cluster.is_damaged(other), |last| end > last)
     };

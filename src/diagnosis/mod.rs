@@ -27,7 +27,7 @@ use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Code, Problems, Severity};
 use crate::base::text::{Thousands, counted, join_and};
 use crate::evidence::checks::{check_snapshot, total_size};
-use crate::evidence::{Cluster, Node, NodeRef};
+use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::image::{Progress, State};
 use crate::predict::replicas::DiskReport;
 use crate::predict::{Election, Startup};
@@ -62,9 +62,9 @@ pub struct Diagnosis {
     pub causes: Vec<Cause>,
     /// What the files could not show, each as a phrase.
     pub evidence_gaps: Vec<String>,
-    /// How each node would start, by [`NodeRef`].
+    /// How each node would start, by [`NodeIndex`].
     pub startups: Vec<Startup>,
-    /// What is in each node's log directories, by [`NodeRef`].
+    /// What is in each node's log directories, by [`NodeIndex`].
     pub disk_reports: Vec<DiskReport>,
     /// The state that the rules judged. After a shutdown, its brokers and partitions are as they were before.
     pub audited_state: State,
@@ -82,9 +82,9 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
     let (mut causes, mut disk_reports) = (Vec::new(), Vec::new());
     for (index, (report, mut dir_problems)) in log_dirs::check_log_dirs(cluster).into_iter().enumerate() {
         let node = &cluster.nodes[index];
-        let own = (index != cluster.best_node_ref).then(|| files::open_earliest(&node.log).map(State::read));
+        let own = (index != cluster.best_node_index).then(|| files::open_earliest(&node.log).map(State::read));
         let file_problems = files::check_files(node, own.as_ref().map_or(replayed.as_ref(), Option::as_ref), options);
-        if index == cluster.best_node_ref {
+        if index == cluster.best_node_index {
             audit.read_problems = file_problems.clone();
             audit.read_problems.extend(dir_problems.clone());
         } else if node.config.is_some() && cluster.startable_nodes().contains(&index) {
@@ -96,7 +96,7 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
     }
     let situation = Situation::from_audit(&audit);
     causes.extend(audit.rule_problems.iter().cloned().map(|problem| {
-        let node = audit::is_about_node(problem.code).then_some(cluster.best_node_ref);
+        let node = audit::is_about_node(problem.code).then_some(cluster.best_node_index);
         Cause::new(problem, if node.is_some() { Scope::Node } else { Scope::State }, node)
     }));
     let misaddressed = voter_addresses::check_voter_addresses(cluster, &causes);
@@ -149,7 +149,7 @@ fn audit_state(node: &Node, audit_options: &AuditOptions, progress: &dyn Progres
 
 fn node_causes(
     election: &Election<'_>,
-    node: NodeRef,
+    node: NodeIndex,
     file_problems: &Problems,
     dir_problems: &Problems,
 ) -> Vec<Cause> {

@@ -7,12 +7,11 @@ use crate::evidence::checks::{check_epochs, check_startup_files};
 use crate::evidence::log_dirs::LogDir;
 use crate::image::State;
 use crate::log::{Batch, FileKind, Log, LogOptions, METADATA_DIR, MetaProperties, Record, ServerProperties};
-use crate::record::{Frame, NoOpRecord};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 /// An index into the nodes of a cluster.
-pub type NodeRef = usize;
+pub type NodeIndex = usize;
 
 /// The epoch of a log's last record, and the offset after it. Raft compares logs in this order.
 pub(crate) type LogEnd = (Epoch, Offset);
@@ -155,30 +154,30 @@ impl Node {
 
     /// The end of its readable records, damage notwithstanding.
     pub fn log_end(&self) -> LogEnd {
-        let last = self.batches().next_back().map(|batch| batch.header().epoch);
-        let snapshot = self.log.snapshot().and_then(|file| file.kind().epoch());
+        let last = self.batches().next_back().map(|batch| batch.header.epoch);
+        let snapshot = self.log.snapshot().and_then(|file| file.kind.epoch());
         (last.max(snapshot).unwrap_or(Epoch(-1)), self.log.end().unwrap_or(Offset(0)))
     }
 
     /// The offset after the records that follow each other without a missing one.
     pub(crate) fn contiguous_end(&self) -> Offset {
-        let mut end = self.log.segments().first().and_then(|file| match file.kind() {
+        let mut end = self.log.segments().first().and_then(|file| match file.kind {
             FileKind::Segment { base_offset: base } => Some(base),
             _ => None,
         });
         end = end.max(self.snapshot_end());
         for batch in self.batches() {
-            if end.is_some_and(|end| batch.header().base_offset > end) {
+            if end.is_some_and(|end| batch.header.base_offset > end) {
                 break;
             }
-            end = end.max(Some(batch.header().next_offset()));
+            end = end.max(Some(batch.header.next_offset()));
         }
         end.unwrap_or(Offset(0)).min(self.log_end().1)
     }
 
     /// Where its newest complete snapshot ends.
     pub(crate) fn snapshot_end(&self) -> Option<Offset> {
-        self.log.snapshot()?.kind().snapshot_end()
+        self.log.snapshot()?.kind.snapshot_end()
     }
 
     /// The number of errors and of warnings about damaged files.
@@ -209,7 +208,7 @@ impl Node {
 
     /// When its first and its last record were written.
     pub(crate) fn time_span(&self) -> Option<(Timestamp, Timestamp)> {
-        let first = self.batches().next()?.header().base_timestamp;
+        let first = self.batches().next()?.header.base_timestamp;
         Some((first, self.state().image().provenance().time.max(first)))
     }
 
@@ -222,10 +221,10 @@ impl Node {
 /// The records from offset `from` on that change the state: all but control records and `NoOpRecord`s.
 pub(crate) fn state_changing_records(log: &Log, from: Offset) -> impl Iterator<Item = Record<'_>> {
     let batches = log.segments().iter().flat_map(|file| log.file_batches(file));
-    let batches = batches.filter(move |batch| batch.header().next_offset() > from && !batch.header().is_control());
+    let batches = batches.filter(move |batch| batch.header.next_offset() > from && !batch.header.is_control());
     let records =
         batches.filter(Batch::is_applicable).flat_map(|batch| batch.records().map_while(std::result::Result::ok));
-    records.filter(move |record| record.offset() >= from && !is_no_op(record))
+    records.filter(move |record| record.offset >= from && !record.is_no_op())
 }
 
 /// Normalizes a cluster.id: some installations of 3.7 wrote `Some(id)`.
@@ -233,8 +232,4 @@ pub(crate) fn normalize_cluster_id(id: &str) -> Option<&str> {
     let id = id.trim();
     let id = id.strip_prefix("Some(").and_then(|id| id.strip_suffix(')')).unwrap_or(id);
     (!id.is_empty()).then_some(id)
-}
-
-pub(super) fn is_no_op(record: &Record<'_>) -> bool {
-    Frame::parse(record.value().unwrap_or_default()).is_ok_and(|frame| frame.api_key == NoOpRecord::API_KEY)
 }

@@ -36,7 +36,7 @@ pub(crate) enum DecodedRecord<'a> {
 impl<'a> DecodedRecord<'a> {
     /// Decodes a record with the log's schemas.
     pub(crate) fn decode(log: &'a Log, record: &Record<'a>) -> Self {
-        let value = record.value().unwrap_or_default();
+        let value = record.value.unwrap_or_default();
         if log.has_only_built_in_schemas() {
             return Self::typed(value);
         }
@@ -62,7 +62,7 @@ impl<'a> DecodedRecord<'a> {
             Err(_) if assumed.is_some() => return Self::typed(value),
             Err(error) => return Self::Undecodable(error),
         };
-        let handle = record.reference();
+        let handle = record.reference;
         let reencoded = match log.reencoded_value(handle) {
             Some(reencoded) => reencoded,
             None => match reencode_as_builtin(schemas, &decoded) {
@@ -168,7 +168,7 @@ impl<'a> DecodedRecord<'a> {
     }
 
     /// Whether the record cannot be applied even though it might affect the image.
-    pub(crate) fn is_effect_lost(&self) -> bool {
+    pub(crate) fn is_unapplied(&self) -> bool {
         !matches!(self, Self::SuppliedOnlyType(_)) && self.parsed().is_none()
     }
 
@@ -202,7 +202,7 @@ const STOPS_EVERY_NODE: &str =
 /// Builds the defect for a record that cannot be decoded.
 pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> Defect {
     let stops = |defect: Defect, kafka| {
-        Defect { loads_without_record: Some(true), ..defect }.startup_effect(StartupEffect::FailsReading, kafka)
+        Defect { loads_if_record_skipped: Some(true), ..defect }.startup_effect(StartupEffect::FailsReading, kafka)
     };
     let defect = match error {
         ParseError::Frame(FrameError::Kafka28Preview) => {
@@ -264,7 +264,7 @@ pub(super) fn retired_type_defect(location: Location) -> Defect {
     let mut defect =
         Defect::new(Code::UnknownRecordType, location, format!("record of type 6 version 0: {description}"))
             .kafka_behavior("up to 3.4 it has no effect; a controller of 3.5 and later stops at this record");
-    defect.loads_without_record = Some(true);
+    defect.loads_if_record_skipped = Some(true);
     defect
 }
 

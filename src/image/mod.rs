@@ -38,8 +38,9 @@ pub(crate) use objects::quotas::{Quota, QuotaEntity, Quotas};
 pub(crate) use objects::record_map::RecordMap;
 pub use objects::topics::{Topic, Topics};
 pub(crate) use records::RecordResolver;
+pub(crate) use replay::observer::EventFilter;
+pub use replay::observer::NoObserver;
 pub use replay::observer::Observer;
-pub(crate) use replay::observer::{EventFilter, NoObserver};
 
 pub(crate) use objects::transaction::{Transaction, TransactionEnd};
 pub use progress::Progress;
@@ -47,7 +48,7 @@ pub(crate) use replay::state::ReplayPass;
 pub use replay::state::State;
 pub use replay::tally::TypeTally;
 pub(crate) use replay::transactions::Replay;
-pub use timeline::{Stride, Timeline, TimelinePoint};
+pub use timeline::{StepSize, Timeline, TimelinePoint};
 
 use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use crate::log::Log;

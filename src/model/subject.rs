@@ -37,7 +37,7 @@ pub struct AclPattern<'l> {
 impl std::fmt::Display for AclPattern<'_> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let wildcard = if self.pattern_type == AclPatternType::PREFIXED { "*" } else { "" };
-        write!(f, "{}:{}{wildcard}", self.resource_type.readable(), self.name.to_str())
+        write!(f, "{}:{}{wildcard}", self.resource_type.display_name(), self.name.to_str())
     }
 }
 
@@ -83,7 +83,7 @@ impl ObjectKey {
             Id::Config(resource, name) => {
                 let kind = ConfigResourceType(resource.kind);
                 key.topic = (kind == ConfigResourceType::TOPIC).then(|| resource.name.to_string());
-                key.resource_type = Some(kind.readable().to_string());
+                key.resource_type = Some(kind.display_name().to_string());
                 (key.resource, key.name) = (Some(resource.name.to_string()), Some(name.to_string()));
             }
             Id::Quota(entity, name) => (key.resource, key.name) = (Some(entity_name(entity)), Some(name.to_string())),

@@ -72,7 +72,7 @@ impl Startup {
         for event in events.iter().filter(|event| event.effect == StartupEffect::Truncates) {
             end = event.lost.as_ref().and_then(|lost| lost.offsets).map_or(end, |(first, _)| end.min(first));
         }
-        let epoch = node.log.batch_at_offset(end.plus(-1)).map_or(epoch, |batch| batch.header().epoch.min(epoch));
+        let epoch = node.log.batch_at_offset(end.plus(-1)).map_or(epoch, |batch| batch.header.epoch.min(epoch));
         Self { events, log_end: (epoch, end) }
     }
 
@@ -157,7 +157,7 @@ fn predict_empty_start(log: &Log, defects: &Defects) -> Option<StartupEvent> {
     let missing = defects.stored().iter().find(|defect| defect.code == Code::MissingEnd)?;
     let description = match log.snapshot() {
         Some(snapshot) => {
-            let end = snapshot.kind().snapshot_end()?;
+            let end = snapshot.kind.snapshot_end()?;
             format!("silently begins an empty log at offset {end}; what came after the snapshot is lost")
         }
         None => "silently starts an empty cluster".to_owned(),
@@ -191,7 +191,7 @@ fn predict_truncation(log: &Log, defects: &Defects) -> Option<StartupEvent> {
     let (first_salvageable, salvageable_end) = salvageable_range(log, defects).unzip();
     let snapshot_end = latest_snapshot(log).map_or(Offset(0), |(_, end, _)| end);
     let from = location.offset.or(first_salvageable).map(|from| from.max(snapshot_end));
-    let lost = from.zip(last.map(|batch| batch.header().next_offset()).max(salvageable_end));
+    let lost = from.zip(last.map(|batch| batch.header.next_offset()).max(salvageable_end));
     let lost = lost.filter(|(from, end)| from < end).map(|(from, end)| DataLoss::from_offsets(from..end));
     let leaves_nothing = position == Position(0) && log.snapshot().is_none() && log.segments().len() == 1;
     let loss = match lost.as_ref().and_then(|lost| lost.offsets) {
@@ -239,7 +239,7 @@ fn file_name(location: &Location) -> String {
 
 /// The snapshot that Kafka would load. It chooses by name and does not check for a footer.
 fn latest_snapshot(log: &Log) -> Option<(Epoch, Offset, Arc<Path>)> {
-    let start = log.segments().first().and_then(|file| file.kind().base_offset());
+    let start = log.segments().first().and_then(|file| file.kind.base_offset());
     log.snapshot_paths()
         .cloned()
         .filter_map(|path| match FileKind::from_finished_snapshot_path(&path)? {
@@ -355,8 +355,9 @@ fn predict_replay(log: &Log, defects: &Defects, is_dropped: bool) -> Vec<Startup
             format!("stops as a controller at {} unless its release supports it", describe_offset(defect));
         events.push(StartupEvent::new(StartupEffect::FailsAtRecord, defect, description));
     }
-    if let Some(defect) = all().find(|p| p.loads_without_record.is_some() && !is_by_release(p) && !is_undecodable(p)) {
-        let rest = if defect.loads_without_record == Some(true) {
+    if let Some(defect) = all().find(|p| p.loads_if_record_skipped.is_some() && !is_by_release(p) && !is_undecodable(p))
+    {
+        let rest = if defect.loads_if_record_skipped == Some(true) {
             "the rest would load"
         } else {
             "the rest does not load either"

@@ -13,24 +13,20 @@ pub trait SpanSink {
     /// Whether to call [`SpanSink::invalid_utf8`]. The check costs time, so it is skipped by default.
     const CHECKS_UTF8: bool = false;
 
-    /// A field was read from `start..end` of the value. Nested fields are reported before their parent. For a tagged
+    /// A field was read from a range of the value. Nested fields are reported before their parent. For a tagged
     /// field, the range covers only its value.
-    fn field(&mut self, name: &'static str, start: usize, end: usize);
+    #[inline(always)]
+    fn field(&mut self, _name: &'static str, _start: usize, _end: usize) {}
 
     /// A tagged field that the schema does not know was skipped: its tag and its bytes.
-    fn unknown_tag(&mut self, tag: u32, start: usize, end: usize);
+    #[inline(always)]
+    fn unknown_tag(&mut self, _tag: u32, _start: usize, _end: usize) {}
 
     /// Byte `position` of the value starts a string that is not UTF-8. Kafka decodes it with replacement characters.
     fn invalid_utf8(&mut self, _position: usize) {}
 }
 
-impl SpanSink for () {
-    #[inline(always)]
-    fn field(&mut self, _: &'static str, _: usize, _: usize) {}
-
-    #[inline(always)]
-    fn unknown_tag(&mut self, _: u32, _: usize, _: usize) {}
-}
+impl SpanSink for () {}
 
 /// Counts unknown tagged fields and forwards all events to `inner`.
 pub(super) struct UnknownTagCounter<'s, S> {
@@ -59,7 +55,7 @@ impl<S: SpanSink> SpanSink for UnknownTagCounter<'_, S> {
 }
 
 /// A type that can be decoded as a field or list item.
-pub trait Wire<'a>: Sized {
+pub trait Decode<'a>: Sized {
     /// The encoded size in bytes, for fixed-size types.
     const SIZE: Option<usize> = None;
 
@@ -72,7 +68,7 @@ pub trait Wire<'a>: Sized {
 
 macro_rules! fixed {
     ($($type:ty, $size:literal, $read:ident;)*) => {$(
-        impl<'a> Wire<'a> for $type {
+        impl<'a> Decode<'a> for $type {
             const SIZE: Option<usize> = Some($size);
 
             #[inline(always)]
@@ -93,7 +89,7 @@ fixed! {
     Uuid, 16, uuid;
 }
 
-impl<'a> Wire<'a> for bool {
+impl<'a> Decode<'a> for bool {
     const SIZE: Option<usize> = Some(1);
 
     #[inline(always)]
@@ -108,26 +104,31 @@ pub(super) fn compact_length(cursor: &mut Cursor<'_>) -> CursorResult<Option<u32
     Ok(cursor.uvarint()?.checked_sub(1))
 }
 
-#[inline(always)]
-fn not_null<T>(value: Option<T>, position: usize) -> CursorResult<T> {
-    value.ok_or(CursorError { position, kind: CursorErrorKind::UnexpectedNull })
+/// Implements [`Decode`] for a type by reading it as an `Option` and refusing null.
+macro_rules! not_null {
+    (#[$inline:meta] $type:ty $(, for $item:ident)?) => {
+        impl<'a $(, $item: Decode<'a>)?> Decode<'a> for $type {
+            #[$inline]
+            fn read<S: SpanSink>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> CursorResult<Self> {
+                let position = cursor.position();
+                let value = <Option<Self>>::read(cursor, version, spans)?;
+                value.ok_or(CursorError { position, kind: CursorErrorKind::UnexpectedNull })
+            }
+        }
+    };
 }
 
-impl<'a> Wire<'a> for Option<&'a [u8]> {
+not_null! { #[inline] &'a [u8] }
+not_null! { #[inline] Text<'a> }
+not_null! { #[inline(always)] Array<'a, T>, for T }
+
+impl<'a> Decode<'a> for Option<&'a [u8]> {
     #[inline]
     fn read<S: SpanSink>(cursor: &mut Cursor<'a>, _: i16, _: &mut S) -> CursorResult<Self> {
         let Some(length) = compact_length(cursor)? else {
             return Ok(None);
         };
         cursor.take(length as usize).map(Some)
-    }
-}
-
-impl<'a> Wire<'a> for &'a [u8] {
-    #[inline]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> CursorResult<Self> {
-        let position = cursor.position();
-        not_null(Wire::read(cursor, version, spans)?, position)
     }
 }
 
@@ -190,7 +191,7 @@ impl PartialEq<&str> for Text<'_> {
 /// The longest string that Kafka reads, in bytes.
 pub(crate) const MAX_STRING_BYTES: u32 = 0x7fff;
 
-impl<'a> Wire<'a> for Option<Text<'a>> {
+impl<'a> Decode<'a> for Option<Text<'a>> {
     #[inline]
     fn read<S: SpanSink>(cursor: &mut Cursor<'a>, _: i16, spans: &mut S) -> CursorResult<Self> {
         let position = cursor.position();
@@ -205,14 +206,6 @@ impl<'a> Wire<'a> for Option<Text<'a>> {
             spans.invalid_utf8(position);
         }
         Ok(Some(text))
-    }
-}
-
-impl<'a> Wire<'a> for Text<'a> {
-    #[inline]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> CursorResult<Self> {
-        let position = cursor.position();
-        not_null(Wire::read(cursor, version, spans)?, position)
     }
 }
 
@@ -251,7 +244,7 @@ impl<T> Array<'_, T> {
     }
 }
 
-impl<'a, T: Wire<'a>> Array<'a, T> {
+impl<'a, T: Decode<'a>> Array<'a, T> {
     /// The items in order.
     #[inline]
     pub fn iter(&self) -> ArrayIter<'a, T> {
@@ -291,7 +284,7 @@ impl<'a, T: Wire<'a>> Array<'a, T> {
     }
 }
 
-impl<'a, T: Wire<'a>> Wire<'a> for Option<Array<'a, T>> {
+impl<'a, T: Decode<'a>> Decode<'a> for Option<Array<'a, T>> {
     #[inline(always)]
     fn read<S: SpanSink>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> CursorResult<Self> {
         let position = cursor.position();
@@ -303,10 +296,7 @@ impl<'a, T: Wire<'a>> Wire<'a> for Option<Array<'a, T>> {
             cursor.take(usize::try_from(wanted).unwrap_or(usize::MAX))?
         } else {
             // Every item takes at least one byte, so the remaining input bounds the loop.
-            if len as usize > cursor.remaining() {
-                let kind = CursorErrorKind::UnexpectedEnd { wanted: len.into(), left: cursor.remaining() as u64 };
-                return Err(CursorError { position, kind });
-            }
+            cursor.require(len.into(), position)?;
             let start = cursor.position();
             for _ in 0..len {
                 T::read(cursor, version, spans)?;
@@ -314,14 +304,6 @@ impl<'a, T: Wire<'a>> Wire<'a> for Option<Array<'a, T>> {
             cursor.bytes_since(start)
         };
         Ok(Some(Array { bytes, len, version, items: PhantomData }))
-    }
-}
-
-impl<'a, T: Wire<'a>> Wire<'a> for Array<'a, T> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> CursorResult<Self> {
-        let position = cursor.position();
-        not_null(Wire::read(cursor, version, spans)?, position)
     }
 }
 
@@ -334,13 +316,13 @@ impl<T> PartialEq for Array<'_, T> {
 
 impl<T> Eq for Array<'_, T> {}
 
-impl<'a, T: Wire<'a> + fmt::Debug> fmt::Debug for Array<'a, T> {
+impl<'a, T: Decode<'a> + fmt::Debug> fmt::Debug for Array<'a, T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_list().entries(self.iter()).finish()
     }
 }
 
-impl<'a, T: Wire<'a>> IntoIterator for Array<'a, T> {
+impl<'a, T: Decode<'a>> IntoIterator for Array<'a, T> {
     type Item = T;
     type IntoIter = ArrayIter<'a, T>;
 
@@ -363,7 +345,7 @@ impl<T> Clone for ArrayIter<'_, T> {
     }
 }
 
-impl<'a, T: Wire<'a>> Iterator for ArrayIter<'a, T> {
+impl<'a, T: Decode<'a>> Iterator for ArrayIter<'a, T> {
     type Item = T;
 
     #[inline]
@@ -379,7 +361,7 @@ impl<'a, T: Wire<'a>> Iterator for ArrayIter<'a, T> {
     }
 }
 
-impl<'a, T: Wire<'a>> ExactSizeIterator for ArrayIter<'a, T> {}
+impl<'a, T: Decode<'a>> ExactSizeIterator for ArrayIter<'a, T> {}
 
 /// A field that only some versions have, or a tagged one. Each state carries the effective value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -420,7 +402,7 @@ impl<T> Field<T> {
 
 /// Reads a field and reports its position to `spans`.
 #[inline(always)]
-pub(super) fn field<'a, T: Wire<'a>, S: SpanSink>(
+pub(super) fn field<'a, T: Decode<'a>, S: SpanSink>(
     cursor: &mut Cursor<'a>,
     version: i16,
     spans: &mut S,
@@ -437,7 +419,7 @@ mod tests {
     use super::*;
 
     fn array(bytes: &[u8]) -> CursorResult<Option<Array<'_, i32>>> {
-        Wire::read(&mut Cursor::new(bytes), 0, &mut ())
+        Decode::read(&mut Cursor::new(bytes), 0, &mut ())
     }
 
     #[test]
@@ -461,7 +443,7 @@ mod tests {
     fn strings_are_limited_to_32767_bytes() {
         let mut bytes = vec![0x80, 0x80, 0x02]; // 32768: a length of 32767
         bytes.resize(3 + 32767, b'x');
-        let text: Text<'_> = Wire::read(&mut Cursor::new(&bytes), 0, &mut ()).unwrap();
+        let text: Text<'_> = Decode::read(&mut Cursor::new(&bytes), 0, &mut ()).unwrap();
         assert_eq!(text.bytes().len(), 32767);
         bytes[0] = 0x81; // one more
         bytes.push(b'x');

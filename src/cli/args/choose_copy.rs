@@ -115,7 +115,7 @@ pub(crate) fn choose_copy(paths: &[PathBuf], global: &GlobalArgs) -> Result<Path
             if count > 1 {
                 global.note(format!(
                     "reading {}, the newest intact of {count} copies: {}",
-                    cluster.node_name(cluster.best_node_ref),
+                    cluster.node_name(cluster.best_node_index),
                     path.display()
                 ));
             }

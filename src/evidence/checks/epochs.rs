@@ -3,7 +3,7 @@
 
 use crate::base::error::Location;
 use crate::base::ids::{Epoch, NodeId, Offset};
-use crate::base::problem::{Circumstance, Code, Defect, Defects, Severity};
+use crate::base::problem::{Code, Defect, DefectDetail, Defects, Severity};
 use crate::image::State;
 use crate::log::{Batch, LeaderEpochs, Log, QuorumState};
 use crate::record::{self, ControlRecord, LeaderChangeMessage};
@@ -47,7 +47,7 @@ impl EpochTracker {
             self.next_offset = None;
             return;
         }
-        let header = batch.header();
+        let header = &batch.header;
         let (base, epoch) = (header.base_offset, header.epoch);
         // Only a new highest epoch counts. A decrease is reported elsewhere.
         let is_epoch_start = match self.highest_epoch {
@@ -87,14 +87,14 @@ impl EpochTracker {
     // Kafka: LeaderEpochFileCache. Entries below the log's start may linger, and one at its end belongs
     // to a leader that has not written yet.
     fn check_leader_epochs(&self, file: &LeaderEpochs, log: &Log, defects: &mut Defects) {
-        let first_batch = log.segments().first().and_then(|segment| log.batch(segment.batch_range().start));
-        let Some((start, end)) = first_batch.map(|batch| batch.header().base_offset).zip(log.log_end()) else { return };
+        let first_batch = log.segments().first().and_then(|segment| log.batch(segment.batch_range.start));
+        let Some((start, end)) = first_batch.map(|batch| batch.header.base_offset).zip(log.log_end()) else { return };
         let first = file.entries.first().map_or(start, |entry| entry.1);
         let mut wrong = Vec::new();
         // Entries past the end of the log are reported separately.
         for &(epoch, offset) in file.entries.iter().filter(|(_, offset)| (start..end).contains(offset)) {
             let Some(batch) = log.batch_at_offset(offset) else { continue };
-            let (actual, base) = (batch.header().epoch, batch.header().base_offset);
+            let (actual, base) = (batch.header.epoch, batch.header.base_offset);
             // Kafka: deleting old snapshots truncates the entries before the oldest remaining one.
             if actual != epoch || (base != offset && offset != first) {
                 wrong.push(format!(
@@ -165,7 +165,7 @@ impl EpochTracker {
                         .expected_found(join_ids(&leader.voters), join_ids(voters))
                         .conflicts_with(location, "the leader change with its voters")
                         .kafka_behavior("uses controller.quorum.voters of each node")
-                        .circumstance(Circumstance::VotersDiffer),
+                        .detail(DefectDetail::VotersDiffer),
                 );
             }
         }
@@ -189,15 +189,15 @@ fn join_ids(ids: &[NodeId]) -> String {
 
 /// The new leader, if the batch starts with a leader change.
 fn leader_change(batch: &Batch<'_>) -> Option<NodeId> {
-    if !batch.header().is_control() {
+    if !batch.header.is_control() {
         return None;
     }
     let first = batch.records().next()?.ok()?;
-    let key = first.key()?;
+    let key = first.key?;
     if record::control_type(key) != Ok(LeaderChangeMessage::TYPE) {
         return None;
     }
-    match record::read_control(key, first.value()?) {
+    match record::read_control(key, first.value?) {
         Ok(ControlRecord::LeaderChange(change)) => Some(NodeId(change.leader_id)),
         _ => None,
     }

@@ -2,9 +2,8 @@
 
 use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, Defects};
-use crate::image::{DecodedRecord, parse_error_defect, unknown_tags_defect};
+use crate::image::{DecodedRecord, parse_error_defect, type_name, unknown_tags_defect};
 use crate::log::{Batch, Log, LogFile, Record};
-use crate::record::schema::Schemas;
 use crate::record::{self, Frame, LeaderChangeMessage, SnapshotFooterRecord, SnapshotHeaderRecord, SpanSink};
 use rayon::prelude::*;
 use std::sync::Arc;
@@ -32,7 +31,7 @@ pub(super) fn check_frames(log: &Log) -> Defects {
 }
 
 fn is_replayed(batch: &Batch<'_>, log: &Log) -> bool {
-    !batch.in_snapshot() && batch.header().next_offset() > log.apply_from()
+    !batch.in_snapshot() && batch.header.next_offset() > log.apply_from()
 }
 
 fn check_frame(batch: &Batch<'_>, defects: &mut Defects) {
@@ -51,7 +50,7 @@ pub(super) fn check_records(log: &Log) -> Defects {
             check_frame(batch, defects);
         }
         for record in batch.records().filter_map(Result::ok) {
-            if batch.header().is_control() {
+            if batch.header.is_control() {
                 check_control_record(batch, &record, defects);
             } else {
                 check_data_record(log, batch, &record, defects);
@@ -61,9 +60,9 @@ pub(super) fn check_records(log: &Log) -> Defects {
 }
 
 fn check_data_record(log: &Log, batch: &Batch<'_>, record: &Record<'_>, defects: &mut Defects) {
-    let value = record.value().unwrap_or_default();
+    let value = record.value.unwrap_or_default();
     // Defects in replayed records are already reported.
-    let is_reported = batch.in_snapshot() || record.offset() >= log.apply_from();
+    let is_reported = batch.in_snapshot() || record.offset >= log.apply_from();
     if !log.has_only_built_in_schemas() {
         let decoded = DecodedRecord::decode(log, record);
         if !matches!(decoded, DecodedRecord::Typed(_) | DecodedRecord::Undecodable(_)) {
@@ -102,9 +101,9 @@ fn check_data_record(log: &Log, batch: &Batch<'_>, record: &Record<'_>, defects:
 // Kafka: RecordsIterator throws on control records that Raft does not write; ControlRecordType treats every key
 // version as 0.
 fn check_control_record(batch: &Batch<'_>, record: &Record<'_>, defects: &mut Defects) {
-    let key = record.key().unwrap_or_default();
+    let key = record.key.unwrap_or_default();
     let mut strings = InvalidUtf8(None);
-    let Ok(parsed) = record::read_control_with(key, record.value().unwrap_or_default(), &mut strings) else {
+    let Ok(parsed) = record::read_control_with(key, record.value.unwrap_or_default(), &mut strings) else {
         return;
     };
     let location = || batch.record_location(record);
@@ -139,19 +138,11 @@ fn belongs_in_snapshot(api_key: i16) -> bool {
     matches!(api_key, 0 | 2..=4 | 10..=12 | 14 | 15 | 18 | 21 | 23..=25 | 26 | 27)
 }
 
-fn type_name(api_key: i16) -> &'static str {
-    Schemas::builtin().metadata(api_key).map_or("record", |schema| schema.name())
-}
-
 /// The position of the first string in a record that is not UTF-8.
 struct InvalidUtf8(Option<usize>);
 
 impl SpanSink for InvalidUtf8 {
     const CHECKS_UTF8: bool = true;
-
-    fn field(&mut self, _: &'static str, _: usize, _: usize) {}
-
-    fn unknown_tag(&mut self, _: u32, _: usize, _: usize) {}
 
     fn invalid_utf8(&mut self, position: usize) {
         self.0.get_or_insert(position);
@@ -171,5 +162,5 @@ impl InvalidUtf8 {
 }
 
 pub(super) fn file_location(file: &LogFile) -> Location {
-    Location::file(Arc::clone(file.path()))
+    Location::file(Arc::clone(&file.path))
 }

@@ -13,7 +13,6 @@ use crate::image::{Change, EventFilter, Image, Observer, Partition, Progress, Re
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::{BaseSnapshot, Batch, Log};
 use crate::model::{Id, Kind, Subject, TopicNames, Value};
-use crate::record::{Frame, NoOpRecord};
 use crate::source::RecordRef;
 use nodes::NodeTracker;
 use partitions::PartitionTracker;
@@ -73,8 +72,8 @@ pub(crate) struct HistoryRecorder {
 impl HistoryRecorder {
     /// Creates an observer for a pass over `log`.
     pub(crate) fn new(log: &Arc<Log>, options: HistoryOptions) -> Self {
-        let first = log.batches().find(|batch| is_replayed(batch)).map(|batch| batch.header().max_timestamp);
-        let time = first.or_else(|| log.snapshot()?.last_contained_time()).unwrap_or(Timestamp(-1));
+        let first = log.batches().find(|batch| is_replayed(batch)).map(|batch| batch.header.max_timestamp);
+        let time = first.or_else(|| log.snapshot()?.last_contained_time).unwrap_or(Timestamp(-1));
         Self {
             image: Image::empty(Arc::clone(log)),
             options,
@@ -286,14 +285,11 @@ impl HistoryRecorder {
 
 /// Whether a batch has records that are applied on top of the snapshot.
 fn is_replayed(batch: &Batch<'_>) -> bool {
-    !batch.in_snapshot() && batch.is_applicable() && batch.header().last_offset() >= batch.log().apply_from()
+    !batch.in_snapshot() && batch.is_applicable() && batch.header.last_offset() >= batch.log.apply_from()
 }
 
 fn is_no_op_batch(batch: &Batch<'_>) -> bool {
-    let first = batch.records().next().and_then(Result::ok).filter(|_| !batch.header().is_control());
-    first
-        .and_then(|record| Frame::parse(record.value()?).ok())
-        .is_some_and(|frame| frame.api_key == NoOpRecord::API_KEY)
+    !batch.header.is_control() && matches!(batch.records().next(), Some(Ok(record)) if record.is_no_op())
 }
 
 impl Observer for HistoryRecorder {
@@ -305,7 +301,7 @@ impl Observer for HistoryRecorder {
         if !is_replayed(batch) {
             return;
         }
-        let header = batch.header();
+        let header = &batch.header;
         if self.is_initial_state {
             self.open_initial_leadership(batch);
             self.open_initial_out_of_sync();

@@ -40,7 +40,7 @@ fn name_removed_topics(defects: &mut Defects, log: &Log) {
     let mut names: BTreeMap<Uuid, String> = BTreeMap::new();
     let mut removals: BTreeMap<Uuid, (Location, Offset)> = BTreeMap::new();
     for batch in log.batches().filter(Batch::is_applicable) {
-        if batch.header().is_control() {
+        if batch.header.is_control() {
             continue;
         }
         for record in batch.records().filter_map(Result::ok) {
@@ -54,7 +54,7 @@ fn name_removed_topics(defects: &mut Defects, log: &Log) {
                 }
                 MetadataRecord::RemoveTopic(topic) if wanted.contains(&topic.topic_id) => {
                     let location = batch.record_location(&record);
-                    removals.entry(topic.topic_id).or_insert((location, record.offset()));
+                    removals.entry(topic.topic_id).or_insert((location, record.offset));
                 }
                 _ => {}
             }
@@ -87,7 +87,7 @@ fn read_position(log: &Log, location: &Location) -> Option<ReadPosition> {
 }
 
 fn is_in_snapshot(log: &Log, position: ReadPosition) -> bool {
-    log.files().get(position.0).is_some_and(|file| file.kind().is_snapshot())
+    log.files().get(position.0).is_some_and(|file| file.kind.is_snapshot())
 }
 
 /// Flags defects that Kafka never reaches, because it truncates the log or stops loading the snapshot earlier.
@@ -95,18 +95,18 @@ fn mark_unreachable(defects: &mut Defects, log: &Log) {
     if let Some(stop) = snapshot_load_failure(defects, log) {
         defects.update_each(|defect| {
             let here = read_position(log, &defect.location);
-            if here.is_some_and(|here| !is_in_snapshot(log, here)) && defect.loads_without_record.is_some() {
+            if here.is_some_and(|here| !is_in_snapshot(log, here)) && defect.loads_if_record_skipped.is_some() {
                 defect.kafka_behavior =
                     Some(format!("never reaches it: it stops loading the snapshot earlier, at {stop}"));
-                defect.loads_without_record = None;
+                defect.loads_if_record_skipped = None;
             }
         });
     }
     let Some(cut) = log.truncation() else { return };
     let from = read_position(log, &cut.location);
     // The truncated file may not be among the log's segments, so fall back to the next one.
-    let next = log.segments().iter().find(|segment| Some(segment.path()) > cut.location.file.as_ref());
-    let next = next.and_then(|segment| read_position(log, &Location::file(Arc::clone(segment.path()))));
+    let next = log.segments().iter().find(|segment| Some(&segment.path) > cut.location.file.as_ref());
+    let next = next.and_then(|segment| read_position(log, &Location::file(Arc::clone(&segment.path))));
     defects.update_each(|defect| {
         let Some(here) = read_position(log, &defect.location) else {
             return;
@@ -120,14 +120,14 @@ fn mark_unreachable(defects: &mut Defects, log: &Log) {
                 "never reaches it: it truncates the log earlier, at {}",
                 with_file_name_only(&cut.location)
             ));
-            defect.loads_without_record = None;
+            defect.loads_if_record_skipped = None;
         }
     });
 }
 
 /// Where Kafka stops loading the snapshot that the state is based on.
 fn snapshot_load_failure(defects: &Defects, log: &Log) -> Option<Location> {
-    let path = log.snapshot()?.path();
+    let path = &log.snapshot()?.path;
     let may_stop_controller = |defect: &&Defect| {
         let code = matches!(defect.code, Code::CrcMismatch | Code::ZeroTail | Code::NotABatch | Code::UnsupportedMagic);
         code && defect.location.file.as_ref() == Some(path)
@@ -149,9 +149,9 @@ fn mark_loads_without_record(defects: &mut Defects, image: &Image) {
     let mut loads = Vec::new();
     for defect in defects.stored().iter().rev() {
         loads.push(!later && !has_dependents(defect, image, log));
-        later |= defect.loads_without_record.is_some();
+        later |= defect.loads_if_record_skipped.is_some();
     }
-    defects.update_each(|defect| defect.loads_without_record = defect.loads_without_record.and(loads.pop()));
+    defects.update_each(|defect| defect.loads_if_record_skipped = defect.loads_if_record_skipped.and(loads.pop()));
 }
 
 /// Codes of records at which a controller may stop.
@@ -159,7 +159,7 @@ fn may_stop_controller(code: Code) -> bool {
     MissingObject::from_code(code).is_some() || code.is_undecodable_record()
 }
 
-/// Whether later records depend on this rejected is_one_record, as when the second topic with a name has partitions.
+/// Whether later records depend on this rejected record, as when the second topic with a name has partitions.
 fn has_dependents(defect: &Defect, image: &Image, log: &Log) -> bool {
     if defect.code != Code::DuplicateTopicName {
         return false;
@@ -274,7 +274,7 @@ const MAX_EXPLAINED: usize = 1000;
 /// Links records that cannot be applied to the damage that caused the failure.
 fn link_to_damage(defects: &mut Defects, log: &Log) {
     let conflicts =
-        |defect: &Defect| MissingObject::from_code(defect.code).is_some() && defect.loads_without_record.is_some();
+        |defect: &Defect| MissingObject::from_code(defect.code).is_some() && defect.loads_if_record_skipped.is_some();
     if !defects.stored().iter().any(conflicts) {
         return;
     }
@@ -287,7 +287,7 @@ fn link_to_damage(defects: &mut Defects, log: &Log) {
     let untrusted_objects = untrusted_objects(log);
     let mut left = MAX_EXPLAINED;
     defects.update_each(|defect| {
-        let Some(missing) = MissingObject::from_code(defect.code).filter(|_| defect.loads_without_record.is_some())
+        let Some(missing) = MissingObject::from_code(defect.code).filter(|_| defect.loads_if_record_skipped.is_some())
         else {
             return;
         };
@@ -344,7 +344,7 @@ fn skipped_range(defect: &Defect, log: &Log) -> Option<SkippedRange> {
         return None;
     }
     let api_key = if is_one_record {
-        let value = raw_record_at(log, &defect.location)?.value()?;
+        let value = raw_record_at(log, &defect.location)?.value?;
         record::Frame::parse(value).ok().map(|frame| frame.api_key)
     } else {
         None
@@ -368,7 +368,7 @@ fn skipped_range(defect: &Defect, log: &Log) -> Option<SkippedRange> {
 fn untrusted_objects(log: &Log) -> BTreeMap<ObjectKey, (ReadPosition, Location, &'static str)> {
     let mut found = BTreeMap::new();
     for batch in log.batches() {
-        if batch.is_applicable() || batch.is_trusted() || batch.header().is_control() {
+        if batch.is_applicable() || batch.is_trusted() || batch.header.is_control() {
             continue;
         }
         for record in batch.records().filter_map(Result::ok) {
@@ -390,11 +390,11 @@ fn untrusted_objects(log: &Log) -> BTreeMap<ObjectKey, (ReadPosition, Location, 
 fn raw_record_at<'a>(log: &'a Log, location: &Location) -> Option<Record<'a>> {
     let path = location.file.as_ref()?;
     let file = log.file(path)?;
-    let direct = RecordRef::new(file.buffer(), location.position?).and_then(|r| log.record(r));
+    let direct = RecordRef::new(file.buffer, location.position?).and_then(|r| log.record(r));
     // The records of a compressed batch are in a buffer of their own.
     let record = direct.or_else(|| log.locate(location)?.1)?;
-    let in_log = matches!(file.kind(), FileKind::Segment { .. });
-    (!in_log || Some(record.offset()) == location.offset).then_some(record)
+    let in_log = matches!(file.kind, FileKind::Segment { .. });
+    (!in_log || Some(record.offset) == location.offset).then_some(record)
 }
 
 fn record_at<'a>(log: &'a Log, location: &Location) -> Option<MetadataRecord<'a>> {

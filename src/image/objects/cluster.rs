@@ -98,8 +98,6 @@ pub struct Controller {
 pub struct Decommission {
     /// The first decommissioning record after the last normal registration.
     pub first_record: RecordRef,
-    /// The registration that it replaced, if the files contain it.
-    pub replaced_registration: Option<RecordRef>,
 }
 
 /// PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL.
@@ -178,7 +176,7 @@ impl Cluster {
                 .expected_found("0 to 3", unknown.to_string())
                 .mark_applied()
         });
-        // A fenced broker that registers again as fenced keeps its original `fenced_by`.
+        // A fenced broker that registers again as fenced keeps its original `fencing_record`.
         let old = self.brokers.get(&record.broker_id);
         let fenced = old.filter(|old| old.fenced == record.fenced);
         let stopping = record.in_controlled_shutdown.value();
@@ -298,10 +296,8 @@ impl Cluster {
         let old = self.controllers.get(&record.controller_id);
         let is_decommissioned =
             record.features.iter().any(|f| f.name.bytes() == decommission::DECOMMISSIONED_FEATURE.as_bytes());
-        let decommission = is_decommissioned.then(|| match old.and_then(|c| c.decommission) {
-            Some(decommission) => decommission,
-            None => Decommission { first_record: handle, replaced_registration: old.map(|c| c.registration) },
-        });
+        let decommission = is_decommissioned
+            .then(|| old.and_then(|c| c.decommission).unwrap_or(Decommission { first_record: handle }));
         let controller = Arc::new(Controller {
             id: record.controller_id,
             incarnation: record.incarnation_id,

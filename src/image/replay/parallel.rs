@@ -51,7 +51,7 @@ const CHUNK_BYTES: u64 = 1 << 20;
 /// How many chunks a thread may decode ahead of the consumer.
 const MAX_CHUNKS_AHEAD: usize = 2;
 
-/// Passes every item in `batches` to `consume`, in order. Groups partition changes into runs only if `changes` is set.
+/// Passes every item in `batches` to `consume`, in order. With `groups_changes`, partition changes come in runs.
 pub(crate) fn read<'a>(
     log: &'a Log,
     batches: Range<usize>,
@@ -104,13 +104,13 @@ fn split_chunks(log: &Log, batches: Range<usize>, min_bytes: u64) -> Vec<Range<u
     let mut chunks = Vec::new();
     let (mut start, mut size) = (batches.start, 0u64);
     for batch in batches.clone().filter_map(|index| log.batch(index)) {
-        let header = batch.header();
+        let header = &batch.header;
         // Tiny batches take many times their size once decoded.
         let items = u64::try_from(header.count).unwrap_or(0).min(header.length.into()).saturating_add(1);
         let decoded = items.saturating_mul(size_of::<ReplayItem<'_>>() as u64);
         size = size.saturating_add(header.length.into()).saturating_add(decoded);
         if size >= min_bytes {
-            let end = batch.index() + 1;
+            let end = batch.index + 1;
             chunks.push(start..end);
             (start, size) = (end, 0);
         }
@@ -129,7 +129,7 @@ pub(crate) fn read_sequential<'a>(
     consume: &mut impl FnMut(ReplayItem<'a>),
 ) {
     for batch in batches.filter_map(|index| log.batch(index)) {
-        if batch.in_snapshot() || log.includes_offset(batch.header().base_offset) {
+        if batch.in_snapshot() || log.includes_offset(batch.header.base_offset) {
             read_batch(log, batch, groups_changes, consume);
         }
     }
@@ -151,7 +151,7 @@ fn read_batch<'a>(log: &'a Log, batch: Batch<'a>, groups_changes: bool, consume:
         }
         match records.next() {
             None => return,
-            Some(Ok(record)) if !batch.in_snapshot() && !log.includes_offset(record.offset()) => {}
+            Some(Ok(record)) if !batch.in_snapshot() && !log.includes_offset(record.offset) => {}
             Some(Ok(record)) => consume(ReplayItem::Record(record)),
             // The truncated batch has already been reported.
             Some(Err(_)) if batch.is_truncated() => {}
@@ -168,30 +168,30 @@ impl RecordRun {
         groups_changes: bool,
         expected_partitions: &mut usize,
     ) -> Option<Self> {
-        let (log, in_snapshot) = (batch.log(), batch.in_snapshot());
+        let (log, in_snapshot) = (batch.log, batch.in_snapshot());
         let applies = |offset| in_snapshot || (offset >= log.apply_from() && log.includes_offset(offset));
-        let first = records.peek_fast().filter(|first| !batch.header().is_control() && applies(first.offset()))?;
-        let Frame { api_key, version, .. } = Frame::parse(first.value()?).ok()?;
+        let first = records.peek_fast().filter(|first| !batch.header.is_control() && applies(first.offset))?;
+        let Frame { api_key, version, .. } = Frame::parse(first.value?).ok()?;
         if !log.has_only_built_in_schemas() && !log.schemas().uses_builtin_layout(api_key, version) {
             return None;
         }
-        let (mut last, mut tally) = (first.offset(), TypeTally::default());
+        let (mut last, mut tally) = (first.offset, TypeTally::default());
         let run_records = match api_key {
             PartitionRecord::API_KEY => {
                 let (mut topic, mut all, mut counts) = (None, Vec::new(), PartitionCounts::default());
                 all.reserve_exact(*expected_partitions);
                 while let Some(record) = records.peek_fast()
-                    && applies(record.offset())
-                    && let Some((record_version, read)) = record::read_partition(record.value().unwrap_or_default())
+                    && applies(record.offset)
+                    && let Some((record_version, read)) = record::read_partition(record.value.unwrap_or_default())
                     && record_version == version
                     && *topic.get_or_insert(read.topic_id) == read.topic_id
                     && all.last().is_none_or(|before: &Partition| before.id() < read.partition_id)
-                    && let Ok(partition) = Partition::from_record(record.reference(), &read)
+                    && let Ok(partition) = Partition::from_record(record.reference, &read)
                 {
                     counts.add(&partition);
                     all.push(partition);
-                    last = record.offset();
-                    tally.add(record.length().into());
+                    last = record.offset;
+                    tally.add(record.length.into());
                     records.skip_record(&record);
                 }
                 *expected_partitions = all.len();
@@ -201,14 +201,14 @@ impl RecordRun {
             PartitionChangeRecord::API_KEY if groups_changes && !in_snapshot => {
                 let mut all = Vec::new();
                 while let Some(record) = records.peek_fast()
-                    && applies(record.offset())
+                    && applies(record.offset)
                     && let Some((record_version, read)) =
-                        record::read_partition_change(record.value().unwrap_or_default())
+                        record::read_partition_change(record.value.unwrap_or_default())
                     && record_version == version
                 {
-                    all.push((read.topic_id, read.partition_id, record.reference()));
-                    last = record.offset();
-                    tally.add(record.length().into());
+                    all.push((read.topic_id, read.partition_id, record.reference));
+                    last = record.offset;
+                    tally.add(record.length.into());
                     records.skip_record(&record);
                 }
                 RunRecords::Changes(all)
@@ -217,7 +217,7 @@ impl RecordRun {
         };
         (tally.records > 0).then_some(Self {
             version,
-            first_record: first.reference(),
+            first_record: first.reference,
             last_offset: last,
             tally,
             records: run_records,
@@ -240,7 +240,7 @@ mod tests {
             let mut items = Vec::new();
             read_chunks(&log, chunks, true, &mut |item| {
                 items.push(match item {
-                    ReplayItem::Batch(batch) => format!("batch {}", batch.index()),
+                    ReplayItem::Batch(batch) => format!("batch {}", batch.index),
                     item => format!("{item:?}"),
                 });
             });

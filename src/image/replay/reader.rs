@@ -46,7 +46,7 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
         let Some(batch) = self.batch else { return };
         match item {
             ReplayItem::RecordRun(run) => self.read_run(&batch, run, replay),
-            ReplayItem::Record(record) if batch.header().is_control() => {
+            ReplayItem::Record(record) if batch.header.is_control() => {
                 self.read_control_record(&batch, &record, replay);
             }
             ReplayItem::Record(record) => self.read_metadata_record(&batch, &record, replay),
@@ -96,18 +96,18 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
     }
 
     fn read_control_record(&mut self, batch: &Batch<'_>, record: &Record<'_>, replay: &mut Replay) {
-        let key = record.key().unwrap_or_default();
-        let read = record::read_control(key, record.value().unwrap_or_default());
+        let key = record.key.unwrap_or_default();
+        let read = record::read_control(key, record.value.unwrap_or_default());
         let kind = record::control_type(key).unwrap_or(-1);
-        let bytes = u64::from(record.length());
+        let bytes = u64::from(record.length);
         let in_snapshot = batch.in_snapshot();
         self.count(batch, true, Some(kind), bytes);
         match read {
             Ok(control) => {
-                let old = !in_snapshot && record.offset() < self.log.apply_from();
+                let old = !in_snapshot && record.offset < self.log.apply_from();
                 // Skip voter sets older than the snapshot, but keep the leaders of all epochs.
                 if !old || matches!(control, ControlRecord::LeaderChange(_)) {
-                    replay.apply_control_record(record.reference(), batch.header().epoch, &control, self);
+                    replay.apply_control_record(record.reference, batch.header.epoch, &control, self);
                 }
                 // Kafka: RecordsIterator throws on control types that Raft does not write.
                 let reason = match control {
@@ -131,17 +131,17 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
     }
 
     fn read_metadata_record(&mut self, batch: &Batch<'_>, record: &Record<'_>, replay: &mut Replay) {
-        let value = record.value().unwrap_or_default();
-        let bytes = u64::from(record.length());
+        let value = record.value.unwrap_or_default();
+        let bytes = u64::from(record.length);
         let in_snapshot = batch.in_snapshot();
         let apply_from = self.log.apply_from();
-        let offset = record.offset();
+        let offset = record.offset;
         if !in_snapshot && offset < apply_from {
             let kind = Frame::parse(value).ok().map(|frame| frame.api_key);
             self.count(batch, false, kind, bytes);
             return;
         }
-        let handle = record.reference();
+        let handle = record.reference;
         let decoded = DecodedRecord::decode(self.log, record);
         let frame = decoded.frame();
         let kind = frame.map(|frame| frame.api_key);
@@ -178,7 +178,7 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
             }
         }
         if let Some(mut defect) = decoded.defect(|| self.record_location(record)) {
-            if decoded.is_effect_lost() {
+            if decoded.is_unapplied() {
                 defect = defect.lost(lost_record(record, in_snapshot));
                 self.observer.undecodable(handle, &defect);
             }
@@ -201,7 +201,7 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
                 .kafka_behavior(
                     "a controller of these releases stops at this record, and so does a broker that cannot decode it",
                 );
-            defect.loads_without_record = Some(true);
+            defect.loads_if_record_skipped = Some(true);
             self.report(defect, replay);
         }
         let Some(level) = self.result.metadata_version else {
@@ -227,21 +227,21 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
     }
 
     fn record_location(&self, record: &Record<'_>) -> Location {
-        record_location(self.log, record.reference())
+        record_location(self.log, record.reference)
     }
 }
 
 /// The loss of one record.
 fn lost_record(record: &Record<'_>, in_snapshot: bool) -> DataLoss {
     // Offsets inside a snapshot are not log offsets.
-    let offset = record.offset();
+    let offset = record.offset;
     DataLoss {
         records: Some(1),
         offsets: (!in_snapshot).then_some((offset, offset)),
-        bytes: Some(u64::from(record.length())),
+        bytes: Some(u64::from(record.length)),
     }
 }
 
 fn provenance_at(batch: &Batch<'_>, offset: Offset) -> Provenance {
-    Provenance { offset, epoch: batch.header().epoch, time: batch.header().max_timestamp }
+    Provenance { offset, epoch: batch.header.epoch, time: batch.header.max_timestamp }
 }

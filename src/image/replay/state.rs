@@ -258,15 +258,15 @@ pub(crate) fn next_chunk(log: &Log, index: usize, end: usize) -> Range<usize> {
 
 /// The total size of the batches in bytes.
 pub(crate) fn total_bytes(log: &Log, batches: Range<usize>) -> usize {
-    batches.filter_map(|index| log.batch(index)).map(|batch| batch.header().length as usize).sum()
+    batches.filter_map(|index| log.batch(index)).map(|batch| batch.header.length as usize).sum()
 }
 
 fn snapshot_provenance(log: &Log) -> Option<Provenance> {
     let file = log.snapshot()?;
     Some(Provenance {
         // A renamed snapshot does not say where it ends, but its header still has the time.
-        offset: file.kind().snapshot_end().map_or(Provenance::EMPTY.offset, |end| end.plus(-1)),
-        epoch: file.kind().epoch()?,
-        time: file.last_contained_time().unwrap_or_default(),
+        offset: file.kind.snapshot_end().map_or(Provenance::EMPTY.offset, |end| end.plus(-1)),
+        epoch: file.kind.epoch()?,
+        time: file.last_contained_time.unwrap_or_default(),
     })
 }

@@ -39,11 +39,11 @@ impl ReplayCache {
     pub(super) fn new(log: Arc<Log>, requested: Option<Offset>) -> Self {
         let (base, first) = match log.snapshot() {
             Some(file) => {
-                let base = file.kind().snapshot_end().map(|end| end.plus(-1));
+                let base = file.kind.snapshot_end().map(|end| end.plus(-1));
                 (base.unwrap_or(Offset(-1)), base)
             }
             None => {
-                let first = log.batch(0).map(|batch| batch.header().base_offset);
+                let first = log.batch(0).map(|batch| batch.header.base_offset);
                 (first.map_or(Offset(-1), |first| first.plus(-1)), first)
             }
         };
@@ -85,7 +85,7 @@ impl ReplayCache {
         let before = before.filter(|batch| batch.is_applicable() && !batch.in_snapshot());
         let before = before.flat_map(|batch| batch.records().filter_map(Result::ok));
         let collector = ChangeCollector {
-            records_to_skip: before.filter(|record| record.offset() <= since).count(),
+            records_to_skip: before.filter(|record| record.offset <= since).count(),
             records_seen: 0,
             changes: ChangeList::default(),
         };
@@ -158,7 +158,7 @@ impl ReplayCache {
     }
 }
 
-/// Collects changes, ignoring the first `skip` records.
+/// Collects changes, ignoring the first `records_to_skip` records.
 struct ChangeCollector {
     records_to_skip: usize,
     records_seen: usize,

@@ -4,11 +4,10 @@ use super::Timeline;
 use crate::base::ids::Offset;
 use crate::image::Progress;
 use crate::log::{Batch, Log, Record};
-use crate::record::{Frame, NoOpRecord};
 
 /// How far a step goes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Stride {
+pub enum StepSize {
     /// To the next record, skipping the NoOpRecords that an active controller writes every half second.
     Record,
     /// To the end of the next batch (one write by the controller) that has more than NoOpRecords.
@@ -17,7 +16,7 @@ pub enum Stride {
 
 impl Timeline {
     /// Returns the offset one step away; `None` if there is none in that direction or `progress` cancels.
-    pub fn step(&self, from: Offset, stride: Stride, forward: bool, progress: &dyn Progress) -> Option<Offset> {
+    pub fn step(&self, from: Offset, stride: StepSize, forward: bool, progress: &dyn Progress) -> Option<Offset> {
         let log = self.log()?;
         let ranges = self.available_ranges();
         let ends = ranges.iter().flat_map(|range| [range.first, range.last]);
@@ -44,20 +43,20 @@ fn nearest(from: Offset, forward: bool, moments: impl Iterator<Item = Offset>) -
 fn find_next_record(
     log: &Log,
     from: Offset,
-    stride: Stride,
+    stride: StepSize,
     forward: bool,
     progress: &dyn Progress,
 ) -> Option<Option<Offset>> {
-    let first = log.segments().first().map(|file| file.batch_range().start);
+    let first = log.segments().first().map(|file| file.batch_range.start);
     let first = first.unwrap_or(log.batch_count());
     let (beyond, _) = log.split_batches_at(from);
     let find_stop = |batch: Batch<'_>| match stride {
-        Stride::Record => non_noop_records(batch)
-            .map(|record| record.offset())
+        StepSize::Record => non_noop_records(batch)
+            .map(|record| record.offset)
             .filter(|offset| if forward { *offset > from } else { *offset < from })
             .reduce(|a, b| if forward { a.min(b) } else { a.max(b) }),
         _ => {
-            let last = batch.header().last_offset();
+            let last = batch.header.last_offset();
             let beyond = if forward { last > from } else { last < from };
             (beyond && non_noop_records(batch).next().is_some()).then_some(last)
         }
@@ -82,19 +81,15 @@ fn find_next_record(
 }
 
 /// The first offset of the stride that ends at a moment.
-pub(super) fn stride_start(log: &Log, end: Offset, stride: Stride) -> Offset {
+pub(super) fn stride_start(log: &Log, end: Offset, stride: StepSize) -> Offset {
     match (stride, log.batch_at_offset(end)) {
-        (Stride::Batch, Some(batch)) => batch.header().base_offset,
+        (StepSize::Batch, Some(batch)) => batch.header.base_offset,
         _ => end,
     }
 }
 
 /// The records of a batch, except NoOpRecords.
 fn non_noop_records(batch: Batch<'_>) -> impl Iterator<Item = Record<'_>> {
-    let control = batch.header().is_control();
-    let records = batch.records().filter_map(Result::ok);
-    records.filter(move |record| {
-        let value = record.value().unwrap_or_default();
-        control || !Frame::parse(value).is_ok_and(|frame| frame.api_key == NoOpRecord::API_KEY)
-    })
+    let control = batch.header.is_control();
+    batch.records().filter_map(Result::ok).filter(move |record| control || !record.is_no_op())
 }

@@ -116,32 +116,16 @@ pub struct Batch<'a> {
     pub(crate) log: &'a Log,
     pub(crate) file: &'a LogFile,
     pub(crate) entry: &'a BatchEntry,
-    pub(crate) index: usize,
-    pub(crate) header: BatchHeader,
+    /// Its index in the batch table.
+    pub index: usize,
+    /// Its header.
+    pub header: BatchHeader,
 }
 
 impl<'a> Batch<'a> {
-    /// Its header.
-    pub fn header(&self) -> &BatchHeader {
-        &self.header
-    }
-
-    pub(crate) fn log(&self) -> &'a Log {
-        self.log
-    }
-
-    pub(crate) fn file(&self) -> &'a LogFile {
-        self.file
-    }
-
     /// Where it begins in the file.
     pub fn position(&self) -> Position {
         self.entry.position
-    }
-
-    /// Its index in the batch table.
-    pub fn index(&self) -> usize {
-        self.index
     }
 
     /// Its bytes as they are in the file.
@@ -198,8 +182,8 @@ impl<'a> Batch<'a> {
 
     /// A record's bytes in [`Batch::record_buffer`], including the length prefix.
     pub fn record_bytes(&self, record: &Record<'_>) -> &'a [u8] {
-        let from = record.reference().position().0;
-        slice(self.entry.record_bytes(&self.log.source).0, from, from.saturating_add(record.length().into()))
+        let from = record.reference.position().0;
+        slice(self.entry.record_bytes(&self.log.source).0, from, from.saturating_add(record.length.into()))
     }
 
     /// Iterates over the records. See [`Records`] for how errors are handled.
@@ -216,21 +200,21 @@ impl<'a> Batch<'a> {
     pub(crate) fn origin(&self, record: &Record<'_>) -> Origin {
         let in_snapshot = self.in_snapshot();
         let kind = self.file.kind;
-        let position = if self.is_decompressed() { self.entry.position } else { record.reference().position() };
+        let position = if self.is_decompressed() { self.entry.position } else { record.reference.position() };
         let (offset, epoch, time) = if in_snapshot {
             (
                 kind.snapshot_end().map_or(Offset(-1), |end| end.plus(-1)),
                 kind.epoch().unwrap_or(self.header.epoch),
-                self.file.last_contained_time.unwrap_or(record.timestamp()),
+                self.file.last_contained_time.unwrap_or(record.timestamp),
             )
         } else {
-            (record.offset(), self.header.epoch, record.timestamp())
+            (record.offset, self.header.epoch, record.timestamp)
         };
         Origin { file: Arc::clone(&self.file.path), position, offset, epoch, time, in_snapshot }
     }
 
     pub(crate) fn record_location(&self, record: &Record<'_>) -> Location {
-        Location::new(&self.file.path, self.origin(record).position, record.offset())
+        Location::new(&self.file.path, self.origin(record).position, record.offset)
     }
 }
 

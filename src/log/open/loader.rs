@@ -2,7 +2,7 @@
 
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::{Epoch, Offset, Position};
-use crate::base::problem::{Circumstance, Code, DataLoss, Defect, StartupEffect};
+use crate::base::problem::{Code, DataLoss, Defect, DefectDetail, StartupEffect};
 use crate::log::batch::chunked_list::ChunkedList;
 use crate::log::batch::limits::DecompressionLimits;
 use crate::log::batch::scan::{ScannedFile, scannable_length};
@@ -174,10 +174,9 @@ impl LogLoader {
         };
         if self.log.options.at.is_some() {
             // Records missing before a historical state do not prevent Kafka from starting.
-            return Defect { kafka_behavior: None, ..defect.circumstance(Circumstance::HistoricalStateOnly) };
+            return Defect { kafka_behavior: None, ..defect.detail(DefectDetail::HistoricalStateOnly) };
         }
-        defect.circumstance =
-            self.find_deleted_snapshot(start).map(|name| Circumstance::DeletedSnapshot(name.to_owned()));
+        defect.detail = self.find_deleted_snapshot(start).map(|name| DefectDetail::DeletedSnapshot(name.to_owned()));
         // Kafka: KafkaRaftLog.createLog checks only names; the contents are read later.
         let mut ends = self
             .log
@@ -257,34 +256,18 @@ impl Log {
         let mut entries = Vec::with_capacity(files.iter().map(|file| file.entries.len()).sum());
         let mut owners = Vec::new();
         // Each file's table is dropped once it is merged: tiny batches make for large tables.
-        for ScannedFile {
-            path,
-            kind,
-            size,
-            buffer,
-            tail_start: scanned_to,
-            last_contained_time: header_time,
-            has_footer,
-            entries: added,
-            ..
-        } in files
-        {
+        for file in files {
+            let ScannedFile { path, kind, size, buffer, tail_start, last_contained_time, has_footer, .. } = file;
+            let added = file.entries;
             let start = self.batch_entries.len() + entries.len();
-            let batches = start..start + added.len();
+            let batch_range = start..start + added.len();
             if let Some(file) = self.files.last_mut().filter(|file| file.buffer == buffer) {
-                (file.size, file.tail_start, file.batch_range.end) = (size, scanned_to, batches.end);
+                (file.size, file.tail_start, file.batch_range.end) = (size, tail_start, batch_range.end);
             } else {
                 owners.push((buffer, BufferOwner::File(self.files.len())));
-                self.files.push(LogFile {
-                    path,
-                    kind,
-                    size,
-                    buffer,
-                    batch_range: batches,
-                    tail_start: scanned_to,
-                    last_contained_time: header_time,
-                    has_footer,
-                });
+                let file =
+                    LogFile { path, kind, size, buffer, batch_range, tail_start, last_contained_time, has_footer };
+                self.files.push(file);
             }
             let decompressed = added.iter().zip(start..).filter(|(entry, _)| entry.has_flag(BatchEntry::DECOMPRESSED));
             owners.extend(decompressed.map(|(entry, index)| (entry.record_buffer, BufferOwner::Batch(index))));

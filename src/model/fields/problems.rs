@@ -29,7 +29,7 @@ pub(super) static PROBLEM: &[Field] = &[
         .defect(|p, to| to.put(p.location.offset)),
     Field::time("time", "the time of that record").read(|o, to| {
         let record = problem(o).and_then(|p| o.log().locate(&p.location));
-        to.put(record.map(|(batch, record)| record.map_or(batch.header().max_timestamp, |r| batch.origin(&r).time)));
+        to.put(record.map(|(batch, record)| record.map_or(batch.header.max_timestamp, |r| batch.origin(&r).time)));
     }),
     Field::text("expected", "what should be there").defect(|p, to| to.put(p.expected.as_deref())),
     Field::text("found", "what is there").defect(|p, to| to.put(p.found.as_deref())),
@@ -54,7 +54,7 @@ pub(super) static PROBLEM: &[Field] = &[
         to.all(p.details.iter().map(|(label, text)| Fields::new().with("label", &**label).with("text", &**text)));
     }),
     Field::flag("restLoads", "whether the rest would load without this record")
-        .defect(|p, to| to.put(p.loads_without_record)),
+        .defect(|p, to| to.put(p.loads_if_record_skipped)),
     Field::new("evidence", T::Fields, "", "the affected objects")
         .problem(|p, to| to.put(p.affected.as_ref().map(affected_objects_fields))),
     Field::new("consequences", T::Fields, "", "counts of affected partitions")
@@ -64,7 +64,7 @@ pub(super) static PROBLEM: &[Field] = &[
     Field::text("value", "the bytes of a record that was not understood").read(|o, to| {
         if let Some(problem) = problem(o).filter(|p| p.code.is_undecodable_record() || p.code == Code::UnknownTag)
             && let Some((batch, Some(record))) = o.log().locate(&problem.location)
-            && let Some(value) = record.value()
+            && let Some(value) = record.value
         {
             return write_raw_value(value, batch.has_valid_crc(), to);
         }

@@ -17,22 +17,22 @@ pub(super) static ACL: &[Field] = &[
     Field::text("permissionType", "ALLOW or DENY")
         .one_of(AclPermissionType::names)
         .default_column()
-        .read(|o, to| to.put(acl(o).map(|r| AclPermissionType(r.permission_type).readable().to_string()))),
+        .read(|o, to| to.put(acl(o).map(|r| AclPermissionType(r.permission_type).display_name().to_string()))),
     Field::text("operation", "READ, WRITE, DESCRIBE, ...")
         .one_of(AclOperation::names)
         .default_column()
-        .read(|o, to| to.put(acl(o).map(|r| AclOperation(r.operation).readable().to_string()))),
+        .read(|o, to| to.put(acl(o).map(|r| AclOperation(r.operation).display_name().to_string()))),
     Field::text("resourceType", "TOPIC, GROUP, CLUSTER, ...")
         .one_of(AclResourceType::names)
         .default_column()
-        .read(|o, to| to.put(acl(o).map(|r| AclResourceType(r.resource_type).readable().to_string()))),
+        .read(|o, to| to.put(acl(o).map(|r| AclResourceType(r.resource_type).display_name().to_string()))),
     Field::text("resourceName", "the name or prefix; * matches any")
         .default_column()
         .read(|o, to| to.put(acl(o).map(|r| r.resource_name))),
     Field::text("patternType", "LITERAL or PREFIXED")
         .one_of(AclPatternType::names)
         .default_column()
-        .read(|o, to| to.put(acl(o).map(|r| AclPatternType(r.pattern_type).readable().to_string()))),
+        .read(|o, to| to.put(acl(o).map(|r| AclPatternType(r.pattern_type).display_name().to_string()))),
     Field::text("host", "client address; * matches any").default_column().read(|o, to| to.put(acl(o).map(|r| r.host))),
 ];
 
@@ -45,7 +45,7 @@ pub(super) static SCRAM: &[Field] = &[
         .one_of(ScramMechanism::names)
         .default_column()
         .identity()
-        .read(|o, to| to.put(extract!(o.id(), Id::Scram(code, _) => ScramMechanism(*code).readable().to_string()))),
+        .read(|o, to| to.put(extract!(o.id(), Id::Scram(code, _) => ScramMechanism(*code).display_name().to_string()))),
     Field::number("iterations", "iterations", "hash iterations")
         .default_column()
         .read(|o, to| to.put(scram(o).map(|r| r.iterations))),
@@ -96,7 +96,7 @@ fn scram<'o, 'a>(object: &'o Object<'a>) -> Option<&'o UserScramCredentialRecord
 /// Whether the record is one of the bootstrap records, the only batch that has both a feature level and a credential.
 fn is_bootstrap_record(object: &Object<'_>) -> Option<bool> {
     let batch = object.log().batch_of_record(object.set_by()?).filter(|batch| !batch.in_snapshot())?;
-    let frames = batch.records().map_while(Result::ok).filter_map(|record| Frame::parse(record.value()?).ok());
+    let frames = batch.records().map_while(Result::ok).filter_map(|record| Frame::parse(record.value?).ok());
     // The levels come first, after the start of the transaction.
     Some(frames.take(2).any(|frame| frame.api_key == FeatureLevelRecord::API_KEY))
 }

@@ -1,7 +1,7 @@
 //! The nodes of a cluster side by side: their logs for `compare`, their files and log directories for `verify`.
 
 use crate::base::text::{ByteSize, Thousands, counted, join_and};
-use crate::evidence::{Cluster, CommitProof, NodeRef, state_changing_records};
+use crate::evidence::{Cluster, CommitProof, NodeIndex, state_changing_records};
 use crate::plan::Assessment;
 use crate::predict::replicas::DirClass;
 use crate::render::{Page, Row, Tone};
@@ -21,7 +21,7 @@ pub(crate) fn describe_agreement(cluster: &Cluster) -> String {
     } else if is_one_node {
         format!(
             "These are {count} copies of one node, and {} is the newest intact one.",
-            cluster.path_label(cluster.best_node_ref)
+            cluster.path_label(cluster.best_node_index)
         )
     } else if !cluster.non_overlapping_pairs.is_empty() {
         format!("No differences were found between the {count} copies, but some have no offset in common.")
@@ -37,7 +37,7 @@ impl Page {
     pub(crate) fn add_log_ends(&mut self, Assessment { cluster, .. }: &Assessment) {
         let nodes = cluster.histories.iter().flat_map(|history| &history.nodes);
         let mut rows: Vec<Row> = nodes.map(|&node| log_row(cluster, node)).collect();
-        let history = cluster.history_of(cluster.best_node_ref);
+        let history = cluster.history_of(cluster.best_node_index);
         rows.extend(history.commit_proof.map(|proof| {
             let why = match proof {
                 CommitProof::Snapshot => "a snapshot has them",
@@ -101,7 +101,7 @@ impl Page {
     }
 }
 
-fn log_row(cluster: &Cluster, index: NodeRef) -> Row {
+fn log_row(cluster: &Cluster, index: NodeIndex) -> Row {
     let (node, history) = (&cluster.nodes[index], cluster.history_of(index));
     let ((epoch, end), is_damaged) = (node.log_end(), cluster.is_damaged(index));
     let mut parts = vec![match cluster.damaged_headers.get(&index).and_then(|place| place.offset) {

@@ -245,7 +245,7 @@ pub(crate) fn fact_rows(assessment: &Assessment, room: usize) -> Vec<Row> {
     } else if 1 + cluster.nodes.len() + state.len() <= room {
         rows.extend(
             cluster
-                .node_refs()
+                .node_indexes()
                 .map(|node| (1, Row::new(cluster.path_label(node), describe_node(&cluster.nodes[node], image)))),
         );
     } else {

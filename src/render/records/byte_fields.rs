@@ -43,7 +43,7 @@ pub(crate) struct ByteField<'a> {
 
 /// The fields of a batch header; empty for magic 0 and 1.
 pub(crate) fn header_fields<'a>(batch: &Batch<'a>) -> Vec<ByteField<'a>> {
-    if batch.header().magic < 2 {
+    if batch.header.magic < 2 {
         return Vec::new();
     }
     let to_field = |&(path, start, length): &(&str, usize, usize)| {
@@ -69,17 +69,17 @@ pub(crate) fn header_fields<'a>(batch: &Batch<'a>) -> Vec<ByteField<'a>> {
 /// The fields of a record, starting with its length. Positions are relative to its buffer.
 pub(crate) fn record_fields<'a>(batch: &Batch<'a>, record: &Record<'_>, reveal: bool) -> Vec<ByteField<'a>> {
     let has_valid_crc = batch.has_valid_crc();
-    let is_control = batch.header().is_control();
-    let value = record.value().unwrap_or_default();
+    let is_control = batch.header.is_control();
+    let value = record.value.unwrap_or_default();
     let frame = Frame::parse(value).ok();
     let key = frame.map(|frame| frame.api_key);
-    let schemas = batch.log().schemas();
+    let schemas = batch.log.schemas();
     let hides_value = !is_control
         && (redaction::redacts_value(has_valid_crc, key, value)
             || frame.is_some_and(|frame| redaction::is_api_key_reused(schemas, &frame)));
     let hides_bytes = redaction::redacts_unparsed_bytes(batch, record);
     let bytes = batch.record_bytes(record);
-    let start = record.reference().position().0;
+    let start = record.reference.position().0;
     let to_field = |label: LabeledSpan<'_>| {
         let field = bytes.get(label.span.clone());
         // A single zero byte means no tagged fields.

@@ -44,7 +44,7 @@ impl Display for RecordLine<'_, '_, '_> {
         let Some(TransactionSpan { name, begin, outcome, .. }) = self.context.transaction else { return Ok(()) };
         // A committed transaction is labelled only on its first record.
         let tone = match outcome {
-            TransactionOutcome::Committed if *begin != self.context.record.reference() => return Ok(()),
+            TransactionOutcome::Committed if *begin != self.context.record.reference => return Ok(()),
             TransactionOutcome::Committed => Tone::Dim,
             TransactionOutcome::Aborted | TransactionOutcome::Open => Tone::Warning,
         };
@@ -72,12 +72,12 @@ impl<'l> RecordLine<'_, '_, 'l> {
         f: &mut fmt::Formatter<'_>,
         content: &Result<ParsedRecord<'l>, ParseError<'l>>,
     ) -> fmt::Result {
-        let value = self.context.record.value().unwrap_or_default();
+        let value = self.context.record.value.unwrap_or_default();
         let frame = Frame::parse(value).ok();
         let key = frame.map(|frame| frame.api_key);
         let hidden = !self.reveal && redaction::redacts_value(self.context.batch.has_valid_crc(), key, value);
         if !self.value_only {
-            f.write_str(&type_name(self.context.batch.log().schemas(), frame))?;
+            f.write_str(&type_name(self.context.batch.log.schemas(), frame))?;
         }
         let (frame, error) = match content {
             Ok(_) | Err(ParseError::TrailingBytes(..)) if hidden => return write!(f, "  {REDACTED}"),
@@ -137,7 +137,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
 
     /// Writes why the value cannot be read, and the value in hex.
     fn write_unreadable(&self, f: &mut fmt::Formatter<'_>, error: String) -> fmt::Result {
-        match self.context.record.value() {
+        match self.context.record.value {
             None => write!(f, "{}; null", self.error(error)),
             Some(value) => {
                 write!(f, "{}; {} bytes: {}", self.error(error), value.len(), hex(value, self.hides_bytes()))
@@ -170,11 +170,11 @@ impl<'l> RecordLine<'_, '_, 'l> {
                 return write!(
                     f,
                     "  {} {} {} on {} {} {} from {}",
-                    AclPermissionType(r.permission_type).readable(),
+                    AclPermissionType(r.permission_type).display_name(),
                     Quoted(&r.principal.to_str()),
-                    AclOperation(r.operation).readable(),
-                    AclPatternType(r.pattern_type).readable(),
-                    AclResourceType(r.resource_type).readable(),
+                    AclOperation(r.operation).display_name(),
+                    AclPatternType(r.pattern_type).display_name(),
+                    AclResourceType(r.resource_type).display_name(),
                     Quoted(&r.resource_name.to_str()),
                     Quoted(&r.host.to_str()),
                 );
@@ -252,8 +252,8 @@ impl<'l> RecordLine<'_, '_, 'l> {
             ControlRecord::SnapshotFooter(_) => {}
             ControlRecord::KRaftVersion(version) => write!(f, "{gap}kraft.version = {}", version.kraft_version)?,
             ControlRecord::Voters(_) => {
-                let key = self.context.record.key().unwrap_or_default();
-                let value = self.context.record.value().unwrap_or_default();
+                let key = self.context.record.key.unwrap_or_default();
+                let value = self.context.record.value.unwrap_or_default();
                 if let Ok(Some(control)) = dynamic::decode_control(Schemas::builtin(), key, value) {
                     let fields =
                         RecordFields { data: &control.data, omitted_fields: &["Version"], reveal: self.reveal };
@@ -268,7 +268,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
     fn write_envelope(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let record = self.context.record;
         let hidden = !self.reveal && !self.context.batch.has_valid_crc();
-        if let Some(key) = record.key().filter(|_| !self.context.batch.header().is_control()) {
+        if let Some(key) = record.key.filter(|_| !self.context.batch.header.is_control()) {
             write!(f, "  key: {}", hex(key, hidden))?;
         }
         for (key, value) in record.headers() {
@@ -279,11 +279,11 @@ impl<'l> RecordLine<'_, '_, 'l> {
                 write!(f, "  header {}: {value}", Quoted(&Text::new(key).to_str()))?;
             }
         }
-        if record.attributes() != 0 {
-            write!(f, "  attributes {}", record.attributes())?;
+        if record.attributes != 0 {
+            write!(f, "  attributes {}", record.attributes)?;
         }
-        if record.timestamp() != self.context.batch.header().max_timestamp {
-            write!(f, "  at {}", Rfc3339(record.timestamp()))?;
+        if record.timestamp != self.context.batch.header.max_timestamp {
+            write!(f, "  at {}", Rfc3339(record.timestamp))?;
         }
         Ok(())
     }
@@ -295,8 +295,8 @@ pub(crate) fn record_type_label(context: &RecordContext<'_, '_>) -> String {
         RecordContent::Control(Ok(parsed)) => control_name(&parsed.record).to_owned(),
         RecordContent::Control(Err(_)) => String::new(),
         _ => {
-            let value = context.record.value().unwrap_or_default();
-            type_name(context.batch.log().schemas(), Frame::parse(value).ok())
+            let value = context.record.value.unwrap_or_default();
+            type_name(context.batch.log.schemas(), Frame::parse(value).ok())
         }
     }
 }

@@ -70,7 +70,7 @@ impl Inputs {
         for cluster in &evidence.clusters {
             let mut nodes: Vec<_> =
                 cluster.nodes.iter().enumerate().filter(|(_, node)| !node.log.files().is_empty()).collect();
-            nodes.sort_by_key(|(index, node)| Reverse((*index == cluster.best_node_ref, node.log_end())));
+            nodes.sort_by_key(|(index, node)| Reverse((*index == cluster.best_node_index, node.log_end())));
             copies.extend(nodes.into_iter().map(|(_, node)| NodeCopy::new(node)));
         }
         copies.extend(evidence.unreadable.iter().filter_map(|error| {
@@ -112,7 +112,7 @@ fn find_cluster(evidence: Evidence, state: &State) -> Option<Cluster> {
 impl NodeCopy {
     fn new(node: &Node) -> Self {
         let last = node.log.batches().rfind(|batch| batch.is_applied());
-        let time = last.map_or(Timestamp(-1), |last| last.header().max_timestamp);
+        let time = last.map_or(Timestamp(-1), |last| last.header.max_timestamp);
         Self {
             path: node.log.path().to_owned(),
             node_id: node.id().map(|id| id.0),

@@ -45,7 +45,7 @@ fn histories(cluster: &Cluster) -> Vec<Vec<i32>> {
 
 /// The node id of the copy to keep.
 fn best(cluster: &Cluster) -> i32 {
-    ids(cluster, &[cluster.best_node_ref])[0]
+    ids(cluster, &[cluster.best_node_index])[0]
 }
 
 /// Below which offset the newest history is committed, and why.

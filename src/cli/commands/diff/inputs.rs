@@ -30,7 +30,7 @@ impl DiffInput<'_> {
         let log = self.state.image().log();
         let end = match moment.filter(|_| !log.has_records_past_until())? {
             Moment::Time(time) => {
-                let end = log.batches().rev().find(|batch| batch.is_applicable())?.header().max_timestamp;
+                let end = log.batches().rev().find(|batch| batch.is_applicable())?.header.max_timestamp;
                 (time.0.saturating_sub(end.0) > max_lag_ms).then(|| Utc(end).to_string())
             }
             Moment::Offset(offset) => {
@@ -48,7 +48,7 @@ impl fmt::Display for DiffInput<'_> {
         write!(f, "{}", self.path.display())?;
         if end.offset.0 >= 0 {
             write!(f, ", offset {}, epoch {}", end.offset, end.epoch)?;
-        } else if self.state.image().log().snapshot().is_none_or(|file| file.kind().snapshot_end().is_some()) {
+        } else if self.state.image().log().snapshot().is_none_or(|file| file.kind.snapshot_end().is_some()) {
             f.write_str(", before the first data record")?;
         }
         if end.time.0 >= 0 { write!(f, ", {}", Utc(end.time)) } else { Ok(()) }

@@ -128,7 +128,7 @@ pub(crate) fn run(args: &RecordsArgs, global: &GlobalArgs, console: &mut Console
     }
     printer.emit(|formatter, out| formatter.finish(out))?;
     if !filter.matches_everything() && summary.shown_count == 0 && session.is_none() {
-        let begins = log.batches().next().map_or(Offset(0), |first| first.header().base_offset);
+        let begins = log.batches().next().map_or(Offset(0), |first| first.header.base_offset);
         let begins = if begins.0 > 0 { format!("; the first one here has offset {begins}") } else { String::new() };
         writeln!(console.err, "kraftlens: no record matches{begins}")?;
     }
@@ -139,7 +139,7 @@ pub(crate) fn run(args: &RecordsArgs, global: &GlobalArgs, console: &mut Console
 /// The files to print. The snapshot is included only if the log does not cover it.
 fn files(log: &Log) -> Vec<&LogFile> {
     let covered = log.dir().is_some()
-        && log.snapshot().and_then(|file| file.kind().snapshot_end()).is_some_and(|end| covers_offsets_below(log, end));
+        && log.snapshot().and_then(|file| file.kind.snapshot_end()).is_some_and(|end| covers_offsets_below(log, end));
     let files = if covered { log.segments() } else { log.files() };
     files.iter().collect()
 }
@@ -151,10 +151,10 @@ fn covers_offsets_below(log: &Log, end: Offset) -> bool {
         if next >= end {
             break;
         }
-        if !batch.is_applicable() || batch.header().base_offset != next {
+        if !batch.is_applicable() || batch.header.base_offset != next {
             return false;
         }
-        next = batch.header().next_offset();
+        next = batch.header.next_offset();
     }
     // The 0-0 snapshot contains records that are not in the log.
     end.0 > 0 && next >= end
@@ -165,9 +165,9 @@ fn print_sources(log: &Log, files: &[&LogFile], console: &mut Console<'_>) -> st
         return Ok(());
     };
     let mut lines =
-        vec![format!("{}: reading {}", dir.display(), files.iter().map(|file| file_name(file.path())).join(", "))];
-    if let Some(snapshot) = log.snapshot().filter(|snapshot| files.iter().all(|file| file.path() != snapshot.path())) {
-        lines.push(format!("ignored: {} (the log has everything up to its end)", file_name(snapshot.path())));
+        vec![format!("{}: reading {}", dir.display(), files.iter().map(|file| file_name(&file.path)).join(", "))];
+    if let Some(snapshot) = log.snapshot().filter(|snapshot| files.iter().all(|file| file.path != snapshot.path)) {
+        lines.push(format!("ignored: {} (the log has everything up to its end)", file_name(&snapshot.path)));
     }
     lines
         .extend(log.ignored_files().iter().map(|file| format!("ignored: {} ({})", file_name(&file.path), file.reason)));

@@ -6,7 +6,7 @@ use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Code, Defect, Severity};
 use crate::base::text::{Append as _, ByteSize, Escaped, Rfc3339, Thousands};
 use crate::log::{Batch, Divergence, LogFile, RecordError, TimestampType};
-use crate::record::{Frame, MetadataRecord, NoOpRecord, ParsedRecord};
+use crate::record::{MetadataRecord, ParsedRecord};
 use crate::render::Tone;
 use crate::render::formats::paint::Paint;
 use crate::render::records::{RecordContent, RecordContext, RecordLine};
@@ -58,8 +58,8 @@ impl TextFormatter {
     }
 
     fn batch_line(&self, batch: &Batch<'_>) -> String {
-        let header = batch.header();
-        let name = batch.file().path().file_name().unwrap_or_default();
+        let header = &batch.header;
+        let name = batch.file.path.file_name().unwrap_or_default();
         let mut line =
             self.paint.text(Tone::Heading, format_args!("{}@{}", Escaped(&name.to_string_lossy()), batch.position()));
         let mut add = |part: fmt::Arguments<'_>| {
@@ -140,14 +140,14 @@ impl RecordFormatter for TextFormatter {
     }
 
     fn record(&self, context: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
-        let last = context.batch.header().last_offset().to_string();
+        let last = context.batch.header.last_offset().to_string();
         let mark = match (context.batch.is_trusted(), context.batch.is_applicable()) {
             (true, true) => " ",
             (false, true) => "+",
             (false, false) => "?",
             (true, false) => "-",
         };
-        let offset = context.record.offset();
+        let offset = context.record.offset;
         let line = RecordLine { context, reveal: self.reveal, paint: self.paint, value_only: false };
         out.push_str(&format!("{mark} {offset:>width$}  {line}\n", width = last.len()));
         if self.shows_raw_bytes {
@@ -217,16 +217,15 @@ fn is_applied_and_trusted(batch: &Batch<'_>) -> bool {
 
 /// Whether the batch is non-empty and contains only NoOp records.
 fn holds_only_noops(batch: &Batch<'_>) -> bool {
-    let is_noop = |value: &[u8]| Frame::parse(value).is_ok_and(|frame| frame.api_key == NoOpRecord::API_KEY);
     let mut records = batch.records().peekable();
-    records.peek().is_some() && records.all(|record| record.is_ok_and(|r| is_noop(r.value().unwrap_or_default())))
+    records.peek().is_some() && records.all(|record| record.is_ok_and(|record| record.is_no_op()))
 }
 
 /// Whether a record has nothing but its value.
 fn has_only_value(context: &RecordContext<'_, '_>) -> bool {
-    context.record.key().is_none()
+    context.record.key.is_none()
         && context.record.headers().next().is_none()
-        && context.record.attributes() == 0
-        && context.record.timestamp_delta() == 0
+        && context.record.attributes == 0
+        && context.record.timestamp_delta == 0
         && context.transaction.is_none()
 }

@@ -37,10 +37,10 @@ impl AllTopicNames {
     pub(super) fn read(state: Arc<State>, progress: &TaskProgress) -> Option<Self> {
         let names = Self::try_new(state, |state| {
             let (image, mut names) = (state.image(), TopicNames::from_image(state.image()));
-            for batch in image.log().batches().filter(|batch| !batch.header().is_control()) {
+            for batch in image.log().batches().filter(|batch| !batch.header.is_control()) {
                 progress.check_canceled().ok_or(())?;
                 for record in batch.records().flatten().filter(|record| api_key(record) == Some(TOPIC_API_KEY)) {
-                    if let Some(topic @ MetadataRecord::Topic(_)) = image.records().read(record.reference()) {
+                    if let Some(topic @ MetadataRecord::Topic(_)) = image.records().read(record.reference) {
                         names.insert_if_absent(&topic);
                     }
                 }
@@ -52,7 +52,7 @@ impl AllTopicNames {
 }
 
 fn api_key(record: &Record<'_>) -> Option<i16> {
-    Frame::parse(record.value()?).ok().map(|frame| frame.api_key)
+    Frame::parse(record.value?).ok().map(|frame| frame.api_key)
 }
 
 /// A place between two records of a log: before the `nth` one of a batch.
@@ -77,8 +77,8 @@ impl RecordPosition {
     pub(super) fn find(log: &Log, record_ref: RecordRef) -> Option<Self> {
         let batch = log.batch_of_record(record_ref)?;
         let mut records = batch.records();
-        let nth = records.position(|r| r.is_ok_and(|record| record.reference() == record_ref))?;
-        Some(Self { batch: batch.index(), record_index: nth })
+        let nth = records.position(|r| r.is_ok_and(|record| record.reference == record_ref))?;
+        Some(Self { batch: batch.index, record_index: nth })
     }
 }
 
@@ -155,7 +155,7 @@ pub(super) fn read(
             match record {
                 Ok(record) => filter
                     .accepts(log, names, &batch, &record)
-                    .then(|| RecordRow { position, record_ref: Some(record.reference()) }),
+                    .then(|| RecordRow { position, record_ref: Some(record.reference) }),
                 // It has no text that could match.
                 Err(_) => filter.matcher.is_empty().then_some(RecordRow { position, record_ref: None }),
             }
@@ -191,14 +191,14 @@ impl RecordFilter {
         if self.matcher.is_empty() {
             return true;
         }
-        let cells = with_record(log, record.reference(), names, |record| cells(record, self.secrets));
+        let cells = with_record(log, record.reference, names, |record| cells(record, self.secrets));
         cells.is_some_and(|cells| self.matcher.accepts_row(cells))
     }
 }
 
 /// Whether it is a NoOp record.
 pub(super) fn is_noop(batch: &Batch<'_>, record: &Record<'_>) -> bool {
-    !batch.header().is_control() && api_key(record) == Some(NOOP_API_KEY)
+    !batch.header.is_control() && api_key(record) == Some(NOOP_API_KEY)
 }
 
 /// The texts of a record, escaped: offset, time, type, subject, value and epoch.
@@ -228,7 +228,7 @@ pub(super) fn cells(record: &RecordContext<'_, '_>, secrets: Secrets) -> [String
         paint: Paint::new(false),
         value_only: true,
     };
-    let epoch = record.batch.header().epoch.to_string();
+    let epoch = record.batch.header.epoch.to_string();
     let value = line.to_string().trim_start().to_owned();
     match subject.acl_pattern {
         // The id of an ACL says nothing, but a filter needs it to find the removal.
@@ -264,8 +264,8 @@ pub(super) fn describe(
         let batch = log.batch(row.position.batch);
         let fault = batch.and_then(|batch| batch.records().nth(row.position.record_index)?.err());
         let reason = fault.map_or_else(String::new, |fault| fault.to_string());
-        let offset = batch.map_or_else(String::new, |b| b.header().base_offset.to_string());
-        let epoch = batch.map_or_else(String::new, |b| b.header().epoch.to_string());
+        let offset = batch.map_or_else(String::new, |b| b.header.base_offset.to_string());
+        let epoch = batch.map_or_else(String::new, |b| b.header.epoch.to_string());
         (Status::Error, [&offset, "-", "unreadable", "-", &escape(&reason), &epoch].map(str::to_owned))
     })
 }

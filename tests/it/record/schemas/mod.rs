@@ -11,7 +11,7 @@ use kraftlens::internal::base::problem::Code;
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::{Log, LogOptions};
 use kraftlens::internal::query::tree::{Secrets, ShellTree, Tree, read_as_shell};
-use kraftlens::internal::record::schema::{Default, Field, Record, Schemas, Struct, SuppliedSchemas, Type};
+use kraftlens::internal::record::schema::{DefaultValue, Field, Record, Schemas, Struct, SuppliedSchemas, Type};
 use kraftlens::internal::record::{dynamic, json};
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -66,10 +66,10 @@ fn field_json(field: &Field) -> String {
         write!(out, ", \"taggedVersions\": \"{versions}\", \"tag\": {tag}").unwrap();
     }
     match (&field.default, &field.kind) {
-        (Default::Zero, _) => {}
-        (Default::Null, _) => out.push_str(", \"default\": \"null\""),
-        (Default::Int(n), Type::Bool) => write!(out, ", \"default\": \"{}\"", *n != 0).unwrap(),
-        (Default::Int(n), _) => write!(out, ", \"default\": \"{n}\"").unwrap(),
+        (DefaultValue::Zero, _) => {}
+        (DefaultValue::Null, _) => out.push_str(", \"default\": \"null\""),
+        (DefaultValue::Int(n), Type::Bool) => write!(out, ", \"default\": \"{}\"", *n != 0).unwrap(),
+        (DefaultValue::Int(n), _) => write!(out, ", \"default\": \"{n}\"").unwrap(),
         (other, _) => panic!("{other:?}"),
     }
     let mut kind = &field.kind;
@@ -128,10 +128,10 @@ fn samples_decode_identically_with_schema_files() {
     let mut compared = 0;
     for Golden { sample, .. } in support::files("dump.txt") {
         let log = Log::open(&sample, &LogOptions::default()).unwrap();
-        for batch in log.batches().filter(|b| !b.header().is_control()) {
+        for batch in log.batches().filter(|b| !b.header.is_control()) {
             for record in batch.records() {
                 let record = record.unwrap();
-                let value = record.value().unwrap();
+                let value = record.value.unwrap();
                 let text = |schemas| {
                     let decoded = dynamic::decode(schemas, value).unwrap();
                     json::record_json(&decoded)

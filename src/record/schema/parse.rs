@@ -1,0 +1,191 @@
+//! Parses the JSON notation of Kafka's message generator (`MessageSpec`, `FieldSpec`, `StructSpec`) and the simpler
+//! lists of the built-in schemas. The result is uninterpreted and keeps each part's source position.
+//!
+//! Fields that begin with `_` are keys that Kafka allows and decoding does not need.
+
+use regex::{Captures, Regex};
+use serde::de::{Error as _, IgnoredAny};
+use serde::{Deserialize, Deserializer};
+use serde_json::Value;
+use serde_json::value::RawValue;
+use std::borrow::Cow;
+use std::sync::LazyLock;
+
+/// A place in the schema text. It is a memory address, because serde gives slices of the text but no offsets.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct TextPosition(usize);
+
+impl TextPosition {
+    /// Where a slice of the text begins.
+    pub(super) fn of(slice: &str) -> Self {
+        Self(slice.as_ptr().addr())
+    }
+
+    /// The number of its line in the whole text, from 1.
+    pub(super) fn line_in(self, text: &str) -> usize {
+        text.split('\n').take_while(|line| Self::of(line).0 <= self.0).count()
+    }
+}
+
+/// An error in the schema text, with its position.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct NotationError {
+    pub(super) position: TextPosition,
+    pub(super) message: String,
+}
+
+impl NotationError {
+    pub(super) fn new(position: TextPosition, message: impl Into<String>) -> Self {
+        Self { position, message: message.into() }
+    }
+
+    fn from_json(text: &str, prefix: &str, error: &serde_json::Error) -> Self {
+        let line = text.split('\n').nth(error.line().saturating_sub(1)).unwrap_or(text);
+        let message = error.to_string();
+        let message = message.rsplit_once(" at line ").map_or(message.as_str(), |(message, _)| message);
+        Self::new(TextPosition::of(line), format!("{prefix}{message}"))
+    }
+}
+
+pub(super) type NotationResult<T> = Result<T, NotationError>;
+
+/// A single value as text, because Kafka accepts numbers and booleans with or without quotes.
+#[derive(Clone, Debug)]
+pub(super) struct Token {
+    pub(super) position: TextPosition,
+    pub(super) text: String,
+}
+
+impl Token {
+    /// The number that is the value of `key`.
+    pub(super) fn number<T: std::str::FromStr>(&self, key: &str) -> NotationResult<T> {
+        let message = || format!("{key:?} is {:?}, which is not a valid number here", self.text);
+        self.text.parse().map_err(|_| NotationError::new(self.position, message()))
+    }
+}
+
+impl<'de> Deserialize<'de> for Token {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let json = <&RawValue>::deserialize(deserializer)?.get();
+        let text = match json.as_bytes() {
+            [b'"', ..] => serde_json::from_str(json).map_err(D::Error::custom)?,
+            [b'[' | b'{', ..] | b"null" => return Err(D::Error::custom("expected a string, a number or a boolean")),
+            _ => json.to_owned(),
+        };
+        Ok(Self { position: TextPosition::of(json), text })
+    }
+}
+
+/// A record as written, before validation.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase", expecting = "a record")]
+pub(super) struct RawRecord {
+    pub(super) api_key: Token,
+    pub(super) name: Token,
+    pub(super) valid_versions: Token,
+    pub(super) flexible_versions: Token,
+    #[serde(default)]
+    pub(super) fields: Vec<RawField>,
+    #[serde(default)]
+    pub(super) common_structs: Vec<RawStruct>,
+    _about: Option<IgnoredAny>,
+    _deprecated_versions: Option<IgnoredAny>,
+    _latest_version_unstable: Option<IgnoredAny>,
+    _listeners: Option<IgnoredAny>,
+    _type: Option<IgnoredAny>,
+}
+
+/// A struct that several fields share.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase", expecting = "a struct")]
+pub(super) struct RawStruct {
+    pub(super) name: Token,
+    #[serde(default)]
+    pub(super) fields: Vec<RawField>,
+    _about: Option<IgnoredAny>,
+    _deprecated_versions: Option<IgnoredAny>,
+    _versions: Option<IgnoredAny>,
+}
+
+/// A field as written, before validation.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase", expecting = "a field")]
+pub(super) struct RawField {
+    pub(super) name: Token,
+    #[serde(rename = "type")]
+    pub(super) kind: Token,
+    pub(super) versions: Token,
+    pub(super) nullable_versions: Option<Token>,
+    pub(super) tagged_versions: Option<Token>,
+    pub(super) flexible_versions: Option<Token>,
+    pub(super) tag: Option<Token>,
+    pub(super) default: Option<Token>,
+    #[serde(default)]
+    pub(super) fields: Vec<RawField>,
+    _about: Option<IgnoredAny>,
+    _deprecated_versions: Option<IgnoredAny>,
+    _entity_type: Option<IgnoredAny>,
+    _ignorable: Option<IgnoredAny>,
+    _map_key: Option<IgnoredAny>,
+    _zero_copy: Option<IgnoredAny>,
+}
+
+/// The contents of a schema file.
+#[derive(Debug)]
+pub(super) enum Document {
+    /// Schemas of metadata records.
+    Records(Vec<RawRecord>),
+    /// Other JSON, with a description of it.
+    NotASchema(String),
+}
+
+/// Replaces comments with spaces, and keeps the line breaks in them.
+// Kafka: MessageGenerator.JSON_SERDE allows comments and nothing else beyond plain JSON.
+pub(super) fn blank_comments(text: &str) -> Cow<'_, str> {
+    // A string or comment that is not closed matches to the end, so that no part of the text is searched twice.
+    static STRING_OR_COMMENT: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r#"(?s)"(?:[^"\\]|\\.)*"?|//[^\n]*|/\*.*?(?:\*/|\z)"#).expect("the pattern is valid")
+    });
+    if !text.contains('/') {
+        return Cow::Borrowed(text);
+    }
+    STRING_OR_COMMENT.replace_all(text, |found: &Captures<'_>| {
+        let found = found.get(0).map_or("", |found| found.as_str());
+        let is_comment = found.starts_with("//") || (found.starts_with("/*") && found.ends_with("*/"));
+        if is_comment { found.replace(|c| c != '\n', " ") } else { found.to_owned() }
+    })
+}
+
+/// Parses a schema file without comments.
+///
+/// # Errors
+/// When the text is not JSON, or is a malformed record schema.
+pub(super) fn parse(text: &str) -> NotationResult<Document> {
+    // Every run parses the built-in lists, so a valid list takes only one pass.
+    let list = match serde_json::from_str::<Vec<RawRecord>>(text) {
+        Ok(records) if !records.is_empty() => return Ok(Document::Records(records)),
+        _ if text.trim().is_empty() => return Ok(Document::NotASchema("nothing".to_owned())),
+        list => list,
+    };
+    let json = serde_json::from_str(text).map_err(|error| NotationError::from_json(text, "no JSON: ", &error))?;
+    if let Some(description) = describe_non_schema(&json) {
+        return Ok(Document::NotASchema(description));
+    }
+    let records = if json.is_array() { list } else { serde_json::from_str(text).map(|record| vec![record]) };
+    records.map(Document::Records).map_err(|error| NotationError::from_json(text, "", &error))
+}
+
+/// Describes JSON that is neither a metadata record schema nor a list of them. Returns `None` if it is one.
+fn describe_non_schema(json: &Value) -> Option<String> {
+    let is_record = |json: &Value| ["apiKey", "validVersions", "fields"].iter().all(|key| json.get(key).is_some());
+    match json {
+        Value::Array(items) => (items.is_empty() || !items.iter().all(is_record)).then(|| "a list".to_owned()),
+        Value::Object(object) => match object.get("type") {
+            Some(Value::String(kind)) if kind == "metadata" => None,
+            Some(Value::String(kind)) if object.contains_key("fields") => Some(format!("a schema of type {kind}")),
+            None if is_record(json) => None,
+            _ => Some("JSON about something else".to_owned()),
+        },
+        _ => Some("a single value".to_owned()),
+    }
+}
