@@ -8,7 +8,7 @@ use crate::diagnosis::BackupStatus;
 use crate::evidence::Node;
 use crate::image::{Broker, Image, METADATA_VERSION, Provenance, QuorumKind, State, TransactionEnd, TypeTally, Voter};
 use crate::kafka::codes::ZkMigrationState;
-use crate::log::{BaseSnapshot, Log, file_name};
+use crate::log::{BaseSnapshot, Batch, Log, file_name};
 use crate::model::analysis::AvailabilityCounts;
 use crate::model::{directory_name, static_config_ids};
 use crate::plan::Assessment;
@@ -17,6 +17,11 @@ use crate::render::{Page, Row, Tone};
 use crate::source::RecordRef;
 use itertools::Itertools;
 use std::collections::BTreeMap;
+
+/// `KafkaRaftClient.MAX_BATCH_SIZE_BYTES`: the most bytes of a batch that a leader writes.
+const MAX_BATCH_BYTES: u32 = 8 << 20;
+/// `QuorumController.DEFAULT_MAX_RECORDS_PER_BATCH`: the most records of a batch that a controller writes.
+const MAX_BATCH_RECORDS: i32 = 10_000;
 
 /// How many rows one label gets, except for lists of nodes.
 const MAX_ROWS: usize = 6;
@@ -98,6 +103,8 @@ fn file_rows(node: &Node) -> Vec<Row> {
     rows.extend(limited_rows("--at takes", MAX_ROWS, ranges));
     let ignored = log.ignored_files().iter().map(|file| format!("{}: {}", file_name(&file.path), file.reason));
     rows.extend(limited_rows("ignored", MAX_ROWS, ignored));
+    let large = log.batches().filter(Batch::is_applicable).filter_map(|batch| describe_oversized_batch(&batch));
+    rows.extend(limited_rows("large", MAX_ROWS, large));
     let schemas = log.schemas().supplied().iter().flat_map(|record| {
         log.schemas().added_versions(record).into_iter().map(move |(first, last, overrides)| {
             let overrides = if overrides { ", replacing the built-in schema" } else { "" };
@@ -106,6 +113,21 @@ fn file_rows(node: &Node) -> Vec<Row> {
     });
     rows.extend(limited_rows("--schema", MAX_ROWS, schemas));
     rows
+}
+
+/// Describes a batch that is larger than any that Kafka writes.
+fn describe_oversized_batch(batch: &Batch<'_>) -> Option<String> {
+    let header = &batch.header;
+    let limit = if header.length > MAX_BATCH_BYTES {
+        format!("a leader writes at most {MAX_BATCH_BYTES} bytes")
+    } else if header.count > MAX_BATCH_RECORDS {
+        format!("a controller writes at most {} records", Thousands(MAX_BATCH_RECORDS.unsigned_abs().into()))
+    } else {
+        return None;
+    };
+    let records = counted(Thousands(header.count.unsigned_abs().into()), "record", "records");
+    let (first, last, size) = (header.base_offset, header.last_offset(), ByteSize(header.length.into()));
+    Some(format!("batch of offsets {first} to {last} at byte {}: {size:#}, {records}; {limit}", batch.position()))
 }
 
 /// Who votes, who leads, and which controllers are registered.
