@@ -44,7 +44,7 @@ pub fn load(text: &str) -> Result<SchemaFile> {
 fn load_text(text: &str) -> NotationResult<SchemaFile> {
     if text.len() > MAX_SCHEMA_BYTES {
         let message = format!("{} bytes exceed the limit of {MAX_SCHEMA_BYTES}", text.len());
-        return Err(NotationError::new(TextPosition::of(text), message));
+        return Err(NotationError::new(TextPosition::from_slice(text), message));
     }
     let raw = match parse::parse(text)? {
         Document::Records(raw) => raw,

@@ -17,13 +17,13 @@ pub(super) struct TextPosition(usize);
 
 impl TextPosition {
     /// Where a slice of the text begins.
-    pub(super) fn of(slice: &str) -> Self {
+    pub(super) fn from_slice(slice: &str) -> Self {
         Self(slice.as_ptr().addr())
     }
 
     /// The number of its line in the whole text, from 1.
     pub(super) fn line_in(self, text: &str) -> usize {
-        text.split('\n').take_while(|line| Self::of(line).0 <= self.0).count()
+        text.split('\n').take_while(|line| Self::from_slice(line).0 <= self.0).count()
     }
 }
 
@@ -43,7 +43,7 @@ impl NotationError {
         let line = text.split('\n').nth(error.line().saturating_sub(1)).unwrap_or(text);
         let message = error.to_string();
         let message = message.rsplit_once(" at line ").map_or(message.as_str(), |(message, _)| message);
-        Self::new(TextPosition::of(line), format!("{prefix}{message}"))
+        Self::new(TextPosition::from_slice(line), format!("{prefix}{message}"))
     }
 }
 
@@ -72,7 +72,7 @@ impl<'de> Deserialize<'de> for Token {
             [b'[' | b'{', ..] | b"null" => return Err(D::Error::custom("expected a string, a number or a boolean")),
             _ => json.to_owned(),
         };
-        Ok(Self { position: TextPosition::of(json), text })
+        Ok(Self { position: TextPosition::from_slice(json), text })
     }
 }
 
