@@ -143,7 +143,7 @@ fn apply(plan: &RecoveryPlan, root: &Path) -> bool {
         let dirs = [root.join(format!("{node}/data"))];
         let repair = recover::apply::NodeRepair::open(plan, node.into(), &dirs).expect("nothing has changed");
         let steps = repair.steps().into_iter().filter(|step| *step != recover::apply::Step::Sync);
-        steps.for_each(|step| repair.take(&step).expect("the disk has room"));
+        steps.for_each(|step| repair.execute(&step).expect("the disk has room"));
     }
     true
 }

@@ -713,22 +713,22 @@ pub fn filter(data: &[u8]) {
     }
 }
 
-/// The browser over a small cluster, with a few events as `ScriptRunner::play` reads them: what it shows is harmless, and
-/// passwords are masked. Only the last screen is drawn, since the earlier ones are those of shorter inputs.
+/// The browser over a small cluster, with a few events as `FuzzDriver::run_script` reads them: what it shows is
+/// harmless, and passwords are masked. Only the last screen is drawn: the earlier ones are those of shorter inputs.
 #[cfg(feature = "cli")]
 pub fn browser(data: &[u8]) {
-    use kraftlens::internal::tui::ScriptRunner;
+    use kraftlens::internal::tui::FuzzDriver;
     thread_local! {
-        static STAGE: (ScriptRunner, tempfile::TempDir) = {
+        static STAGE: (FuzzDriver, tempfile::TempDir) = {
             let dir = tempfile::tempdir().expect("a temporary directory");
             for (name, bytes) in make_files(8, &parts(&cluster::full_history().join(SEPARATOR))) {
                 std::fs::write(dir.path().join(name), bytes).expect("a temporary file");
             }
-            (ScriptRunner::open(&[dir.path()]).expect("a sound log"), dir)
+            (FuzzDriver::open(&[dir.path()]).expect("a sound log"), dir)
         };
     }
     let script = &data[..data.len().min(12)];
-    let check_struct = STAGE.with(|(stage, _)| stage.play(script, usize::MAX));
+    let check_struct = STAGE.with(|(stage, _)| stage.run_script(script, usize::MAX));
     assert_harmless(&check_struct);
     assert!(script.contains(&b'S') || !check_struct.contains(cluster::PASSWORD), "a password in {check_struct}");
 }

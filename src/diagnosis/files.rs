@@ -20,7 +20,7 @@ pub(super) fn open_earliest(log: &Log) -> Option<Arc<Log>> {
         return None;
     }
     let base = |log: &Log| log.snapshot().map(|file| Arc::clone(&file.path));
-    let earliest = log.reopen(log.until(), BaseSnapshot::Earliest).ok()?;
+    let earliest = log.reopen(log.cutoff_offset(), BaseSnapshot::Earliest).ok()?;
     (base(&earliest) != base(log) && !has_damaged_records(earliest.defects())).then(|| Arc::new(earliest))
 }
 

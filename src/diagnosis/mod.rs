@@ -124,7 +124,7 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
 
 fn audit_options_for(node: &Node, options: &DiagnoseOptions) -> AuditOptions {
     let mut audit_options = options.rules.clone();
-    audit_options.overrides.is_past_state |= node.log.until().is_some();
+    audit_options.overrides.is_past_state |= node.log.cutoff_offset().is_some();
     audit_options.set_server_properties(node.config.clone());
     audit_options
 }
@@ -218,7 +218,7 @@ fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cause]) -> Vec
     if cluster.nodes.iter().any(|node| node.log.is_masked()) {
         phrases.push(format!("the masked values, for which {} were not checked", join_and(&CHECKS_OF_SECRET_VALUES)));
     }
-    if cluster.best_node().log.until().is_some() {
+    if cluster.best_node().log.cutoff_offset().is_some() {
         phrases.push("the other nodes and the partition directories at that time".to_owned());
         return phrases;
     }

@@ -426,9 +426,9 @@ fn missing_identities(election: &Election<'_>) -> Vec<Cause> {
         let is_sibling = voting.iter().any(|&voter| cluster.nodes[voter].path().parent() == own.path().parent());
         // Two copies may just as well be a node and its backup.
         let is_voter = own.id().is_none() && own.log.dir().is_some_and(|dir| dir != own.path()) && is_sibling;
-        let voter = absent
-            .first()
-            .filter(|_| is_voter && cluster.nodes.len() >= voters.ids.len() && own.damage_errors_warnings().0 == 0)?;
+        let voter = absent.first().filter(|_| {
+            is_voter && cluster.nodes.len() >= voters.ids.len() && own.damage_error_and_warning_counts().0 == 0
+        })?;
         let directory = voters.directories.get(voter).map_or_else(String::new, |id| format!(", directory.id={id}"));
         let summary =
             format!("there is no meta.properties in {}, and a node cannot start without it", cluster.path_label(node));

@@ -79,7 +79,7 @@ impl Situation {
         let last = PointInTime { offset: provenance.offset, time: provenance.time };
         let mut counts = audit.state.defects().counts().chain(audit.read_problems.counts());
         let known = Some(last).filter(|last| last.offset >= Offset(0));
-        if counts.any(|(code, ..)| code == Code::MissingEnd) && !log.has_records_past_until() {
+        if counts.any(|(code, ..)| code == Code::MissingEnd) && !log.has_records_past_cutoff() {
             return known.map_or(Self::LogMissing, |last| Self::LogTruncated { last });
         }
         if audit.rule_problems.iter().any(|problem| crate::diagnosis::audit::means_no_leader(problem.code)) {
@@ -116,7 +116,7 @@ impl Situation {
             last,
             brokers,
             closed: NodeExit::detect(log) == NodeExit::CleanlyStopped,
-            has_later_records: log.has_records_past_until(),
+            has_later_records: log.has_records_past_cutoff(),
         }
     }
 

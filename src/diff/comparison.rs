@@ -4,7 +4,7 @@ use super::damage::RecordLosses;
 use super::describe::Describer;
 use super::risk::RiskAssessor;
 use super::summary::{SummaryBuilder, SummaryRow};
-use super::{Action, Change, Difference, RiskCode, RiskLevel, Selection, for_each_difference};
+use super::{Action, AssessedDifference, Difference, RiskCode, RiskLevel, Selection, for_each_difference};
 use crate::image::State;
 use crate::model::{Kind, Object};
 use std::collections::BTreeMap;
@@ -47,7 +47,7 @@ impl Totals {
 
 #[allow(clippy::large_enum_variant, reason = "most are changes, and only a thousand exist at a time")]
 enum DifferenceOutcome {
-    Change(Change),
+    Change(AssessedDifference),
     Unselected,
     HiddenByDamage,
 }
@@ -84,7 +84,7 @@ impl<'a> Comparison<'a> {
     ///
     /// # Errors
     /// Stops at the first error from `emit` and returns it.
-    pub fn run<E>(&self, emit: &mut dyn FnMut(Change) -> Result<(), E>) -> Result<Totals, E> {
+    pub fn run<E>(&self, emit: &mut dyn FnMut(AssessedDifference) -> Result<(), E>) -> Result<Totals, E> {
         let assess = |difference: Difference, object: &Object<'_>| {
             let is_change = self.selection.include_volatile || !difference.is_volatile();
             let is_doubtful = self.losses.is_some_and(|losses| losses.may_explain(&difference));
@@ -121,7 +121,7 @@ impl<'a> Comparison<'a> {
     }
 
     /// The row of a single change, as in a summary without grouping.
-    pub(crate) fn row(&self, change: Change, reveal: bool) -> SummaryRow {
+    pub(crate) fn row(&self, change: AssessedDifference, reveal: bool) -> SummaryRow {
         SummaryRow::from_change(change, self.describer(reveal))
     }
 

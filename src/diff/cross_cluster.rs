@@ -51,7 +51,7 @@ pub(super) fn is_comparable_field(kind: Kind, name: &str) -> bool {
 pub(super) fn strip_cluster_specific(mut difference: Difference) -> Option<Difference> {
     let kind = difference.kind();
     let is_node_config = matches!(&difference.id, Id::StaticConfig(_, key) if is_node_specific(key));
-    if !is_comparable_kind(kind) || is_node_config || difference.action == Action::Renumbered {
+    if !is_comparable_kind(kind) || is_node_config || difference.action == Action::IdChanged {
         return None;
     }
     let count = |value: &Option<Value>| if let Some(Value::List(all)) = value { all.len() } else { 0 };

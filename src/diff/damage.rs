@@ -51,12 +51,14 @@ impl LossEffect {
             let file = defect.location.file.as_ref();
             let offsets = defect.lost.as_ref().and_then(|lost| lost.offsets);
             let first = offsets.map(|(first, _)| first).or(defect.location.offset);
-            if log.apply_from() == other_log.apply_from() && other.defects().stored().contains(defect) {
+            if log.first_applied_offset() == other_log.first_applied_offset()
+                && other.defects().stored().contains(defect)
+            {
                 Self::Harmless
             } else if log.snapshot().is_some_and(|snapshot| Some(&snapshot.path) == file) {
                 Self::MissingObjects
             } else if file.and_then(|file| file.extension()).is_some_and(|extension| extension == "checkpoint")
-                || offsets.is_some_and(|(_, last)| last < log.apply_from())
+                || offsets.is_some_and(|(_, last)| last < log.first_applied_offset())
                 || (is_ordered && first.is_some_and(|first| first > other_end))
             {
                 // A snapshot that was not used, records that the snapshot replaces, or records after the other state.

@@ -1,6 +1,6 @@
 //! Describes changes in plain language.
 
-use super::{Action, Change, Difference, RiskCode, RiskLevel};
+use super::{Action, AssessedDifference, Difference, RiskCode, RiskLevel};
 use crate::base::ids::Uuid;
 use crate::base::text::{Thousands, counted, humanize_config_value, join_and};
 use crate::image::{Broker, Image, Resource};
@@ -24,7 +24,7 @@ pub(super) struct Describer<'a> {
 
 impl Describer<'_> {
     /// What happened to the object.
-    pub(super) fn describe(self, change: &Change) -> String {
+    pub(super) fn describe(self, change: &AssessedDifference) -> String {
         let difference = &change.difference;
         match (&difference.id, difference.action) {
             (Id::Topic(id), _) => self.describe_topic(*id, difference),
@@ -84,7 +84,7 @@ impl Describer<'_> {
                 format!("deleted and created again: {former_size} before, {size} now; its records are lost")
             }
             Action::Changed if difference.former_id.is_some() => "the name now belongs to a different topic".to_owned(),
-            Action::Changed | Action::Renumbered => self.describe_fields(difference),
+            Action::Changed | Action::IdChanged => self.describe_fields(difference),
         }
     }
 
@@ -124,7 +124,7 @@ impl Describer<'_> {
     /// topic, only the high risks.
     pub(super) fn describe_partition(
         self,
-        Change { difference, risks }: &Change,
+        AssessedDifference { difference, risks }: &AssessedDifference,
         is_in_both: bool,
     ) -> Vec<(Option<RiskCode>, String)> {
         let events = if is_in_both { self.partition_events(difference) } else { Vec::new() };
@@ -246,7 +246,7 @@ impl Describer<'_> {
             (Id::StaticConfig(_, key), _) => format!("in its configuration file: {}", setting(key)),
             (Id::Quota(entity, key), _) => format!("{}: {}", entity_name(entity), setting(key)),
             (Id::ProducerIds, _) => format!("allocated up to {}", text("nextProducerId")),
-            (Id::Acl(_), Action::Renumbered) => "unchanged except for its id".to_owned(),
+            (Id::Acl(_), Action::IdChanged) => "unchanged except for its id".to_owned(),
             (Id::Acl(_), Action::Added | Action::Removed) => {
                 let permission = if text("permissionType") == "DENY" { "is denied" } else { "is allowed" };
                 let wildcard = if text("patternType") == "PREFIXED" { "*" } else { "" };

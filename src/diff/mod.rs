@@ -16,7 +16,7 @@ pub use comparison::{Comparison, Totals};
 pub(crate) use cross_cluster::are_different_clusters;
 pub(crate) use damage::damage_problems;
 pub(crate) use describe::{describe_change, describe_setting, id_list};
-pub use risk::{Change, Risk, RiskCode, RiskLevel};
+pub use risk::{AssessedDifference, Risk, RiskCode, RiskLevel};
 pub use selection::{Selection, SelectionTerm};
 pub use state_lines::write_state_lines;
 pub use summary::SummaryRow;
@@ -41,7 +41,7 @@ Changed = "changed",
         /// The topic, or the topic of this partition, was deleted and created again under the same name.
         Recreated = "recreated",
         /// The same ACL under another id: no permission changed.
-        Renumbered = "renumbered",
+        IdChanged = "renumbered",
     }
 }
 
@@ -88,7 +88,7 @@ impl Difference {
     /// Whether all that differs changes on its own in normal operation.
     fn is_volatile(&self) -> bool {
         self.kind().is_volatile()
-            || self.action == Action::Renumbered
+            || self.action == Action::IdChanged
             || (self.action == Action::Changed && self.fields.iter().all(|field| field.is_volatile))
     }
 
@@ -194,7 +194,7 @@ fn compare_pair<T>(
         (Some(_), None) => Action::Removed,
         (Some(old), Some(new)) => match former_id {
             None if states.have_same_record(old, new) => return None,
-            Some(Id::Acl(_)) => Action::Renumbered,
+            Some(Id::Acl(_)) => Action::IdChanged,
             Some(Id::Partition(..)) => Action::Recreated,
             // Two topics with the same name may both still exist.
             Some(Id::Topic(former_id)) if after.topics().by_id(*former_id).is_none() => Action::Recreated,
@@ -209,8 +209,8 @@ fn compare_pair<T>(
     let difference = Difference {
         topic: id.topic_name(if new.is_some() { after } else { before }).map(str::to_owned),
         action,
-        before_record: old.as_ref().and_then(Object::set_by),
-        after_record: new.as_ref().and_then(Object::set_by),
+        before_record: old.as_ref().and_then(Object::last_set_record),
+        after_record: new.as_ref().and_then(Object::last_set_record),
         fields,
         former_id: pair.former_id,
         id: pair.id,

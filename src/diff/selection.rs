@@ -221,7 +221,7 @@ impl Selection {
             || (kind.is_volatile() && only.iter().any(|(term, covers)| *covers && term.explicitly_targets(kind)));
         // An object that comes or goes is one change, whichever of its fields are selected.
         let is_added_or_removed = difference.action != Action::Changed;
-        if (!volatile && (kind.is_volatile() || difference.action == Action::Renumbered))
+        if (!volatile && (kind.is_volatile() || difference.action == Action::IdChanged))
             || (is_added_or_removed && ignore.iter().any(|(_, covers)| *covers))
         {
             return None;

@@ -1,7 +1,7 @@
 //! Groups identical changes into rows.
 
 use super::describe::{Describer, PARTITION_LOSS_RISKS, id_list, kind_nouns, object_name, subject};
-use super::{Action, Change, Difference, RiskCode, RiskLevel};
+use super::{Action, AssessedDifference, Difference, RiskCode, RiskLevel};
 use crate::base::text::Thousands;
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::{Id, Kind};
@@ -22,7 +22,7 @@ pub struct SummaryRow {
     /// The number of objects.
     pub count: u64,
     /// Up to 20 of the changes, at least one. Of partitions, the first of each topic.
-    pub changes: Vec<Change>,
+    pub changes: Vec<AssessedDifference>,
 }
 
 impl SummaryRow {
@@ -30,7 +30,7 @@ impl SummaryRow {
         self.risk.map(RiskCode::level)
     }
 
-    pub(super) fn from_change(change: Change, describer: Describer<'_>) -> Self {
+    pub(super) fn from_change(change: AssessedDifference, describer: Describer<'_>) -> Self {
         Self {
             action: change.difference.action,
             risk: change.worst_risk(),
@@ -81,13 +81,13 @@ struct Group {
 struct GroupMember {
     name: String,
     count: u64,
-    first: Change,
+    first: AssessedDifference,
 }
 
 /// Partitions of one topic that were added, removed or recreated, where the topic itself has no row.
 #[derive(Debug)]
 struct TopicResize {
-    first: Change,
+    first: AssessedDifference,
     partition_ids: Vec<i64>,
 }
 
@@ -118,7 +118,7 @@ impl<'a> SummaryBuilder<'a> {
         }
     }
 
-    pub(super) fn add(&mut self, change: &Change) {
+    pub(super) fn add(&mut self, change: &AssessedDifference) {
         let difference = &change.difference;
         let (kind, action) = (difference.kind(), difference.action);
 
@@ -159,8 +159,8 @@ impl<'a> SummaryBuilder<'a> {
         self.add_to_group(class, self.describer.describe(change), change);
     }
 
-    fn track_resize(&mut self, change: &Change, number: i32) {
-        let key = |change: &Change| (change.difference.id.topic(), change.difference.action);
+    fn track_resize(&mut self, change: &AssessedDifference, number: i32) {
+        let key = |change: &AssessedDifference| (change.difference.id.topic(), change.difference.action);
         if self.pending_resize.as_ref().is_some_and(|resize| key(&resize.first) != key(change)) {
             self.end_resize();
         }
@@ -177,7 +177,7 @@ impl<'a> SummaryBuilder<'a> {
         self.add_to_group(GroupClass { kind: Kind::Topic, action, risk }, message, &first);
     }
 
-    fn add_to_group(&mut self, class: GroupClass, message: String, change: &Change) {
+    fn add_to_group(&mut self, class: GroupClass, message: String, change: &AssessedDifference) {
         let mut key = (class, Some(message));
         if !self.group_indexes.contains_key(&key) && !class.lists_every_object() {
             let groups = self.group_counts.entry(class).or_default();

@@ -211,7 +211,7 @@ impl Cluster {
 
     /// Whether a node's files have errors, or another copy shows that they do.
     pub(crate) fn is_damaged(&self, node: NodeIndex) -> bool {
-        self.nodes[node].damage_errors_warnings().0 > 0 || self.damaged_headers.contains_key(&node)
+        self.nodes[node].damage_error_and_warning_counts().0 > 0 || self.damaged_headers.contains_key(&node)
     }
 
     /// The offsets at which other histories leave this one.
@@ -266,7 +266,7 @@ impl Cluster {
             let node = &self.nodes[index];
             let start = node.batches().next().map_or(node.log_end().1, |batch| batch.header.base_offset);
             let extent = (node.has_records(), !self.is_damaged(index), node.log_end());
-            (extent, Reverse(node.damage_errors_warnings()), Reverse(start), voters.contains(node))
+            (extent, Reverse(node.damage_error_and_warning_counts()), Reverse(start), voters.contains(node))
         };
         history.nodes.iter().rev().copied().max_by_key(rank).unwrap_or(0)
     }

@@ -35,11 +35,13 @@ pub enum Relation {
     /// One ended before the other began.
     Replaced,
     /// One ended before the other began, on the same single node: it was reformatted.
-    FormattedAgain,
+    #[serde(rename = "formatted-again")]
+    Reformatted,
     /// They share a beginning: one continued from a copy of the other.
     Cloned,
     /// Unrelated: the id was used twice.
-    Strangers,
+    #[serde(rename = "strangers")]
+    Unrelated,
 }
 
 type NodeGroup = Vec<Arc<Node>>;
@@ -144,7 +146,7 @@ fn is_missing_these_nodes(cluster: &NodeGroup, nodes: &NodeGroup) -> bool {
         }
         let is_registered = node.directory_id().is_some_and(|dir| registered_dirs(image, id.0).contains(&dir));
         let is_same_quorum = newest.has_records() || node.voter_ids() == newest.voter_ids();
-        node.damage_errors_warnings().0 == 0 && (is_registered || is_missing_voter && is_same_quorum)
+        node.damage_error_and_warning_counts().0 == 0 && (is_registered || is_missing_voter && is_same_quorum)
     })
 }
 
@@ -177,9 +179,9 @@ fn find_collision((index, one): (usize, &Cluster), (other_index, other): (usize,
     let relation = if last_common.is_some() {
         Relation::Cloned
     } else if !has_ended || ids.is_disjoint(&other_ids) {
-        Relation::Strangers
+        Relation::Unrelated
     } else if ids == other_ids && ids.len() == 1 {
-        Relation::FormattedAgain
+        Relation::Reformatted
     } else {
         Relation::Replaced
     };

@@ -181,7 +181,7 @@ impl Node {
     }
 
     /// The number of errors and of warnings about damaged files.
-    pub(crate) fn damage_errors_warnings(&self) -> (u64, u64) {
+    pub(crate) fn damage_error_and_warning_counts(&self) -> (u64, u64) {
         let (mut errors, mut warnings) = (0, 0);
         for (code, severity, count) in self.defects().counts().filter(|(code, ..)| code.is_data_damage()) {
             // A snapshot with a wrong end offset in its name makes the copy seem further ahead.

@@ -218,7 +218,7 @@ impl ClusterHistory {
     /// The last offset before the [`Self::problem_onset`], or the end of `log` if there is no problem.
     pub(crate) fn last_healthy_offset(&self, log: &Log) -> Option<Offset> {
         match self.problem_onset() {
-            ProblemOnset::NoProblem => log.until().or(log.end().map(|end| end.plus(-1))),
+            ProblemOnset::NoProblem => log.cutoff_offset().or(log.end().map(|end| end.plus(-1))),
             ProblemOnset::StartedWith(first) => Some(first.start.offset.plus(-1)),
             ProblemOnset::BeforeLog(_) => None,
         }

@@ -107,8 +107,8 @@ impl ClusterEvent {
             Kind::Restart { broker } => format!("broker {broker} restarted{took}"),
             Kind::RollingRestart => {
                 let restarts = || self.children.iter().filter(|child| child.kind != Kind::PartitionChanges);
-                let are_together = restarts().map(|one| one.start).max() < restarts().map(|one| one.end).min();
-                let how = if are_together { "simultaneous" } else { "rolling" };
+                let are_simultaneous = restarts().map(|one| one.start).max() < restarts().map(|one| one.end).min();
+                let how = if are_simultaneous { "simultaneous" } else { "rolling" };
                 format!("{how} restart of {}{took}", describe_nodes("broker", restarts()))
             }
             Kind::Group => self.children[0].group_title(self),
@@ -213,16 +213,16 @@ impl ClusterEvent {
     fn describe_restart_outage(&self) -> String {
         let PartitionEffects { offline, offline_names, offline_duration, .. } = &self.effects;
         // A partition may have gone offline with several brokers, and for different times.
-        let is_sum = self.children.iter().filter(|child| child.effects.offline > 0).count() > 1;
+        let is_total_of_restarts = self.children.iter().filter(|child| child.effects.offline > 0).count() > 1;
         let subject = match offline_names.len() {
             few @ ..MAX_NAMES => named_partitions(offline_names, few as u64),
-            _ if is_sum && *offline > MAX_NAMES as u64 => format!("up to {}", partition_count(*offline)),
+            _ if is_total_of_restarts && *offline > MAX_NAMES as u64 => format!("up to {}", partition_count(*offline)),
             _ => named_partitions(offline_names, *offline),
         };
         let verb = if offline_names.len() == 1 { "was" } else { "were" };
         match offline_duration {
             _ if *offline == 0 => "it took no partition offline".to_owned(),
-            Some(elapsed) if is_sum && !elapsed.is_ongoing => {
+            Some(elapsed) if is_total_of_restarts && !elapsed.is_ongoing => {
                 format!("{subject} {verb} offline, at most {elapsed} at a time")
             }
             Some(elapsed) => format!("{subject} {verb} offline {elapsed}"),

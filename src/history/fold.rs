@@ -58,20 +58,20 @@ fn fold_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
 
 /// A rolling restart ends with a long pause, or when a broker has its second turn.
 fn fold_rolling_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
-    let mut rounds: Vec<(HashSet<i32>, Vec<usize>)> = Vec::new();
+    let mut rolling_restarts: Vec<(HashSet<i32>, Vec<usize>)> = Vec::new();
     let mut latest: Option<&ClusterEvent> = None;
     for (index, event) in events.iter().enumerate() {
         let is_within = |ms| latest.is_some_and(|latest| event.start.millis_since(latest.end) <= ms);
         let is_rebalance = event.effects
             == super::PartitionEffects { leader_changes: event.effects.leader_changes, ..Default::default() };
-        match (&event.kind, rounds.last_mut()) {
+        match (&event.kind, rolling_restarts.last_mut()) {
             (Kind::Restart { broker }, Some((brokers, members)))
                 if is_within(MAX_RESTART_MS) && !brokers.contains(broker) =>
             {
                 brokers.insert(*broker);
                 members.push(index);
             }
-            (Kind::Restart { broker }, _) => rounds.push((HashSet::from([*broker]), vec![index])),
+            (Kind::Restart { broker }, _) => rolling_restarts.push((HashSet::from([*broker]), vec![index])),
             (Kind::PartitionChanges, Some((_, members))) if is_rebalance && is_within(LEADER_REBALANCE_MS) => {
                 members.push(index);
                 continue;
@@ -85,8 +85,8 @@ fn fold_rolling_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
         }
         latest = Some(event);
     }
-    rounds.retain(|(brokers, _)| brokers.len() > 1);
-    fold_into(events, rounds.into_iter().map(|(_, members)| (Kind::RollingRestart, members)))
+    rolling_restarts.retain(|(brokers, _)| brokers.len() > 1);
+    fold_into(events, rolling_restarts.into_iter().map(|(_, members)| (Kind::RollingRestart, members)))
 }
 
 /// The node that an event is about. A combined node has one id for both of its roles.
@@ -136,13 +136,15 @@ fn join_group(group: &mut ClusterEvent, event: ClusterEvent) {
 fn fold_same_node_steps(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
     let mut folded: Vec<ClusterEvent> = Vec::new();
     // For each node, the first line that comes after all of its events so far.
-    let mut earliest: HashMap<i32, usize> = HashMap::new();
+    let mut first_joinable_line_by_node: HashMap<i32, usize> = HashMap::new();
     for event in events {
-        let after_own = node_id(&event).map_or(usize::MAX, |id| earliest.get(&id).copied().unwrap_or(0));
+        let first_joinable_line =
+            node_id(&event).map_or(usize::MAX, |id| first_joinable_line_by_node.get(&id).copied().unwrap_or(0));
         let is_same = |earlier: &ClusterEvent| members(earlier).last().is_some_and(|last| is_same_step(last, &event));
-        let mut recent = folded.iter().enumerate().skip(after_own).rev().take(MAX_FOLD_DISTANCE);
+        let mut recent = folded.iter().enumerate().skip(first_joinable_line).rev().take(MAX_FOLD_DISTANCE);
         let line = recent.find(|(_, earlier)| is_same(earlier)).map_or(folded.len(), |(line, _)| line);
-        earliest.extend([&event].into_iter().chain(&event.children).filter_map(node_id).map(|id| (id, line + 1)));
+        first_joinable_line_by_node
+            .extend([&event].into_iter().chain(&event.children).filter_map(node_id).map(|id| (id, line + 1)));
         match folded.get_mut(line) {
             Some(group) => join_group(group, event),
             None => folded.push(event),

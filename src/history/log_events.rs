@@ -11,7 +11,7 @@ pub(super) fn log_events<'a>(log: &Log, files: &[IgnoredFile], after: Offset) ->
         let name = file.path.file_name()?.to_string_lossy();
         let FileKind::Snapshot { snapshot_end: end, epoch } = FileKind::from_name(&name)? else { return None };
         let text = format!("a snapshot was taken here: {end}-{epoch}");
-        (file.kind == "checkpoint" && end > log.apply_from())
+        (file.kind == "checkpoint" && end > log.first_applied_offset())
             .then(|| ObjectEvent::log_event(ObjectEventKind::SnapshotTaken, end, text))
     };
     let missing = missing_offsets(log).filter(|(first, ..)| *first > after).map(|(first, last, code)| {
@@ -27,7 +27,7 @@ pub(super) fn log_events<'a>(log: &Log, files: &[IgnoredFile], after: Offset) ->
 pub(super) fn missing_offsets(log: &Log) -> impl Iterator<Item = (Offset, Offset, Code)> {
     let lost = log.defects().stored().iter().filter_map(|defect| {
         let (first, last) = defect.lost.as_ref()?.offsets?;
-        (log.includes_offset(first) && last >= log.apply_from()).then_some((first, last, defect.code))
+        (log.includes_offset(first) && last >= log.first_applied_offset()).then_some((first, last, defect.code))
     });
     let mut lost: Vec<_> = lost.collect();
     lost.sort_by_key(|(first, ..)| *first);

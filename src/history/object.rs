@@ -97,7 +97,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         }
         let batches = log.batches().filter(|b| !b.in_snapshot() && b.is_applicable() && !b.header.is_control());
         for record in batches.flat_map(|batch| batch.records().map_while(Result::ok)) {
-            if record.offset >= log.apply_from() {
+            if record.offset >= log.first_applied_offset() {
                 break;
             }
             if let Some(decoded) = DecodedRecord::decode(log, &record).parsed() {
@@ -128,7 +128,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         &mut self,
         kind: ObjectEventKind,
         record_ref: RecordRef,
-        about: Subject<'a>,
+        subject: Subject<'a>,
         fields: Vec<FieldChange>,
         note: Option<String>,
     ) {
@@ -147,24 +147,14 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         }
         let leader = origin.as_ref().filter(|o| !o.in_snapshot).and_then(|o| self.leaders.get(&o.epoch).copied());
         let record = schema_name(self.log, record_ref);
-        (self.sink)(&ObjectEvent {
-            kind,
-            subject: about,
-            record_type: record,
-            origin,
-            leader,
-            fields,
-            note,
-            offset,
-            time,
-        });
+        (self.sink)(&ObjectEvent { kind, subject, record_type: record, origin, leader, fields, note, offset, time });
     }
 
     /// Emits an event for a record that was not applied normally.
     fn emit_record(&mut self, kind: ObjectEventKind, record_ref: RecordRef, record: &MetadataRecord<'a>, note: &str) {
-        let about = self.names.record_subject(record);
-        if self.selector.matches(&about) {
-            self.emit(kind, record_ref, about, Vec::new(), Some(note.to_owned()));
+        let subject = self.names.record_subject(record);
+        if self.selector.matches(&subject) {
+            self.emit(kind, record_ref, subject, Vec::new(), Some(note.to_owned()));
         }
     }
 
@@ -197,7 +187,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
     }
 
     /// Emits an event for a change to an object.
-    fn emit_change<'c>(&mut self, record_ref: RecordRef, about: Subject<'a>, change: &ObjectChange<'c>)
+    fn emit_change<'c>(&mut self, record_ref: RecordRef, subject: Subject<'a>, change: &ObjectChange<'c>)
     where
         'a: 'c,
     {
@@ -217,7 +207,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         self.emit(
             kind,
             record_ref,
-            about,
+            subject,
             fields,
             metadata_version_name(&change.id, change.after).filter(|_| !is_in_snapshot),
         );
@@ -268,10 +258,10 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
             if change.is_side_effect && is_reported {
                 return;
             }
-            let about = self.change_subject(&change);
-            if self.selector.matches(&about) {
+            let subject = self.change_subject(&change);
+            if self.selector.matches(&subject) {
                 is_reported |= !change.is_side_effect;
-                self.emit_change(record_ref, about, &change);
+                self.emit_change(record_ref, subject, &change);
             }
         });
     }

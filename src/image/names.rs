@@ -24,7 +24,7 @@ pub(crate) fn entity_name(entity: &QuotaEntity) -> String {
 }
 
 /// Kafka's name for an entity. It omits default parts (`ClientQuotasImageNode`), so it may be empty or ambiguous.
-pub(crate) fn kafka_entity_name(entity: &QuotaEntity) -> String {
+pub(crate) fn entity_name_as_kafka_prints_it(entity: &QuotaEntity) -> String {
     join_parts(entity.parts().filter(|(_, name)| name.is_some()))
 }
 

@@ -162,7 +162,7 @@ pub struct Log {
     buffer_owners: ChunkedList<(BufferId, BufferOwner)>,
     ignored_files: Vec<IgnoredFile>,
 
-    apply_from: Offset,
+    first_applied_offset: Offset,
     until: Option<Offset>,
     /// How it was opened.
     options: LogOptions,
@@ -242,7 +242,7 @@ impl Log {
     }
 
     /// The files used, in reading order: the snapshot, if any, then all segments. Segments that the snapshot covers are
-    /// included for their history; [`Log::apply_from`] gives the first offset to apply.
+    /// included for their history; [`Log::first_applied_offset`] gives the first offset to apply.
     pub fn files(&self) -> &[LogFile] {
         &self.files
     }
@@ -304,17 +304,17 @@ impl Log {
 
     /// The first log offset to apply on top of the snapshot. Without a snapshot this is the log start. If Kafka would
     /// drop the log for a snapshot of a later epoch, it is the log end.
-    pub fn apply_from(&self) -> Offset {
-        self.apply_from
+    pub fn first_applied_offset(&self) -> Offset {
+        self.first_applied_offset
     }
 
     /// The last offset to apply, as set by [`LogOptions::at`]; `None` means all.
-    pub fn until(&self) -> Option<Offset> {
+    pub fn cutoff_offset(&self) -> Option<Offset> {
         self.until
     }
 
     /// Whether it has records after the last one that is part of the state.
-    pub(crate) fn has_records_past_until(&self) -> bool {
+    pub(crate) fn has_records_past_cutoff(&self) -> bool {
         self.until.is_some_and(|until| self.log_end().is_some_and(|end| until.plus(1) < end))
     }
 
@@ -348,7 +348,7 @@ impl Log {
         self.truncation.as_ref()
     }
 
-    /// Whether the offset is at or before [`Log::until`], even if the snapshot covers it.
+    /// Whether the offset is at or before [`Log::cutoff_offset`], even if the snapshot covers it.
     pub(crate) fn includes_offset(&self, offset: Offset) -> bool {
         self.until.is_none_or(|until| offset <= until)
     }

@@ -49,13 +49,13 @@ impl Action {
                 format!("stop {}, and keep {them} from restarting", format_all_node_ids(cluster, nodes))
             }
             Self::Backup { paths } => format!("save a copy of {}", quote_all(paths)),
-            Self::Inspect { voters } if voters.is_empty() => {
+            Self::AuditWithVoters { voters } if voters.is_empty() => {
                 "run `kraftlens audit` on the directories of all controllers together".to_owned()
             }
-            Self::Inspect { voters } => {
+            Self::AuditWithVoters { voters } => {
                 format!("run `kraftlens audit` again, together with the metadata of {}", format_voters(voters))
             }
-            Self::InspectBrokers { brokers } => format!(
+            Self::AuditWithBrokers { brokers } => format!(
                 "run `kraftlens audit` again, together with the metadata of {} {}, which may have newer records",
                 if brokers.len() == 1 { "broker" } else { "brokers" },
                 join_and(brokers)
@@ -125,7 +125,7 @@ impl Condition {
     pub(crate) fn describe(&self) -> String {
         match self {
             Self::HasLeader => "once there is a leader".to_owned(),
-            Self::LeaderHas { offset } => format!("if a running leader has offset {offset}"),
+            Self::LeaderHasOffset { offset } => format!("if a running leader has offset {offset}"),
             Self::VotersLost { voters } if voters.len() == 1 => format!("if {} is lost", format_voters(voters)),
             Self::VotersLost { voters } => format!("if {} are lost", format_voters(voters)),
             Self::LossAccepted => "if you accept the loss".to_owned(),
@@ -148,7 +148,7 @@ impl Loss {
             phrases.push(format!("the metadata at offsets {}{objects}", join_and(&ranges)));
         }
         for (fate, how) in [
-            (ReplicaFate::Strayed, "renamed to -stray"),
+            (ReplicaFate::RenamedToStray, "renamed to -stray"),
             (ReplicaFate::Truncated, "truncated to match an empty leader"),
             (
                 ReplicaFate::Deleted,
@@ -163,7 +163,7 @@ impl Loss {
                 phrases.push(format!("the messages in {count} of {}, {how}", join_and(&topics)));
             }
         }
-        if self.endangers_new_messages {
+        if self.may_reuse_ids_or_epochs {
             let how = "producer ids and leader epochs may be used again, and brokers then drop or refuse writes";
             phrases.push(format!("perhaps new messages too: {how}"));
         }

@@ -77,12 +77,14 @@ pub enum Action {
         paths: Vec<PathBuf>,
     },
     /// Diagnose again, with the files of these voters too. Empty if the voters are unknown.
-    Inspect {
+    #[serde(rename = "inspect")]
+    AuditWithVoters {
         /// Their node ids.
         voters: Vec<NodeId>,
     },
     /// Diagnose again, with the metadata of these brokers too: it may be newer than the log that the plan copies.
-    InspectBrokers {
+    #[serde(rename = "inspect-brokers")]
+    AuditWithBrokers {
         /// Their node ids; never empty.
         brokers: Vec<NodeId>,
     },
@@ -193,7 +195,8 @@ pub enum Condition {
     /// The quorum has a leader.
     HasLeader,
     /// The quorum has a leader, which has committed this offset.
-    LeaderHas {
+    #[serde(rename = "leader-has")]
+    LeaderHasOffset {
         /// The last offset that the nodes here are known to have had.
         offset: Offset,
     },

@@ -79,7 +79,7 @@ impl Planner<'_> {
         let is_empty = match &action {
             Action::Stop { nodes } | Action::Start { nodes } => nodes.is_empty(),
             Action::Backup { paths } => paths.is_empty(),
-            Action::InspectBrokers { brokers } => brokers.is_empty(),
+            Action::AuditWithBrokers { brokers } => brokers.is_empty(),
             _ => false,
         };
         self.plan.steps.extend((!is_empty).then(|| Step { action, only_if: only_if.into() }));
@@ -115,7 +115,7 @@ impl Planner<'_> {
     /// Makes the rest of the plan depend on the voters that are not here.
     fn ask_for_absent_voters(&mut self) {
         self.plan.safety = Safety::Unknown;
-        self.push(Action::Inspect { voters: self.cluster.absent_voters() }, None);
+        self.push(Action::AuditWithVoters { voters: self.cluster.absent_voters() }, None);
     }
 
     fn startable_where(&self, predicate: impl Fn(NodeIndex) -> bool) -> Vec<NodeIndex> {
@@ -154,8 +154,8 @@ impl Planner<'_> {
     /// The brokers of `state` that are no voters, and of which no disk is here.
     fn absent_brokers(&self, state: &State) -> Vec<NodeId> {
         let brokers = state.image().cluster().brokers().keys();
-        let is_here = |id| self.cluster.nodes.iter().any(|node| node.id() == Some(id));
-        brokers.map(|id| NodeId(*id)).filter(|id| !self.voters.ids.contains(id) && !is_here(*id)).collect()
+        let is_in_input = |id| self.cluster.nodes.iter().any(|node| node.id() == Some(id));
+        brokers.map(|id| NodeId(*id)).filter(|id| !self.voters.ids.contains(id) && !is_in_input(*id)).collect()
     }
 
     /// The metadata needs no repair, but a start may still cost partitions.
@@ -185,7 +185,7 @@ impl Planner<'_> {
         }
         let repaired = self.simulation.cluster();
         let election = Election::new(&repaired);
-        let broken = self.broken_nodes(&election);
+        let broken = self.nodes_needing_refetch(&election);
         let mut intact = election.voting_nodes();
         intact.retain(|node| !broken.contains(node) && repaired.nodes[*node].has_records());
         let can_others_elect = intact.len() + self.cluster.absent_voters().len() >= self.voters.majority();
@@ -249,7 +249,7 @@ impl Planner<'_> {
     }
 
     /// The current nodes that must not start with the log that they have.
-    fn broken_nodes(&self, election: &Election<'_>) -> Vec<NodeIndex> {
+    fn nodes_needing_refetch(&self, election: &Election<'_>) -> Vec<NodeIndex> {
         let (cluster, source) = (election.cluster, election.newest_usable_node());
         let standalone = self.nodes_with(Code::StandaloneVoter);
         let has_diverged = |node: NodeIndex| {
@@ -292,11 +292,12 @@ impl Planner<'_> {
         if !affected.is_empty() {
             self.ask_for_absent_voters();
             let known = self.cluster.nodes.iter().map(|node| last_known_offset(node));
-            condition =
-                Some(known.max().flatten().map_or(Condition::HasLeader, |offset| Condition::LeaderHas { offset }));
+            condition = Some(
+                known.max().flatten().map_or(Condition::HasLeader, |offset| Condition::LeaderHasOffset { offset }),
+            );
         }
         self.push_edits(broken, condition.as_ref());
-        self.push_refetch(broken, condition.clone());
+        self.push_drop_log_steps(broken, condition.clone());
         self.push(Action::Start { nodes: self.startable_copies(&all) }, condition);
         self.handled_nodes = all;
     }
@@ -324,7 +325,7 @@ impl Planner<'_> {
     }
 
     /// Adds the steps after which these nodes fetch the whole log from the leader.
-    fn push_refetch(&mut self, nodes: &[NodeIndex], condition: Option<Condition>) {
+    fn push_drop_log_steps(&mut self, nodes: &[NodeIndex], condition: Option<Condition>) {
         for &node in nodes {
             self.push(Action::Edit { node, edit: self.drop_log_edit(node) }, condition.clone());
         }
@@ -336,7 +337,7 @@ impl Planner<'_> {
 
     /// Makes sure that a majority of the voters can elect a leader with the log of `source`.
     fn prepare_restart(&mut self, election: &Election<'_>, source: NodeIndex, has_fork: bool) -> Restart {
-        let mut refetching = self.broken_nodes(election);
+        let mut refetching = self.nodes_needing_refetch(election);
         let mut intact = election.voting_nodes();
         intact.retain(|node| !refetching.contains(node) && election.cluster.nodes[*node].has_records());
         let is_complete = |node: &NodeIndex| election.first_missing_offset(*node, source).is_none();
@@ -386,10 +387,10 @@ impl Planner<'_> {
         let leader_of =
             |node: NodeIndex| Some(self.simulation.node(node).log.side_files().quorum_state.as_ref()?.leader_id);
         let first = restart.first_voters.iter().copied();
-        let unaware = first.clone().filter(|&node| leader_of(node).is_none());
-        let unaware: Vec<_> = unaware.filter_map(|node| self.cluster.nodes[node].id()).collect();
+        let leader_unknown_ids = first.clone().filter(|&node| leader_of(node).is_none());
+        let leader_unknown_ids: Vec<_> = leader_unknown_ids.filter_map(|node| self.cluster.nodes[node].id()).collect();
         let followers: Vec<NodeIndex> =
-            first.filter(|&node| leader_of(node).is_some_and(|id| unaware.contains(&id))).collect();
+            first.filter(|&node| leader_of(node).is_some_and(|id| leader_unknown_ids.contains(&id))).collect();
         for node in followers {
             let paths =
                 self.simulation.node(node).metadata_dir().map(|dir| dir.join("quorum-state")).into_iter().collect();
@@ -413,9 +414,11 @@ impl Planner<'_> {
         let source =
             election.newest_usable_node().filter(|&source| election.first_missing_offset(leader, source).is_none());
         let (mut loss, surviving) = self.predict_metadata_loss(&election, source.unwrap_or(leader));
-        let loads_all = |node| election.has_usable_log(node) && self.diagnosis.startups[node].events.is_empty();
+        let loads_entire_log = |node| election.has_usable_log(node) && self.diagnosis.startups[node].events.is_empty();
         let is_harmless = |cause: &Cause| cause.problem.lost.is_none() && cause.scope != Scope::Quorum;
-        if source.is_some() && self.cluster.node_indexes().all(loads_all) && self.diagnosis.problems().all(is_harmless)
+        if source.is_some()
+            && self.cluster.node_indexes().all(loads_entire_log)
+            && self.diagnosis.problems().all(is_harmless)
         {
             loss = Loss::default();
         }
@@ -443,7 +446,7 @@ impl Planner<'_> {
         let is_copy = |(_, edit): &(NodeIndex, FileEdit)| matches!(edit, FileEdit::CopyLog { .. });
         let copies_log = self.simulation.edits().iter().any(is_copy);
         if copies_log {
-            self.push(Action::InspectBrokers { brokers: self.absent_brokers(&surviving) }, None);
+            self.push(Action::AuditWithBrokers { brokers: self.absent_brokers(&surviving) }, None);
         }
         let absent = Condition::VotersLost { voters: self.cluster.absent_voters() };
         let condition = match self.plan.safety {
@@ -453,16 +456,16 @@ impl Planner<'_> {
         };
         self.push_edits(&restart.refetching, condition.as_ref());
         // A broker that reaches a controller with the wrong log truncates its own, so the controllers go first.
-        let waits = !restart.refetching.is_empty()
+        let waits_for_leader = !restart.refetching.is_empty()
             || !remaining_nodes.is_empty() && copies_log
             || remaining_nodes.iter().any(|node| self.controllers().contains(node));
-        let first = if waits { restart.first_voters.clone() } else { self.active_members() };
+        let first = if waits_for_leader { restart.first_voters.clone() } else { self.active_members() };
         self.push(Action::Start { nodes: first }, condition.clone());
-        if waits {
+        if waits_for_leader {
             let offset = election.startups[leader].log_end.1.plus(-1);
             let command = AdminCommand::DescribeQuorum.command(&admin_endpoints(surviving.image()));
             self.push(Action::WaitForLeader { offset, command }, condition.clone());
-            self.push_refetch(&restart.refetching, condition.clone());
+            self.push_drop_log_steps(&restart.refetching, condition.clone());
             self.push(Action::Start { nodes: remaining_nodes }, condition);
         }
         self.handled_nodes = self.startable.clone();
@@ -500,8 +503,9 @@ impl Planner<'_> {
     }
 
     fn add_replica_loss(&self, surviving: &State, mut loss: Loss) -> Loss {
-        let is_suspect = self.diagnosis.causes.iter().any(|cause| cause.scope == Scope::Node) || !loss.is_empty();
-        if is_suspect || !self.cluster.forks.is_empty() {
+        let may_lose_replicas =
+            self.diagnosis.causes.iter().any(|cause| cause.scope == Scope::Node) || !loss.is_empty();
+        if may_lose_replicas || !self.cluster.forks.is_empty() {
             let is_behind = !loss.is_empty() || self.diagnosis.has_code(Code::MetadataBehindData);
             loss.add_lost_replicas(self.cluster, surviving, is_behind, &self.brokers_missing_data());
         }
@@ -524,17 +528,20 @@ impl Planner<'_> {
         let was_up =
             |node: NodeIndex| self.cluster.nodes[node].id().and_then(|id| brokers.get(&id.0)).is_none_or(|b| !b.fenced);
         let is_certain = !self.has_unknown_voters() || surviving.image().provenance().offset < Offset(0);
-        let strays = self.plan.loss.replicas.iter().filter(|replica| replica.fate == ReplicaFate::Strayed);
+        let strays = self.plan.loss.replicas.iter().filter(|replica| replica.fate == ReplicaFate::RenamedToStray);
         let has_strays = is_certain && strays.clone().any(|replica| was_up(replica.node));
-        let emptied = self.brokers_missing_data();
+        let brokers_missing_data = self.brokers_missing_data();
         if !self.plan.loss.offsets.is_empty()
             || self.diagnosis.has_code(Code::MetadataBehindData)
             || has_strays && !self.cluster.best_node().has_records()
         {
             self.plan_do_not_start(self.startable.clone(), !self.diagnosis.has_code(Code::SplitBrain));
-        } else if has_strays || !emptied.is_empty() {
+        } else if has_strays || !brokers_missing_data.is_empty() {
             let is_strayed = |node| has_strays && strays.clone().any(|replica| replica.node == node);
-            self.plan_do_not_start(self.startable_where(|node| emptied.contains(&node) || is_strayed(node)), false);
+            self.plan_do_not_start(
+                self.startable_where(|node| brokers_missing_data.contains(&node) || is_strayed(node)),
+                false,
+            );
         }
         self.plan.safety == Safety::DoNotStart
     }
@@ -552,7 +559,7 @@ impl Planner<'_> {
         self.push(Action::Stop { nodes }, None);
         self.push(Action::Backup { paths }, None);
         if !self.cluster.absent_voters().is_empty() {
-            self.push(Action::Inspect { voters: self.cluster.absent_voters() }, None);
+            self.push(Action::AuditWithVoters { voters: self.cluster.absent_voters() }, None);
         } else if needs_copy && self.cluster.best_node().log.dir().is_some() {
             self.push(Action::FindCopy, None);
         }
@@ -590,8 +597,8 @@ impl Planner<'_> {
         for (index, cause) in self.diagnosis.causes.iter().enumerate().filter(|(_, cause)| cause.needs_action()) {
             for fix in self.remaining_fixes(cause) {
                 let needs_leader = fix.command.as_ref().is_some_and(|command| command.needs_leader);
-                let is_for_later = cause.scope == Scope::State || needs_leader;
-                if self.plan.safety == Safety::DoNotStart && (is_for_later || !fix.starts_brokers.is_empty()) {
+                let needs_running_cluster = cause.scope == Scope::State || needs_leader;
+                if self.plan.safety == Safety::DoNotStart && (needs_running_cluster || !fix.starts_brokers.is_empty()) {
                     continue;
                 }
                 let is_same = |step: &Step| matches!(&step.action, Action::Fix { fix: other, .. } if *other == fix);
@@ -600,7 +607,7 @@ impl Planner<'_> {
                 }
                 let only_if = (needs_leader && has_no_leader && fix.when.is_none()).then_some(Condition::HasLeader);
                 // The fixes of one problem keep their order.
-                let is_late = is_for_later
+                let is_late = needs_running_cluster
                     || self.plan.steps[first_start..]
                         .iter()
                         .any(|step| matches!(step.action, Action::Fix { cause, .. } if cause == index));
@@ -621,9 +628,9 @@ impl Planner<'_> {
         let has_new_identity =
             |node| edits().any(|(own, edit)| own == node && matches!(edit, FileEdit::WriteIdentity { .. }));
         let code = cause.problem.code;
-        let is_of_identity =
+        let is_identity_problem =
             matches!(code, Code::ClusterIdMismatch | Code::NoIdentity | Code::REPLACED_VOTER_DIRECTORY);
-        if is_of_identity && cause.nodes.iter().all(has_new_identity) {
+        if is_identity_problem && cause.nodes.iter().all(has_new_identity) {
             return Vec::new();
         }
         // The general advice for a code says less than steps that were made for these nodes.

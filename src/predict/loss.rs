@@ -29,7 +29,8 @@ pub struct Loss {
     pub replicas: Vec<ReplicaLoss>,
     /// Whether the lost records gave out producer ids or leader epochs, or cannot be read. Kafka then gives out the same
     /// ones again, and brokers may acknowledge new messages but drop them as duplicates.
-    pub endangers_new_messages: bool,
+    #[serde(rename = "endangersNewMessages")]
+    pub may_reuse_ids_or_epochs: bool,
 }
 
 /// A partition directory whose messages a start takes out of use.
@@ -55,7 +56,8 @@ pub struct ReplicaLoss {
 #[serde(rename_all = "kebab-case")]
 pub enum ReplicaFate {
     /// It renames it to `-stray`, because the metadata has no such replica. Releases before 3.7 may delete it.
-    Strayed,
+    #[serde(rename = "strayed")]
+    RenamedToStray,
     /// It truncates it to follow a leader whose disk is empty.
     Truncated,
     /// It finishes deleting it: the topic was deleted, but its `-delete` directory is still there.
@@ -94,7 +96,7 @@ impl Loss {
             let has_changes = state_changing_records(&node.log, from).any(|record| record.offset < own_end);
             if from < own_end && (has_changes || !unread.is_empty() || node.snapshot_end() > Some(from)) {
                 self.offsets.push((from, own_end.plus(-1)));
-                self.endangers_new_messages |= has_allocated_lost_ids(node, from, surviving);
+                self.may_reuse_ids_or_epochs |= has_allocated_lost_ids(node, from, surviving);
                 objects.extend(lost_objects(node, from, Some(surviving)));
                 let topics = node.state().image().topics().iter();
                 let lost_topics = topics.filter(|topic| {
@@ -104,7 +106,7 @@ impl Loss {
                 });
                 objects.extend(lost_topics.take(MAX_OBJECTS).map(|topic| format!("topic:{}", topic.name())));
             }
-            self.endangers_new_messages |= !unread.is_empty();
+            self.may_reuse_ids_or_epochs |= !unread.is_empty();
             self.offsets.extend(unread);
         }
         self.offsets.sort_unstable();
@@ -146,7 +148,7 @@ impl Loss {
                 let fate = match dir.suffix {
                     Some(DirSuffix::Delete) if !is_live && dir.has_messages() => ReplicaFate::Deleted,
                     _ if classification.fate == DirFate::RenamesToStray && is_obsolete => continue,
-                    _ if classification.fate == DirFate::RenamesToStray => ReplicaFate::Strayed,
+                    _ if classification.fate == DirFate::RenamesToStray => ReplicaFate::RenamedToStray,
                     None if follows_empty_leader && !dir.has_lost_messages => ReplicaFate::Truncated,
                     _ => continue,
                 };

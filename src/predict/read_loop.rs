@@ -14,7 +14,7 @@ pub(super) fn find_read_loop(log: &Log) -> Option<StartupEvent> {
     let later = log.segments().iter().skip(1);
     let mut pairs = log.segments().iter().zip(later.filter_map(|file| file.kind.base_offset()));
     pairs.find_map(|(file, next)| {
-        if next <= log.apply_from() || truncation.is_some_and(|truncation| file.path >= *truncation) {
+        if next <= log.first_applied_offset() || truncation.is_some_and(|truncation| file.path >= *truncation) {
             return None;
         }
         let end = |batch: &Batch<'_>| batch.header.last_offset().plus(1);

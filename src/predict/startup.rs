@@ -65,7 +65,7 @@ impl Startup {
         let recovery = node.log.simulate_recovery().and_then(Result::ok);
         let events = startup_events(&node.log, node.defects(), recovery.as_ref().is_some_and(|log| log.drops_log));
         let (epoch, mut end) = match recovery {
-            Some(recovery) if node.log.until().is_none() => (recovery.epoch, recovery.end),
+            Some(recovery) if node.log.cutoff_offset().is_none() => (recovery.epoch, recovery.end),
             _ => node.log_end(),
         };
         // Without an index Kafka keeps the segments after a truncated one, but cannot read past the missing records.
@@ -173,7 +173,7 @@ fn prevents_start(log: &Log, defect: &Defect) -> bool {
         Code::BadSideFile | Code::NoIdentity => true,
         Code::MisnamedFile => defect.severity == Severity::Error,
         // Kafka checks only the names, so even a damaged snapshot that covers the log start passes.
-        Code::StateBeforeUnknown => latest_snapshot(log).is_none() && log.until().is_none(),
+        Code::StateBeforeUnknown => latest_snapshot(log).is_none() && log.cutoff_offset().is_none(),
         Code::SideFileMismatch => {
             defect.location.file.as_ref().is_some_and(|file| file.ends_with("partition.metadata"))
         }
@@ -314,7 +314,7 @@ fn predict_replay(log: &Log, defects: &Defects, is_dropped: bool) -> Vec<Startup
     let reached: Vec<&Defect> = defects.stored().iter().filter(is_reached).collect();
     let is_in_log = |defect: &Defect| {
         defect.location.file.as_ref().is_some_and(is_segment)
-            && defect.location.offset.is_none_or(|offset| offset >= log.apply_from())
+            && defect.location.offset.is_none_or(|offset| offset >= log.first_applied_offset())
     };
     let is_undecodable = |defect: &Defect| defect.effect == Some(StartupEffect::FailsReading);
     let stops_reader = |defect: &&Defect| match defect.code {

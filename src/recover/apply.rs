@@ -6,7 +6,7 @@
 
 #![allow(clippy::disallowed_methods, reason = "this changes the real disk, so it has to see the real disk")]
 
-use super::disk::{META_PROPERTIES, checksums, combine, listing_checksum, summarize, unreadable};
+use super::disk::{META_PROPERTIES, checksums, combine_checksums, listing_checksum, summarize, unreadable};
 use super::notes::{Reason, Refusal};
 use super::{DiskPlan, RecoveryPlan};
 use crate::base::bytes::crc32c;
@@ -38,12 +38,12 @@ pub enum Step {
 #[derive(Debug)]
 pub struct NodeRepair<'a> {
     plan: &'a RecoveryPlan,
-    targets: Vec<Target<'a>>,
+    disk_repairs: Vec<DiskRepair<'a>>,
     _locks: Vec<Lock>,
 }
 
 #[derive(Debug)]
-struct Target<'a> {
+struct DiskRepair<'a> {
     plan: &'a DiskPlan,
     dir: PathBuf,
     backup: PathBuf,
@@ -58,7 +58,7 @@ struct Lock {
 }
 
 impl Lock {
-    fn take(dir: &Path) -> Result<Self, Refusal> {
+    fn acquire(dir: &Path) -> Result<Self, Refusal> {
         let path = dir.join(".lock");
         let is_new = !exists(&path);
         let fail = |error| {
@@ -92,8 +92,8 @@ fn exists(path: &Path) -> bool {
 }
 
 /// Gives a new file the owner and mode of `model`, or else of the log directory, limited to the bits of `mask`.
-fn copy_owner(file: &File, dir: &Path, model: &Path, mask: u32) -> io::Result<()> {
-    let (own, known) = (file.metadata()?, model.metadata());
+fn copy_owner(file: &File, dir: &Path, template: &Path, mask: u32) -> io::Result<()> {
+    let (own, known) = (file.metadata()?, template.metadata());
     let is_known = known.is_ok();
     let wanted: Metadata = known.or_else(|_| dir.metadata())?;
     if (own.uid(), own.gid()) != (wanted.uid(), wanted.gid()) {
@@ -115,13 +115,13 @@ fn read_checksums(dir: &Path) -> Result<BTreeMap<String, u32>, Refusal> {
     checksums(&dir, &summarize(&dir, &options)?, &options)
 }
 
-impl Target<'_> {
+impl DiskRepair<'_> {
     fn is_staged(&self) -> bool {
         exists(&self.backup.join("new"))
     }
 
     /// Where an entry is kept in a part of the backup directory. A partition's file has no directory of its own there.
-    fn kept(&self, part: &str, name: &str) -> PathBuf {
+    fn backup_path(&self, part: &str, name: &str) -> PathBuf {
         const MAX_NAME: usize = 255;
         let flat =
             if name.len() > MAX_NAME { format!("{:08x}", crc32c(name.as_bytes())) } else { name.replace('/', ".") };
@@ -129,17 +129,17 @@ impl Target<'_> {
     }
 
     /// What moves into the log directory, and under which name. A directory gets its new file before its new name.
-    fn arrivals(&self) -> Vec<(PathBuf, String)> {
+    fn moves_into_dir(&self) -> Vec<(PathBuf, String)> {
         let files = self.plan.files.keys().map(String::as_str).filter(|name| *name != META_PROPERTIES);
         let staged = files.chain(self.plan.has_metadata.then_some(METADATA_DIR)).chain([META_PROPERTIES]);
-        let staged = staged.map(|name| (self.kept("new", name), name.to_owned()));
+        let staged = staged.map(|name| (self.backup_path("new", name), name.to_owned()));
         staged.chain(self.plan.renames().map(|(from, name)| (self.dir.join(from), name))).collect()
     }
 
     /// The arrivals that have happened.
-    fn arrived(&self) -> BTreeMap<String, PathBuf> {
+    fn completed_moves_into_dir(&self) -> BTreeMap<String, PathBuf> {
         let is_staged = self.is_staged();
-        self.arrivals()
+        self.moves_into_dir()
             .into_iter()
             .filter(|(from, _)| is_staged && !exists(from))
             .map(|(from, name)| (name, from))
@@ -147,27 +147,27 @@ impl Target<'_> {
     }
 
     /// The names that move out of the log directory if they exist.
-    fn departures(&self) -> impl Iterator<Item = &str> {
+    fn names_to_move_out(&self) -> impl Iterator<Item = &str> {
         let files = self.plan.files.keys().filter(|name| *name != META_PROPERTIES);
         [META_PROPERTIES, METADATA_DIR].into_iter().chain(files.chain(&self.plan.set_aside).map(String::as_str))
     }
 
     /// Checks that taking back the steps so far would give the directory that the plan was made for.
     fn check(&self, plan: &RecoveryPlan, mut sums: BTreeMap<String, u32>) -> Result<(), Refusal> {
-        let (old, arrived) = (self.backup.join("old"), self.arrived());
+        let (old, moved_in) = (self.backup.join("old"), self.completed_moves_into_dir());
         let links = [self.dir.join(METADATA_DIR), self.backup.clone(), self.backup.join("new"), old.clone()];
         if let Some(link) = links.iter().find(|path| path.is_symlink()) {
             return Err(
                 Reason::Unsupported.refuse(format!("{} is a link", link.display()), "put the directory itself there")
             );
         }
-        let fresh = listing_checksum([(&*plan.snapshot_name(), plan.snapshot.len() as u64)]);
-        if arrived.contains_key(METADATA_DIR) && sums.get(METADATA_DIR) != Some(&fresh) {
+        let repaired_checksum = listing_checksum([(&*plan.snapshot_name(), plan.snapshot.len() as u64)]);
+        if moved_in.contains_key(METADATA_DIR) && sums.get(METADATA_DIR) != Some(&repaired_checksum) {
             let message = format!("this plan was applied to {}, and Kafka has started on it since", self.dir.display());
             let hint = "going back now would lose data; if the cluster is still broken, stop it and run `kraftlens recover` again";
             return Err(Reason::Started.refuse(message, hint));
         }
-        let moved: Vec<_> = arrived.iter().filter_map(|(name, from)| Some((from, sums.remove(name)?))).collect();
+        let moved: Vec<_> = moved_in.iter().filter_map(|(name, from)| Some((from, sums.remove(name)?))).collect();
         let renamed = moved.into_iter().filter(|(from, _)| from.parent() == Some(&self.dir));
         let mut before = if exists(&old) { read_checksums(&old)? } else { BTreeMap::new() };
         before.extend(
@@ -175,7 +175,7 @@ impl Target<'_> {
         );
         let count = before.len() + sums.len();
         before.extend(sums);
-        if before.len() != count || combine(&before) != self.plan.checksum {
+        if before.len() != count || combine_checksums(&before) != self.plan.checksum {
             let message = format!(
                 "{} has changed since the plan was made, or is not a disk of node {}",
                 self.dir.display(),
@@ -193,14 +193,14 @@ impl Target<'_> {
         // Where there is no old metadata, a partition shows how Kafka creates directories.
         let mut entries = fs::read_dir(&self.dir)?.filter_map(|entry| Some(entry.ok()?.path()));
         let sibling = entries.find(|path| path.join("partition.metadata").is_file());
-        let dir_model = sibling.filter(|_| !exists(&metadata)).unwrap_or(metadata);
+        let permissions_template = sibling.filter(|_| !exists(&metadata)).unwrap_or(metadata);
         let create_dir = |path: &Path| {
             fs::create_dir_all(path)?;
-            copy_owner(&File::open(path)?, &self.dir, &dir_model, 0o2777)
+            copy_owner(&File::open(path)?, &self.dir, &permissions_template, 0o2777)
         };
-        let write = |path: &Path, content: &[u8], model: &Path, mask: u32| {
+        let write = |path: &Path, content: &[u8], template: &Path, mask: u32| {
             let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path)?;
-            copy_owner(&file, &self.dir, model, mask)?;
+            copy_owner(&file, &self.dir, template, mask)?;
             file.write_all(content)?;
             file.sync_all()
         };
@@ -211,12 +211,17 @@ impl Target<'_> {
             write(&partial.join(META_PROPERTIES), &fs::read(&identity)?, &identity, 0o666)?;
         }
         for (name, text) in &self.plan.files {
-            write(&self.kept("partial", name), text.as_bytes(), &self.dir.join(name), 0o666)?;
+            write(&self.backup_path("partial", name), text.as_bytes(), &self.dir.join(name), 0o666)?;
         }
         if self.plan.has_metadata {
             create_dir(&partial.join(METADATA_DIR))?;
             // It has secrets, so others may not read it.
-            write(&partial.join(METADATA_DIR).join(plan.snapshot_name()), &plan.snapshot, &dir_model, 0o660)?;
+            write(
+                &partial.join(METADATA_DIR).join(plan.snapshot_name()),
+                &plan.snapshot,
+                &permissions_template,
+                0o660,
+            )?;
             File::open(partial.join(METADATA_DIR))?.sync_all()?;
         }
         File::open(&partial)?.sync_all()?;
@@ -253,12 +258,12 @@ impl<'a> NodeRepair<'a> {
         // It knows -stray since 3.7.
         let suffix = if plan.metadata_version >= levels::CONTROLLER_REGISTRATION { "stray" } else { "future" };
         let id = plan.id();
-        let mut open: Vec<_> = plan.disks.iter().enumerate().filter(|(_, disk)| disk.node == node).collect();
+        let mut unmatched_disks: Vec<_> = plan.disks.iter().enumerate().filter(|(_, disk)| disk.node == node).collect();
         let distinct =
             dirs.iter().map(|dir| dir.canonicalize().unwrap_or_else(|_| dir.clone())).sorted().dedup().count();
-        if open.len() != dirs.len() || distinct != dirs.len() {
-            let (message, hint) = match open.iter().map(|(_, disk)| &disk.name).join(", ") {
-                _ if open.is_empty() => {
+        if unmatched_disks.len() != dirs.len() || distinct != dirs.len() {
+            let (message, hint) = match unmatched_disks.iter().map(|(_, disk)| &disk.name).join(", ") {
+                _ if unmatched_disks.is_empty() => {
                     let ids = plan.disks.iter().map(|disk| disk.node).dedup().join(", ");
                     (format!("the plan has no node {node}"), format!("it has the nodes {ids}"))
                 }
@@ -269,8 +274,8 @@ impl<'a> NodeRepair<'a> {
             };
             return Err(Reason::Incomplete.refuse(message, hint));
         }
-        let locks = dirs.iter().map(|dir| Lock::take(dir)).collect::<Result<_, _>>()?;
-        let mut targets = Vec::new();
+        let locks = dirs.iter().map(|dir| Lock::acquire(dir)).collect::<Result<_, _>>()?;
+        let mut disk_repairs = Vec::new();
         for dir in dirs {
             let sums = read_checksums(dir)?;
             // Nothing else shows whose an empty disk is.
@@ -279,47 +284,52 @@ impl<'a> NodeRepair<'a> {
                 let message = format!("the server.properties beside {} is that of node {other}", dir.display());
                 return Err(Reason::Changed.refuse(message, "check --node"));
             }
-            let target = |(index, disk): &(usize, &'a DiskPlan)| Target {
+            let repair = |(index, disk): &(usize, &'a DiskPlan)| DiskRepair {
                 plan: disk,
                 dir: dir.clone(),
                 backup: dir.join(format!("{BACKUP_DIR_PREFIX}{id}-{index}-{suffix}")),
             };
             let name = dir.canonicalize().unwrap_or_default();
-            let fit = |entry: &(usize, &'a DiskPlan)| {
-                (exists(&target(entry).backup), entry.1.checksum == combine(&sums), name.ends_with(&entry.1.name))
+            let match_score = |entry: &(usize, &'a DiskPlan)| {
+                (
+                    exists(&repair(entry).backup),
+                    entry.1.checksum == combine_checksums(&sums),
+                    name.ends_with(&entry.1.name),
+                )
             };
-            let best = open.iter().copied().max_set_by_key(fit);
-            if best.iter().any(|entry| fit(entry).1 && entry.1.has_metadata != best[0].1.has_metadata) {
+            let best = unmatched_disks.iter().copied().max_set_by_key(match_score);
+            if best.iter().any(|entry| match_score(entry).1 && entry.1.has_metadata != best[0].1.has_metadata) {
                 let message = format!("{} could be any of the empty disks of node {node}", dir.display());
                 return Err(Reason::Inconsistent.refuse(message, "format them, and run `kraftlens recover` again"));
             }
-            let chosen = target(&best[0]);
+            let chosen = repair(&best[0]);
             chosen.check(plan, sums)?;
-            open.retain(|(index, _)| *index != best[0].0);
-            targets.push(chosen);
+            unmatched_disks.retain(|(index, _)| *index != best[0].0);
+            disk_repairs.push(chosen);
         }
-        Ok(Self { plan, targets, _locks: locks })
+        Ok(Self { plan, disk_repairs, _locks: locks })
     }
 
     /// Each log directory, with its part of the plan and its backup directory.
     pub fn targets(&self) -> impl Iterator<Item = (&Path, &DiskPlan, &Path)> {
-        self.targets.iter().map(|target| (&*target.dir, target.plan, &*target.backup))
+        self.disk_repairs.iter().map(|repair| (&*repair.dir, repair.plan, &*repair.backup))
     }
 
     /// The steps that are left to apply the plan. Empty if it is applied.
     pub fn steps(&self) -> Vec<Step> {
         let mut phases: [Vec<Step>; 5] = Default::default();
-        for (index, target) in self.targets.iter().enumerate() {
-            let arrived = target.arrived();
-            phases[0].extend((!target.is_staged()).then_some(Step::Stage(index)));
-            for name in
-                target.departures().filter(|name| !arrived.contains_key(*name) && exists(&target.dir.join(name)))
+        for (index, repair) in self.disk_repairs.iter().enumerate() {
+            let moved_in = repair.completed_moves_into_dir();
+            phases[0].extend((!repair.is_staged()).then_some(Step::Stage(index)));
+            for name in repair
+                .names_to_move_out()
+                .filter(|name| !moved_in.contains_key(*name) && exists(&repair.dir.join(name)))
             {
-                let step = Step::Rename(target.dir.join(name), target.kept("old", name));
+                let step = Step::Rename(repair.dir.join(name), repair.backup_path("old", name));
                 phases[if name == META_PROPERTIES { 1 } else { 2 }].push(step);
             }
-            for (from, name) in target.arrivals().into_iter().filter(|(_, name)| !arrived.contains_key(name)) {
-                phases[if name == META_PROPERTIES { 4 } else { 3 }].push(Step::Rename(from, target.dir.join(name)));
+            for (from, name) in repair.moves_into_dir().into_iter().filter(|(_, name)| !moved_in.contains_key(name)) {
+                phases[if name == META_PROPERTIES { 4 } else { 3 }].push(Step::Rename(from, repair.dir.join(name)));
             }
         }
         with_syncs(phases)
@@ -328,16 +338,18 @@ impl<'a> NodeRepair<'a> {
     /// The steps that take back all that was applied. Empty if nothing was.
     pub fn undo_steps(&self) -> Vec<Step> {
         let mut phases: [Vec<Step>; 5] = Default::default();
-        for (index, target) in self.targets.iter().enumerate() {
-            let arrived = target.arrived();
-            for (from, name) in target.arrivals().into_iter().rev().filter(|(_, name)| arrived.contains_key(name)) {
-                phases[usize::from(name != META_PROPERTIES)].push(Step::Rename(target.dir.join(name), from));
+        for (index, repair) in self.disk_repairs.iter().enumerate() {
+            let moved_in = repair.completed_moves_into_dir();
+            for (from, name) in
+                repair.moves_into_dir().into_iter().rev().filter(|(_, name)| moved_in.contains_key(name))
+            {
+                phases[usize::from(name != META_PROPERTIES)].push(Step::Rename(repair.dir.join(name), from));
             }
-            for name in target.departures().filter(|name| exists(&target.kept("old", name))) {
+            for name in repair.names_to_move_out().filter(|name| exists(&repair.backup_path("old", name))) {
                 phases[if name == META_PROPERTIES { 3 } else { 2 }]
-                    .push(Step::Rename(target.kept("old", name), target.dir.join(name)));
+                    .push(Step::Rename(repair.backup_path("old", name), repair.dir.join(name)));
             }
-            phases[4].extend(exists(&target.backup).then_some(Step::Unstage(index)));
+            phases[4].extend(exists(&repair.backup).then_some(Step::Unstage(index)));
         }
         with_syncs(phases)
     }
@@ -346,13 +358,13 @@ impl<'a> NodeRepair<'a> {
     ///
     /// # Errors
     /// When the disk refuses. Nothing is lost then.
-    pub fn take(&self, step: &Step) -> Result<(), Refusal> {
+    pub fn execute(&self, step: &Step) -> Result<(), Refusal> {
         let (path, result) = match step {
-            Step::Stage(index) => (&self.targets[*index].backup, self.targets[*index].stage(self.plan)),
-            Step::Unstage(index) => (&self.targets[*index].backup, self.targets[*index].unstage()),
+            Step::Stage(index) => (&self.disk_repairs[*index].backup, self.disk_repairs[*index].stage(self.plan)),
+            Step::Unstage(index) => (&self.disk_repairs[*index].backup, self.disk_repairs[*index].unstage()),
             Step::Rename(_, to) if exists(to) => (to, Err(io::ErrorKind::AlreadyExists.into())),
             Step::Rename(from, to) => (from, fs::rename(from, to)),
-            Step::Sync => (&self.targets[0].dir, self.targets.iter().try_for_each(Target::sync)),
+            Step::Sync => (&self.disk_repairs[0].dir, self.disk_repairs.iter().try_for_each(DiskRepair::sync)),
         };
         let hint =
             "nothing is lost. Do not start this node; remove the cause and run the same command again, or add --undo";

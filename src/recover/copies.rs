@@ -1,8 +1,8 @@
 //! Chooses the copy of the metadata to start from, and finds what that copy lacks.
 
-use super::disk::Dirs;
+use super::disk::PartitionDirs;
 use super::notes::{NoteCode, Notes, Reason, Refusal};
-use super::topics::Definition;
+use super::topics::TopicDefinition;
 use super::{RecoverOptions, SourceCopy};
 use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::base::problem::{Code, Defect, Severity};
@@ -21,23 +21,23 @@ const OFFSET_MARGIN: i64 = 1000;
 pub(super) const EPOCH_MARGIN: i32 = 10;
 
 /// One copy of the metadata.
-pub(super) struct Candidate<'a> {
+pub(super) struct MetadataCopy<'a> {
     pub node: &'a Node,
     has_damaged_header: bool,
     /// The point up to which no record is missing.
     complete_until: LogEnd,
     /// The topics on the disks that its log deletes. Only known for heads.
-    pub deleted: BTreeMap<Uuid, Definition>,
+    pub deleted: BTreeMap<Uuid, TopicDefinition>,
     /// How many of the topics on the disks it has or deletes.
     known_topics: usize,
 }
 
 /// All copies of the metadata.
-pub(super) struct Copies<'a> {
+pub(super) struct MetadataCopies<'a> {
     /// The copies that no other one continues, the source first.
-    pub heads: Vec<Candidate<'a>>,
+    pub branch_tips: Vec<MetadataCopy<'a>>,
     /// The others, the newest first.
-    pub older: Vec<Candidate<'a>>,
+    pub superseded: Vec<MetadataCopy<'a>>,
     pub split_brain: Option<SplitBrain<'a>>,
     topics_on_disks: usize,
     is_chosen: bool,
@@ -72,7 +72,7 @@ fn affects_state(node: &Node, defect: &Defect) -> bool {
     let last = defect.lost.as_ref().and_then(|lost| lost.offsets).map(|(_, last)| last);
     let is_replayed = file.is_some_and(|file| node.log.has_segment(file))
         && (last.is_none() && defect.code < Code::BadFrame
-            || last.or(defect.location.offset).is_none_or(|offset| offset >= node.log.apply_from()));
+            || last.or(defect.location.offset).is_none_or(|offset| offset >= node.log.first_applied_offset()));
     let is_missing = matches!(defect.code, Code::MissingEnd | Code::StateBeforeUnknown | Code::BadArchive);
     let is_serious = defect.severity == Severity::Error || defect.lost.is_some() || defect.code == Code::LeftoverBytes;
     is_serious && defect.code.is_data_damage() && (is_in_base || is_replayed || is_missing)
@@ -84,7 +84,7 @@ fn losses_and_conflicts(node: &Node) -> (Vec<&Defect>, Vec<&Defect>) {
     defects.partition(|defect| defect.code < Code::UnknownTopic)
 }
 
-impl<'a> Candidate<'a> {
+impl<'a> MetadataCopy<'a> {
     fn new(node: &'a Node, has_damaged_header: bool) -> Self {
         let is_in_segment = |defect: &&Defect| {
             defect.code == Code::MissingEnd
@@ -120,7 +120,7 @@ impl<'a> Candidate<'a> {
             && self.is_related(other)
     }
 
-    fn find_topics(&mut self, dirs: &Dirs<'_>) {
+    fn find_topics(&mut self, dirs: &PartitionDirs<'_>) {
         let image = self.image();
         let unknown = dirs.by_topic.keys().filter(|id| image.topics().by_id(**id).is_none()).count();
         if let Some(Ok(log)) =
@@ -131,7 +131,7 @@ impl<'a> Candidate<'a> {
                     && dirs.by_topic.contains_key(&before.id())
                     && image.topics().by_id(before.id()).is_none()
                 {
-                    let definition = Definition::new(RecordResolver::from_log(&log), before, configs.as_deref());
+                    let definition = TopicDefinition::new(RecordResolver::from_log(&log), before, configs.as_deref());
                     self.deleted.insert(before.id(), definition);
                 }
             });
@@ -139,7 +139,7 @@ impl<'a> Candidate<'a> {
         self.known_topics = dirs.by_topic.len() - unknown + self.deleted.len();
     }
 
-    fn check_understood(&self) -> Result<(), Refusal> {
+    fn refuse_unknown_records(&self) -> Result<(), Refusal> {
         let state = self.node.state();
         let has_unknown_fields = state.defects().counts().any(|(code, ..)| code == Code::UnknownTag);
         if has_unknown_fields || IncompleteState::from_state(state).is_some() {
@@ -151,11 +151,11 @@ impl<'a> Candidate<'a> {
     }
 }
 
-impl<'a> Copies<'a> {
+impl<'a> MetadataCopies<'a> {
     pub(super) fn choose(
         evidence: &'a Evidence,
         backups: &'a Evidence,
-        dirs: &Dirs<'_>,
+        dirs: &PartitionDirs<'_>,
         options: &RecoverOptions,
     ) -> Result<Self, Refusal> {
         let (mut all, mut highest_epoch) = (Vec::new(), Epoch(0));
@@ -168,11 +168,12 @@ impl<'a> Copies<'a> {
                 let voted = node.log.side_files().quorum_state.as_ref();
                 highest_epoch = highest_epoch.max(voted.map_or(Epoch(0), |file| file.leader_epoch));
                 let has_damaged_header = cluster.damaged_headers.contains_key(&index);
-                all.extend(node.has_records().then(|| Candidate::new(node, has_damaged_header)));
+                all.extend(node.has_records().then(|| MetadataCopy::new(node, has_damaged_header)));
             }
         }
-        let is_chosen =
-            |copy: &Candidate<'_>| options.source.as_ref().is_some_and(|path| copy.node.log.path().starts_with(path));
+        let is_chosen = |copy: &MetadataCopy<'_>| {
+            options.source.as_ref().is_some_and(|path| copy.node.log.path().starts_with(path))
+        };
         if let Some(path) = options.source.as_ref().filter(|_| all.iter().filter(|copy| is_chosen(copy)).count() != 1) {
             let message = format!("--source {} is not exactly one of the copies", path.display());
             return Err(Reason::UnusedOption.refuse(message, "give the directory of one node or backup, as in PATH"));
@@ -181,17 +182,17 @@ impl<'a> Copies<'a> {
             let damage = Reverse(losses_and_conflicts(copy.node).1.len());
             Reverse((is_chosen(copy), copy.complete_until, damage, copy.node.log_end()))
         });
-        let (mut heads, mut older) = (Vec::<Candidate<'_>>::new(), Vec::new());
+        let (mut branch_tips, mut superseded) = (Vec::<MetadataCopy<'_>>::new(), Vec::new());
         for mut copy in all {
-            if heads.iter().any(|head| copy.precedes(head)) {
-                older.push(copy);
+            if branch_tips.iter().any(|head| copy.precedes(head)) {
+                superseded.push(copy);
             } else {
-                copy.check_understood()?;
+                copy.refuse_unknown_records()?;
                 copy.find_topics(dirs);
-                heads.push(copy);
+                branch_tips.push(copy);
             }
         }
-        heads.sort_by_key(|copy| Reverse((is_chosen(copy), copy.known_topics)));
+        branch_tips.sort_by_key(|copy| Reverse((is_chosen(copy), copy.known_topics)));
         let split_brain = evidence.clusters.iter().find_map(|cluster| {
             let forks = cluster.forks.iter().filter(|fork| matches!(fork.kind, ForkKind::SplitBrain | ForkKind::Reset));
             let last = forks.map(|fork| fork.last_common).min()?;
@@ -200,36 +201,36 @@ impl<'a> Copies<'a> {
             Some(SplitBrain { cluster, common })
         });
         let (topics_on_disks, is_chosen) = (dirs.by_topic.len(), options.source.is_some());
-        Ok(Self { heads, older, split_brain, topics_on_disks, is_chosen, highest_epoch })
+        Ok(Self { branch_tips, superseded, split_brain, topics_on_disks, is_chosen, highest_epoch })
     }
 
-    pub(super) fn source(&self) -> Option<&Candidate<'a>> {
-        self.heads.first()
+    pub(super) fn source(&self) -> Option<&MetadataCopy<'a>> {
+        self.branch_tips.first()
     }
 
     pub(super) fn image(&self) -> Option<&'a Image> {
-        self.source().map(Candidate::image)
+        self.source().map(MetadataCopy::image)
     }
 
     /// The states of the source, and of the other heads that know a topic on the disks.
     pub(super) fn relevant_images(&self) -> impl Iterator<Item = &'a Image> {
-        let others = self.heads.iter().skip(1).filter(|copy| copy.known_topics > 0);
-        self.source().into_iter().chain(others).map(Candidate::image)
+        let others = self.branch_tips.iter().skip(1).filter(|copy| copy.known_topics > 0);
+        self.source().into_iter().chain(others).map(MetadataCopy::image)
     }
 
     /// Whether the metadata of the topics on the disks is gone, as after formatting all nodes.
-    pub(super) fn knows_no_topic(&self) -> bool {
+    pub(super) fn source_has_no_disk_topic(&self) -> bool {
         self.source().is_none_or(|source| source.known_topics == 0 && self.topics_on_disks > 0)
     }
 
     /// Whether the disks have topics that the source knows nothing of.
-    pub(super) fn lacks_topics(&self) -> bool {
+    pub(super) fn source_lacks_disk_topics(&self) -> bool {
         self.source().is_none_or(|source| source.known_topics < self.topics_on_disks)
     }
 
     /// The end offset and the epoch of the new snapshot.
-    pub(super) fn next_position(&self) -> Result<(Offset, Epoch), Refusal> {
-        let copies = self.heads.iter().chain(&self.older).filter(|copy| !copy.has_damaged_header);
+    pub(super) fn new_snapshot_id(&self) -> Result<(Offset, Epoch), Refusal> {
+        let copies = self.branch_tips.iter().chain(&self.superseded).filter(|copy| !copy.has_damaged_header);
         let ends = copies.map(|copy| copy.node.log_end());
         let (epoch, end) = ends.fold((self.highest_epoch, Offset(0)), |max, own| (max.0.max(own.0), max.1.max(own.1)));
         if end.0 > i64::MAX / 2 || epoch.0 > i32::MAX / 2 {
@@ -241,11 +242,11 @@ impl<'a> Copies<'a> {
 
     pub(super) fn describe(&self) -> Option<SourceCopy> {
         let source = self.source()?;
-        let why = match self.heads.get(1) {
+        let why = match self.branch_tips.get(1) {
             _ if self.is_chosen => "--source names it",
             Some(next) if next.known_topics < source.known_topics => "no other copy knows as many topics",
             Some(_) => "no other copy is complete up to a later epoch and offset",
-            None if self.older.is_empty() => "it is the only copy",
+            None if self.superseded.is_empty() => "it is the only copy",
             None => "it has all that the other copies have",
         };
         let reason =
@@ -269,15 +270,15 @@ impl<'a> Copies<'a> {
 
     /// Announces what the other heads changed and the source did not. Returns whether a config is among it.
     pub(super) fn note_differences(&self, kept_topics: &BTreeSet<Uuid>, notes: &mut Notes) -> bool {
-        let Some((source, others)) = self.heads.split_first() else { return false };
+        let Some((source, others)) = self.branch_tips.split_first() else { return false };
         let mut has_config = false;
         for other in others {
             let is_related = source.is_related(other);
             let from = first_difference(&source.node.log, &other.node.log).unwrap_or(source.complete_until.1);
             let from = if is_related { from.min(source.complete_until.1) } else { Offset(0) };
-            let origin = |copy: &Candidate<'_>, record: Option<_>| copy.node.log.origin(record?);
+            let origin = |copy: &MetadataCopy<'_>, record: Option<_>| copy.node.log.origin(record?);
             let Ok(()) = diff(source.node.state(), other.node.state(), &Selection::default(), &mut |difference| {
-                let is_announced = match difference.id {
+                let is_reported = match difference.id {
                     Id::Topic(id) => !kept_topics.contains(&id) && difference.action != Action::Removed,
                     _ => matches!(
                         difference.kind(),
@@ -295,7 +296,7 @@ impl<'a> Copies<'a> {
                             && other.image().topics().by_name(&resource.name).is_some_and(|topic| kept_topics.contains(&topic.id())));
                     (!is_old && !is_restored).then_some(NoteCode::OnlyInOtherCopy)
                 };
-                if let Some(code) = code.filter(|_| is_announced) {
+                if let Some(code) = code.filter(|_| is_reported) {
                     has_config |= is_related && difference.kind() == Kind::Config;
                     notes.add(code, difference.notation(), other.node.path().display());
                 }

@@ -40,7 +40,7 @@ pub(super) type TopicDirs<'a> = BTreeMap<i32, Vec<Replica<'a>>>;
 
 /// All partition directories.
 #[derive(Default)]
-pub(super) struct Dirs<'a> {
+pub(super) struct PartitionDirs<'a> {
     pub by_topic: BTreeMap<Uuid, TopicDirs<'a>>,
     pub without_id: Vec<Replica<'a>>,
 }
@@ -59,7 +59,7 @@ impl Replica<'_> {
     }
 
     /// How far its log got. Of two replicas, the greater one has all that was acknowledged.
-    pub(super) fn progress(&self) -> (Option<Epoch>, Offset) {
+    pub(super) fn last_epoch_and_end(&self) -> (Option<Epoch>, Offset) {
         // After retention has removed every batch, only the list of epochs shows who wrote the last one.
         let is_expired = self.log.start_offset > Offset(0) && !self.dir.has_lost_messages;
         let listed = self.log.epochs.iter().rfind(|(_, start)| is_expired && *start <= self.log.end_offset);
@@ -68,7 +68,7 @@ impl Replica<'_> {
 
     /// The epoch of its last batch, if its list of epochs denies that. A leader on older metadata cuts that list.
     // Checked with Kafka 4.4.0: the followers of such a leader truncate their logs over and over, and writes time out.
-    pub(super) fn unlisted_epoch(&self) -> Option<Epoch> {
+    pub(super) fn epoch_missing_from_checkpoint(&self) -> Option<Epoch> {
         let is_listed =
             |last: &Epoch| self.log.epochs.iter().any(|(epoch, start)| epoch == last && *start < self.log.end_offset);
         self.log.last_epoch.filter(|last| last.0 >= 0 && !is_listed(last))
@@ -131,8 +131,8 @@ pub(super) fn summarize(dir: &LogDir, options: &LogOptions) -> Result<Vec<Partit
     dir.partitions.par_iter().map(read).collect()
 }
 
-pub(super) fn index_partitions<'a>(disks: &'a [Disk<'a>], notes: &mut Notes) -> Result<Dirs<'a>, Refusal> {
-    let mut dirs = Dirs::default();
+pub(super) fn index_partitions<'a>(disks: &'a [Disk<'a>], notes: &mut Notes) -> Result<PartitionDirs<'a>, Refusal> {
+    let mut dirs = PartitionDirs::default();
     for (disk_index, disk) in disks.iter().enumerate() {
         for (dir, log) in disk.dir.partitions.iter().zip(&disk.summaries) {
             let replica = Replica { disk_index, disk, dir, log };
@@ -192,7 +192,7 @@ pub(super) fn listing_checksum<'a>(files: impl IntoIterator<Item = (&'a str, u64
     checksum(&files.into_iter().collect::<BTreeMap<_, _>>())
 }
 
-pub(super) fn combine(sums: &BTreeMap<String, u32>) -> u32 {
+pub(super) fn combine_checksums(sums: &BTreeMap<String, u32>) -> u32 {
     sums.iter().fold(0, |crc, (name, sum)| crc32c_append(crc32c_append(crc, name.as_bytes()), &sum.to_be_bytes()))
 }
 

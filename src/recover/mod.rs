@@ -23,7 +23,7 @@ use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use crate::diagnosis::{DiagnoseOptions, Scope};
 use crate::evidence::Evidence;
 use crate::plan::{Safety, assess};
-use copies::Copies;
+use copies::MetadataCopies;
 use nodes::Nodes;
 use notes::Notes;
 use serde::Serialize;
@@ -146,13 +146,13 @@ pub fn recover(evidence: &Evidence, backups: &Evidence, options: &RecoverOptions
     let mut notes = Notes::default();
     let disks = disk::read_disks(evidence)?;
     let dirs = disk::index_partitions(&disks, &mut notes)?;
-    let copies = Copies::choose(evidence, backups, &dirs, options)?;
+    let copies = MetadataCopies::choose(evidence, backups, &dirs, options)?;
     let features = snapshot::feature_levels(&copies, options, &mut notes)?;
-    let position = copies.next_position()?;
-    let mut nodes = Nodes::new(&disks, &copies, features.level.level, position, options, &mut notes)?;
-    let topics = topics::fit(&copies, &dirs, &mut nodes, options, &mut notes)?;
-    let content = snapshot::Content { copies: &copies, nodes: &nodes, topics: &topics, features: &features };
-    let snapshot = content.write(position, options, &mut notes)?;
+    let snapshot_id = copies.new_snapshot_id()?;
+    let mut nodes = Nodes::new(&disks, &copies, features.level.level, snapshot_id, options, &mut notes)?;
+    let topics = topics::reconcile_with_disks(&copies, &dirs, &mut nodes, options, &mut notes)?;
+    let content = snapshot::SnapshotContent { copies: &copies, nodes: &nodes, topics: &topics, features: &features };
+    let snapshot = content.write(snapshot_id, options, &mut notes)?;
     let outcome = Repaired {
         metadata_version: features.level.level,
         is_dynamic: !nodes.voter_endpoints.is_empty(),
@@ -161,7 +161,7 @@ pub fn recover(evidence: &Evidence, backups: &Evidence, options: &RecoverOptions
         topics: topics.len(),
         partitions: topics.iter().map(|topic| topic.partitions.len()).sum(),
     };
-    let plan = nodes.into_plan(position, features.level.level, snapshot)?;
+    let plan = nodes.into_plan(snapshot_id, features.level.level, snapshot)?;
     verify::check(&plan, &outcome, &mut notes)?;
     let notes = notes.finish();
     Ok(Recovery { source: copies.describe(), outcome, notes, plan })

@@ -1,8 +1,8 @@
 //! Who is in the repaired cluster: brokers, voters and their disks. Nothing may be missing without the operator's word.
 
 use super::RecoverOptions;
-use super::copies::Copies;
-use super::disk::{Disk, META_PROPERTIES, Replica, checksums, combine};
+use super::copies::MetadataCopies;
+use super::disk::{Disk, META_PROPERTIES, Replica, checksums, combine_checksums};
 use super::notes::{NoteCode, Notes, Reason, Refusal};
 use super::plan_file::{DiskPlan, EPOCH_FILE, OFFSET_FILES, RecoveryPlan};
 use crate::base::bytes::crc32c;
@@ -42,9 +42,9 @@ pub(super) struct Nodes<'a> {
 impl<'a> Nodes<'a> {
     pub(super) fn new(
         disks: &'a [Disk<'a>],
-        copies: &Copies<'_>,
+        copies: &MetadataCopies<'_>,
         level: i16,
-        position: (Offset, Epoch),
+        snapshot_id: (Offset, Epoch),
         options: &RecoverOptions,
         notes: &mut Notes,
     ) -> Result<Self, Refusal> {
@@ -66,7 +66,7 @@ impl<'a> Nodes<'a> {
         for (id, range) in nodes.by_id.clone() {
             let metadata_disk = nodes.check_disks(id, copies.image())?;
             for index in range {
-                nodes.plan_disk(index, index == metadata_disk, level, position, notes)?;
+                nodes.plan_disk(index, index == metadata_disk, level, snapshot_id, notes)?;
             }
         }
         nodes.plan_quorum(copies.image(), level, options, notes)?;
@@ -82,7 +82,7 @@ impl<'a> Nodes<'a> {
     }
 
     /// The values that the nodes' `server.properties` have for a key.
-    pub(super) fn settings(&self, key: &'a str) -> impl Iterator<Item = &'a str> {
+    pub(super) fn static_config_values(&self, key: &'a str) -> impl Iterator<Item = &'a str> {
         self.disks.iter().filter_map(move |disk| Some(disk.node.config.as_ref()?.get(key)?.trim()))
     }
 
@@ -103,7 +103,7 @@ impl<'a> Nodes<'a> {
 
     fn assign_roles(
         &mut self,
-        copies: &Copies<'_>,
+        copies: &MetadataCopies<'_>,
         options: &RecoverOptions,
         notes: &mut Notes,
     ) -> Result<(), Refusal> {
@@ -191,14 +191,14 @@ impl<'a> Nodes<'a> {
             let message = format!("broker {id} would stop at the name of {}", path.display());
             return Err(Reason::WouldNotStart.refuse(message, "move it out of the log directory, and plan again"));
         }
-        let by_config = || {
+        let disk_by_config = || {
             let wanted = *config?.log_dirs().first()?;
             let shared = |disk: &Disk<'_>| {
                 disk.dir.path.iter().rev().zip(wanted.iter().rev()).take_while(|(a, b)| a == b).count()
             };
             disks.iter().map(shared).enumerate().max_set_by_key(|(_, shared)| *shared).into_iter().exactly_one().ok()
         };
-        let index = with_log.first().copied().or((disks.len() == 1).then_some(0)).or_else(|| Some(by_config()?.0));
+        let index = with_log.first().copied().or((disks.len() == 1).then_some(0)).or_else(|| Some(disk_by_config()?.0));
         index.map(|index| self.by_id[&id].start + index).ok_or_else(|| {
             let message = format!("nothing shows which of {paths} is for the metadata of node {id}");
             Reason::NeedsOption
@@ -211,13 +211,13 @@ impl<'a> Nodes<'a> {
         index: usize,
         has_metadata: bool,
         level: i16,
-        position: (Offset, Epoch),
+        snapshot_id: (Offset, Epoch),
         notes: &mut Notes,
     ) -> Result<(), Refusal> {
         let Disk { node_id, node, dir, summaries } = &self.disks[index];
         let name = dir.path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let old_id = dir.directory_id().filter(|id| !id.is_reserved());
-        let new_id = || derive_id(&format!("{} {node_id} {index} {position:?}", self.cluster_id));
+        let new_id = || derive_id(&format!("{} {node_id} {index} {snapshot_id:?}", self.cluster_id));
         let directory_id = old_id.or_else(|| (level >= levels::DIRECTORIES).then(new_id));
         let is_right = dir.properties().is_some_and(|file| {
             (file.cluster_id.as_ref(), file.node_id, file.directory_id)
@@ -230,7 +230,7 @@ impl<'a> Nodes<'a> {
             notes.add(NoteCode::Identity, dir.path.display(), text.lines().skip(1).join(", "));
             files.insert(META_PROPERTIES.to_owned(), text);
         }
-        let checksum = combine(&checksums(dir, summaries, node.log.options())?);
+        let checksum = combine_checksums(&checksums(dir, summaries, node.log.options())?);
         self.directory_ids.push(directory_id.unwrap_or(Uuid::ZERO));
         self.plans.push(DiskPlan { node: *node_id, name, checksum, has_metadata, files, ..DiskPlan::default() });
         Ok(())
@@ -302,7 +302,7 @@ impl<'a> Nodes<'a> {
     }
 
     /// Replaces a partition's list of epochs by one that only says that `epoch` wrote its last message.
-    pub(super) fn replace_epochs(&mut self, replica: &Replica<'_>, epoch: Epoch) {
+    pub(super) fn replace_epoch_checkpoint(&mut self, replica: &Replica<'_>, epoch: Epoch) {
         let text = format!("0\n1\n{epoch} {}\n", replica.log.end_offset.plus(-1));
         self.plans[replica.disk_index].files.insert(format!("{}/{EPOCH_FILE}", replica.dir.name), text);
     }
@@ -319,7 +319,7 @@ impl<'a> Nodes<'a> {
         snapshot: Vec<u8>,
     ) -> Result<RecoveryPlan, Refusal> {
         for (disk, plan) in self.disks.iter().zip(&mut self.plans) {
-            remove_foreign_offsets(disk, plan)?;
+            remove_checkpoints_of_replaced_dirs(disk, plan)?;
         }
         let (cluster_id, disks) = (self.cluster_id, self.plans);
         Ok(RecoveryPlan {
@@ -334,7 +334,7 @@ impl<'a> Nodes<'a> {
 }
 
 /// Where one directory takes the place of another, Kafka must not apply the other's log start offset to it.
-fn remove_foreign_offsets(disk: &Disk<'_>, plan: &mut DiskPlan) -> Result<(), Refusal> {
+fn remove_checkpoints_of_replaced_dirs(disk: &Disk<'_>, plan: &mut DiskPlan) -> Result<(), Refusal> {
     let set_aside: BTreeSet<&String> = plan.set_aside.iter().collect();
     let replaced: BTreeSet<String> =
         plan.renames().map(|(_, name)| name).filter(|name| set_aside.contains(name)).collect();
@@ -354,7 +354,7 @@ fn remove_foreign_offsets(disk: &Disk<'_>, plan: &mut DiskPlan) -> Result<(), Re
 }
 
 /// The cluster id of the disks with partitions, or else that of the metadata.
-fn choose_cluster_id(disks: &[Disk<'_>], copies: &Copies<'_>) -> Result<String, Refusal> {
+fn choose_cluster_id(disks: &[Disk<'_>], copies: &MetadataCopies<'_>) -> Result<String, Refusal> {
     let id_of =
         |disk: &Disk<'_>| normalize_cluster_id(disk.dir.properties()?.cluster_id.as_deref()?).map(str::to_owned);
     let ids: BTreeSet<String> = disks.iter().filter(|disk| !disk.dir.partitions.is_empty()).filter_map(id_of).collect();

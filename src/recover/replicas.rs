@@ -1,10 +1,10 @@
 //! Puts each partition's replicas where its data is, and makes those with the newest data its leader and ISR.
 
-use super::copies::{Copies, EPOCH_MARGIN};
+use super::copies::{EPOCH_MARGIN, MetadataCopies};
 use super::disk::{Replica, TopicDirs};
 use super::nodes::Nodes;
 use super::notes::{NoteCode, Notes};
-use super::topics::{Definition, GROUP_OFFSETS, known_epoch};
+use super::topics::{GROUP_OFFSETS, TopicDefinition, highest_logged_epoch};
 use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::evidence::log_dirs::DirSuffix;
 use crate::image::PartitionView;
@@ -37,16 +37,16 @@ impl Assignment {
     }
 }
 
-pub(super) struct Placer<'a, 'b, 'c> {
-    pub copies: &'a Copies<'b>,
+pub(super) struct ReplicaPlacer<'a, 'b, 'c> {
+    pub copies: &'a MetadataCopies<'b>,
     pub nodes: &'a mut Nodes<'c>,
     pub notes: &'a mut Notes,
     /// Whether the metadata proves nothing about where replicas belong.
     pub is_outdated: bool,
 }
 
-impl Placer<'_, '_, '_> {
-    pub(super) fn place(&mut self, topic: &mut Definition, dirs: &TopicDirs<'_>, is_known: bool) {
+impl ReplicaPlacer<'_, '_, '_> {
+    pub(super) fn place(&mut self, topic: &mut TopicDefinition, dirs: &TopicDirs<'_>, is_known: bool) {
         let last = topic.partitions.keys().chain(dirs.keys()).max().copied().unwrap_or(0);
         for number in 0..=last {
             let subject = format!("partition:{}-{number}", topic.name);
@@ -59,7 +59,13 @@ impl Placer<'_, '_, '_> {
         }
     }
 
-    fn place_partition(&mut self, topic: &Definition, number: i32, all: &[Replica<'_>], subject: &str) -> Assignment {
+    fn place_partition(
+        &mut self,
+        topic: &TopicDefinition,
+        number: i32,
+        all: &[Replica<'_>],
+        subject: &str,
+    ) -> Assignment {
         let old = topic.partitions.get(&number).cloned().unwrap_or_default();
         let plain_name = &subject["partition:".len()..];
         let rank =
@@ -67,18 +73,25 @@ impl Placer<'_, '_, '_> {
         let mut all = all.to_vec();
         // A leader makes its followers drop what is before its own start, so among equals the longest log leads.
         all.sort_by_key(|own| {
-            (Reverse(own.progress()), own.dir.suffix.is_some(), own.log.start_offset, own.unlisted_epoch(), rank(own))
+            (
+                Reverse(own.last_epoch_and_end()),
+                own.dir.suffix.is_some(),
+                own.log.start_offset,
+                own.epoch_missing_from_checkpoint(),
+                rank(own),
+            )
         });
         let (mut used, mut loses_messages) = (Vec::<Replica<'_>>::new(), false);
         for replica in &all {
             let leader = &all[0];
-            let (is_live, is_newest) = (replica.dir.suffix.is_none(), replica.progress() == leader.progress());
-            let belongs = rank(replica) < usize::MAX || old.replicas.is_empty();
+            let (is_live, is_newest) =
+                (replica.dir.suffix.is_none(), replica.last_epoch_and_end() == leader.last_epoch_and_end());
+            let is_assigned = rank(replica) < usize::MAX || old.replicas.is_empty();
             let is_wanted = match replica.dir.suffix {
                 _ if used.is_empty() => true,
                 // The source of a finished move is stale, but all replicas of a deleted topic look alike.
-                Some(DirSuffix::Delete | DirSuffix::Future) => belongs && is_newest && leader.dir.suffix.is_some(),
-                _ => belongs || self.is_outdated,
+                Some(DirSuffix::Delete | DirSuffix::Future) => is_assigned && is_newest && leader.dir.suffix.is_some(),
+                _ => is_assigned || self.is_outdated,
             };
             if let Some(from) = self.find_divergence(topic, number, replica, leader) {
                 let detail =
@@ -91,9 +104,9 @@ impl Placer<'_, '_, '_> {
                     self.notes.add(NoteCode::RestoredDirectory, replica.path().display(), "");
                     self.nodes.restore(replica);
                 }
-                if let Some(epoch) = replica.unlisted_epoch() {
+                if let Some(epoch) = replica.epoch_missing_from_checkpoint() {
                     self.notes.add(NoteCode::EpochList, replica.path().display(), "");
-                    self.nodes.replace_epochs(replica, epoch);
+                    self.nodes.replace_epoch_checkpoint(replica, epoch);
                 }
                 used.push(*replica);
             } else if is_live || replica.dir.suffix == Some(DirSuffix::Future) {
@@ -103,9 +116,11 @@ impl Placer<'_, '_, '_> {
         }
         let replicas = self.choose_brokers(&old, &used, number);
         let isr: Vec<i32> = match used.first() {
-            Some(leader) => {
-                used.iter().filter(|own| own.progress() == leader.progress()).map(Replica::broker).collect()
-            }
+            Some(leader) => used
+                .iter()
+                .filter(|own| own.last_epoch_and_end() == leader.last_epoch_and_end())
+                .map(Replica::broker)
+                .collect(),
             None => replicas.clone(),
         };
         loses_messages |= self.note_missing_messages(&old, &used, subject);
@@ -124,7 +139,8 @@ impl Placer<'_, '_, '_> {
             Some(replica) => self.nodes.directory_ids[replica.disk_index],
             None => self.nodes.data_dirs(*id).into_iter().exactly_one().unwrap_or(Uuid::UNASSIGNED),
         };
-        let epoch = all.iter().filter_map(Replica::highest_epoch).chain(known_epoch(self.copies, topic, number)).max();
+        let epoch =
+            all.iter().filter_map(Replica::highest_epoch).chain(highest_logged_epoch(self.copies, topic, number)).max();
         let leader_epoch = Epoch(epoch.map_or(0, |epoch| epoch.0.max(0)).saturating_add(EPOCH_MARGIN));
         Assignment {
             directories: replicas.iter().map(directory).collect(),
@@ -193,7 +209,7 @@ impl Placer<'_, '_, '_> {
     // Kafka: a follower truncates to the end of the last epoch that it shares with the leader (KIP-101, KIP-279).
     fn find_divergence(
         &self,
-        topic: &Definition,
+        topic: &TopicDefinition,
         number: i32,
         replica: &Replica<'_>,
         leader: &Replica<'_>,
@@ -213,18 +229,18 @@ impl Placer<'_, '_, '_> {
             let next = log.log.epochs.iter().find(|(own, _)| *own > epoch);
             next.map_or(log.log.end_offset, |(_, start)| log.log.end_offset.min(*start))
         };
-        let agreed = shared.map_or(Offset(0), |epoch| end_of(replica, epoch).min(end_of(leader, epoch)));
+        let common_end = shared.map_or(Offset(0), |epoch| end_of(replica, epoch).min(end_of(leader, epoch)));
         // One epoch may have had two leaders. But a replica that copied a compacted log sees epochs begin later.
-        let are_comparable =
-            !topic.may_be_compacted() && replica.unlisted_epoch().or(leader.unlisted_epoch()).is_none();
+        let are_comparable = !topic.may_be_compacted()
+            && replica.epoch_missing_from_checkpoint().or(leader.epoch_missing_from_checkpoint()).is_none();
         let epoch_at =
             |log: &Replica<'_>, offset| log.log.epochs.iter().rfind(|(_, start)| *start <= offset).map(|own| own.0);
         let starts = own.epochs.iter().chain(&other.epochs).map(|(_, start)| *start).filter(|_| are_comparable);
         let differs =
             |start: &Offset| epoch_at(replica, *start).zip(epoch_at(leader, *start)).is_some_and(|(a, b)| a != b);
-        let agreed = starts.filter(differs).fold(agreed, Offset::min);
+        let common_end = starts.filter(differs).fold(common_end, Offset::min);
         // What is before the leader's start has expired.
-        let from = agreed.max(own.start_offset).max(other.start_offset);
+        let from = common_end.max(own.start_offset).max(other.start_offset);
         (!std::ptr::eq(own, other) && from < own.end_offset).then_some(from)
     }
 }

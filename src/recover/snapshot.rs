@@ -1,10 +1,10 @@
 //! Writes the repaired state as one snapshot, in the record versions of the cluster's metadata.version.
 
 use super::RecoverOptions;
-use super::copies::Copies;
+use super::copies::MetadataCopies;
 use super::nodes::Nodes;
 use super::notes::{NoteCode, Notes, Reason, Refusal};
-use super::topics::Definition;
+use super::topics::TopicDefinition;
 use crate::base::ids::{Epoch, Offset, Timestamp};
 use crate::image::{Image, METADATA_VERSION};
 use crate::kafka::codes::ConfigResourceType;
@@ -17,7 +17,7 @@ use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The levels at which the drills have passed: 3.9-IV0 and 4.4-IV2.
-const PROVEN_LEVELS: [i16; 2] = [21, 33];
+const TESTED_LEVELS: [i16; 2] = [21, 33];
 /// How far the next producer id is above every known one. It covers ids that were handed out but are in no log's end.
 const PRODUCER_ID_MARGIN: i64 = 1_000_000;
 const MIN_ISR: &str = "min.insync.replicas";
@@ -33,7 +33,7 @@ pub(super) struct FeatureLevels {
 }
 
 pub(super) fn feature_levels(
-    copies: &Copies<'_>,
+    copies: &MetadataCopies<'_>,
     options: &RecoverOptions,
     notes: &mut Notes,
 ) -> Result<FeatureLevels, Refusal> {
@@ -42,7 +42,8 @@ pub(super) fn feature_levels(
             .refuse(format!("a repair is not proven with {what}"), "`kraftlens audit` has the steps by hand")
     };
     // A log that was begun after the loss has feature levels too, but not those of the data.
-    let is_replaced = copies.knows_no_topic() || options.release.is_some() && copies.lacks_topics();
+    let is_replaced =
+        copies.source_has_no_disk_topic() || options.release.is_some() && copies.source_lacks_disk_topics();
     let image = copies.image().filter(|image| image.features().metadata_version().is_some() && !is_replaced);
     let (number, others): (i16, BTreeMap<String, i16>) = match (image, &options.release) {
         (Some(image), None) => {
@@ -83,17 +84,17 @@ pub(super) fn feature_levels(
         notes.add(NoteCode::FeatureLevels, format!("feature:{METADATA_VERSION}"), LevelText(number));
         others.iter().for_each(|(name, level)| notes.add(NoteCode::FeatureLevels, format!("feature:{name}"), level));
     }
-    if !PROVEN_LEVELS.contains(&number) {
+    if !TESTED_LEVELS.contains(&number) {
         notes.add(NoteCode::UnprovenLevel, format!("feature:{METADATA_VERSION}"), LevelText(number));
     }
     Ok(FeatureLevels { level, others, is_guess: image.is_none() })
 }
 
 /// All that goes into the snapshot.
-pub(super) struct Content<'a> {
-    pub copies: &'a Copies<'a>,
+pub(super) struct SnapshotContent<'a> {
+    pub copies: &'a MetadataCopies<'a>,
     pub nodes: &'a Nodes<'a>,
-    pub topics: &'a [Definition],
+    pub topics: &'a [TopicDefinition],
     pub features: &'a FeatureLevels,
 }
 
@@ -107,7 +108,7 @@ fn config_record(kind: ConfigResourceType, name: &str, key: &str, value: &str) -
     record("ConfigRecord", 0).set("ResourceType", kind.0).set("ResourceName", name).set("Name", key).set("Value", value)
 }
 
-impl Content<'_> {
+impl SnapshotContent<'_> {
     // Kafka: MetadataImage.write has this order.
     pub(super) fn write(
         &self,
@@ -135,7 +136,7 @@ impl Content<'_> {
         }
         // Kafka: ActivationRecordsGenerator sets it for a new cluster, since eligible leader replicas depend on it.
         if self.features.is_guess && self.features.others.contains_key(ELR_VERSION) {
-            let value = self.nodes.settings(MIN_ISR).next().unwrap_or("1");
+            let value = self.nodes.static_config_values(MIN_ISR).next().unwrap_or("1");
             push(config_record(ConfigResourceType::BROKER, "", MIN_ISR, value))?;
         }
         push(record("ProducerIdsRecord", 0).set("BrokerId", -1).set("NextProducerId", self.next_producer_id()?))?;
@@ -199,7 +200,7 @@ impl Content<'_> {
             .set("Rack", old.rack.map(|rack| rack.to_str().into_owned()))
     }
 
-    fn partition_records(&self, topic: &Definition) -> impl Iterator<Item = RecordBuilder> {
+    fn partition_records(&self, topic: &TopicDefinition) -> impl Iterator<Item = RecordBuilder> {
         let version = self.features.level.partition_record_version;
         topic.partitions.iter().map(move |(number, own)| {
             let new = record("PartitionRecord", version)
@@ -215,7 +216,7 @@ impl Content<'_> {
     }
 
     fn next_producer_id(&self) -> Result<i64, Refusal> {
-        let logged = self.copies.heads.iter().filter_map(|copy| Some(copy.image().next_producer_id()?.0));
+        let logged = self.copies.branch_tips.iter().filter_map(|copy| Some(copy.image().next_producer_id()?.0));
         let used = self.nodes.disks.iter().flat_map(|disk| &disk.summaries).filter_map(|log| log.max_producer_id);
         let highest = logged.chain(used).max().unwrap_or(0).max(0);
         highest.checked_add(2 * PRODUCER_ID_MARGIN).map(|next| next - PRODUCER_ID_MARGIN).ok_or_else(|| {

@@ -1,11 +1,11 @@
 //! Decides which topics the repaired cluster has, and with which configs.
 
 use super::RecoverOptions;
-use super::copies::Copies;
-use super::disk::{Dirs, Replica, TopicDirs};
+use super::copies::MetadataCopies;
+use super::disk::{PartitionDirs, Replica, TopicDirs};
 use super::nodes::Nodes;
 use super::notes::{NoteCode, Notes, Reason, Refusal};
-use super::replicas::{Assignment, Placer};
+use super::replicas::{Assignment, ReplicaPlacer};
 use crate::base::ids::{Epoch, Uuid};
 use crate::base::text::{Thousands, counted};
 use crate::evidence::log_dirs::DirSuffix;
@@ -24,11 +24,11 @@ const UNCLEAN_ELECTION: &str = "unclean.leader.election.enable";
 const CLEANUP_POLICY: &str = "cleanup.policy";
 const RETENTION: [&str; 2] = ["retention.ms", "retention.bytes"];
 /// More partitions than this without any trace mean a misnamed directory, not lost disks.
-const MAX_GAPS: usize = 100_000;
+const MAX_MISSING_PARTITIONS: usize = 100_000;
 
 /// A topic as some metadata has it, or as the repair writes it.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Definition {
+pub(super) struct TopicDefinition {
     pub name: String,
     pub id: Uuid,
     pub configs: BTreeMap<String, String>,
@@ -43,8 +43,8 @@ enum TopicOrigin {
     Disks,
 }
 
-struct Wanted<'a> {
-    topic: Definition,
+struct CandidateTopic<'a> {
+    topic: TopicDefinition,
     origin: TopicOrigin,
     dirs: &'a TopicDirs<'a>,
 }
@@ -66,7 +66,7 @@ fn topic_configs<'a>(image: &'a Image, name: &str) -> Option<&'a BTreeMap<Arc<st
     image.configs().get(&Resource { kind: ConfigResourceType::TOPIC.0, name: name.into() }).map(Arc::as_ref)
 }
 
-impl Definition {
+impl TopicDefinition {
     pub(super) fn new(
         records: RecordResolver<'_>,
         topic: &Topic,
@@ -95,7 +95,7 @@ impl Definition {
     }
 }
 
-impl<'a> Wanted<'a> {
+impl<'a> CandidateTopic<'a> {
     fn replicas(&self) -> impl Iterator<Item = &'a Replica<'a>> + use<'a> {
         self.dirs.values().flatten()
     }
@@ -116,15 +116,15 @@ impl<'a> Wanted<'a> {
 }
 
 /// Returns the topics of the repaired cluster, by name, and plans what happens to each partition directory.
-pub(super) fn fit(
-    copies: &Copies<'_>,
-    dirs: &Dirs<'_>,
+pub(super) fn reconcile_with_disks(
+    copies: &MetadataCopies<'_>,
+    dirs: &PartitionDirs<'_>,
     nodes: &mut Nodes<'_>,
     options: &RecoverOptions,
     notes: &mut Notes,
-) -> Result<Vec<Definition>, Refusal> {
+) -> Result<Vec<TopicDefinition>, Refusal> {
     dirs.without_id.iter().filter(|replica| replica.dir.suffix.is_none()).for_each(|replica| nodes.set_aside(replica));
-    let wanted = gather(copies, dirs, nodes, options, notes)?;
+    let wanted = collect_candidates(copies, dirs, nodes, options, notes)?;
     let wanted = resolve_names(wanted, nodes, options, notes)?;
     check_supported(&wanted, nodes)?;
     let is_set = |key: &str| {
@@ -138,7 +138,7 @@ pub(super) fn fit(
     copies.note_damage(notes);
     let handled = dirs.by_topic.keys().copied().chain(wanted.iter().map(|own| own.topic.id)).collect();
     let has_disputed_config = copies.note_differences(&handled, notes);
-    note_outdated(copies, &wanted, notes);
+    note_outdated_metadata(copies, &wanted, notes);
     let is_outdated =
         [NoteCode::NoMetadata, NoteCode::MissingRecords, NoteCode::LaterChanges].iter().any(|code| notes.has(*code));
     if let Some(source) = copies.source().filter(|_| is_outdated) {
@@ -153,11 +153,12 @@ pub(super) fn fit(
     }
     let drops_retention =
         options.drop_configs.iter().any(|key| key.contains("retention") || key.contains(CLEANUP_POLICY));
-    let doubts_retention = !options.keep_retention && (is_outdated || has_disputed_config || drops_retention);
+    let disables_retention = !options.keep_retention && (is_outdated || has_disputed_config || drops_retention);
     let allows_unclean = may_elect_unclean(copies.image(), nodes);
     let mut topics = Vec::new();
-    for Wanted { mut topic, origin, dirs } in wanted {
-        let mut placer = Placer { copies, nodes, notes, is_outdated: is_outdated || origin != TopicOrigin::Source };
+    for CandidateTopic { mut topic, origin, dirs } in wanted {
+        let mut placer =
+            ReplicaPlacer { copies, nodes, notes, is_outdated: is_outdated || origin != TopicOrigin::Source };
         placer.place(&mut topic, dirs, origin != TopicOrigin::Disks);
         let old_retention = RETENTION.map(|key| (key, topic.configs.get(key).cloned()));
         for key in options.drop_configs.iter().filter(|key| topic.configs.remove(*key).is_some()) {
@@ -172,7 +173,7 @@ pub(super) fn fit(
                 topic.subject(),
                 counted(topic.partitions.len(), "partition", "partitions"),
             );
-        } else if doubts_retention && topic.is_set(CLEANUP_POLICY, "compact") != Some(true) {
+        } else if disables_retention && topic.is_set(CLEANUP_POLICY, "compact") != Some(true) {
             topic.configs.extend(RETENTION.map(|key| (key.into(), "-1".into())));
             let mut old = old_retention.iter().filter(|(_, value)| value.as_deref() != Some("-1")).peekable();
             if old.peek().is_some() {
@@ -198,18 +199,18 @@ fn describe_acl(object: Option<Object<'_>>) -> String {
 }
 
 /// The topics of the source, and those on the disks that were not deleted.
-fn gather<'a>(
-    copies: &Copies<'_>,
-    dirs: &'a Dirs<'a>,
+fn collect_candidates<'a>(
+    copies: &MetadataCopies<'_>,
+    dirs: &'a PartitionDirs<'a>,
     nodes: &mut Nodes<'_>,
     options: &RecoverOptions,
     notes: &mut Notes,
-) -> Result<Vec<Wanted<'a>>, Refusal> {
+) -> Result<Vec<CandidateTopic<'a>>, Refusal> {
     let known = copies.image().into_iter().flat_map(|image| image.topics().iter().map(|topic| topic.id()));
     let (mut all, mut unused): (Vec<_>, BTreeSet<&String>) = (Vec::new(), options.undelete.iter().collect());
     for id in known.chain(dirs.by_topic.keys().copied()).collect::<BTreeSet<_>>() {
         let dirs = dirs.by_topic.get(&id).unwrap_or(&NO_DIRS);
-        let has_only = |suffixes: &[DirSuffix]| {
+        let has_only_suffixes = |suffixes: &[DirSuffix]| {
             !dirs.is_empty()
                 && dirs.values().flatten().all(|own| own.dir.suffix.is_some_and(|own| suffixes.contains(&own)))
         };
@@ -218,11 +219,15 @@ fn gather<'a>(
             // Configs that were set after a lost TopicRecord.
             let image = copies.image().filter(|image| image.topics().by_name(name).is_none());
             let configs = image.map(|image| read_configs(image.records(), topic_configs(image, name)));
-            let topic =
-                Definition { name: name.to_owned(), id, configs: configs.unwrap_or_default(), ..Definition::default() };
-            (topic, TopicOrigin::Disks, has_only(&[DirSuffix::Delete]))
+            let topic = TopicDefinition {
+                name: name.to_owned(),
+                id,
+                configs: configs.unwrap_or_default(),
+                ..TopicDefinition::default()
+            };
+            (topic, TopicOrigin::Disks, has_only_suffixes(&[DirSuffix::Delete]))
         });
-        let wanted = Wanted { topic, origin, dirs };
+        let wanted = CandidateTopic { topic, origin, dirs };
         if let Some(replica) = wanted.replicas().find(|replica| replica.dir.topic() != wanted.topic.name) {
             let message = format!("{} has the id of topic {}", replica.path().display(), wanted.topic.name);
             return Err(
@@ -235,13 +240,13 @@ fn gather<'a>(
             wanted.discard(NoteCode::DeletedTopic, nodes, notes);
             continue;
         }
-        if is_deleted || has_only(&[DirSuffix::Delete]) {
+        if is_deleted || has_only_suffixes(&[DirSuffix::Delete]) {
             names.iter().for_each(|name| _ = unused.remove(name));
             notes.add(NoteCode::GroupOffsets, wanted.topic.subject(), "Kafka deletes them with the topic");
         }
         if !is_deleted
-            && (has_only(&[DirSuffix::Delete])
-                || origin == TopicOrigin::Disks && has_only(&[DirSuffix::Stray, DirSuffix::Delete]))
+            && (has_only_suffixes(&[DirSuffix::Delete])
+                || origin == TopicOrigin::Disks && has_only_suffixes(&[DirSuffix::Stray, DirSuffix::Delete]))
         {
             notes.add(NoteCode::StrayTopic, wanted.topic.subject(), wanted.describe());
         }
@@ -260,74 +265,86 @@ fn gather<'a>(
 }
 
 /// A topic according to the metadata, and whether it was deleted.
-fn find_definition(copies: &Copies<'_>, id: Uuid) -> Option<(Definition, TopicOrigin, bool)> {
-    if let Some(topic) = Definition::from_image(copies.image()?, id) {
+fn find_definition(copies: &MetadataCopies<'_>, id: Uuid) -> Option<(TopicDefinition, TopicOrigin, bool)> {
+    if let Some(topic) = TopicDefinition::from_image(copies.image()?, id) {
         return Some((topic, TopicOrigin::Source, false));
     }
-    let deleted = copies.heads.iter().find_map(|copy| Some((copy.deleted.get(&id)?.clone(), true)));
+    let deleted = copies.branch_tips.iter().find_map(|copy| Some((copy.deleted.get(&id)?.clone(), true)));
     let elsewhere = || {
-        let copy = copies.heads.iter().chain(&copies.older).find(|copy| copy.image().topics().by_id(id).is_some())?;
+        let copy = copies
+            .branch_tips
+            .iter()
+            .chain(&copies.superseded)
+            .find(|copy| copy.image().topics().by_id(id).is_some())?;
         // A copy that continues this one and lacks the topic has deleted it, even if that record has expired.
         let is_deleted =
-            copies.heads.iter().any(|head| head.image().topics().by_id(id).is_none() && copy.precedes(head));
-        Some((Definition::from_image(copy.image(), id)?, is_deleted))
+            copies.branch_tips.iter().any(|head| head.image().topics().by_id(id).is_none() && copy.precedes(head));
+        Some((TopicDefinition::from_image(copy.image(), id)?, is_deleted))
     };
     deleted.or_else(elsewhere).map(|(topic, is_deleted)| (topic, TopicOrigin::OtherCopy, is_deleted))
 }
 
 /// Keeps one topic of each name.
 fn resolve_names<'a>(
-    all: Vec<Wanted<'a>>,
+    all: Vec<CandidateTopic<'a>>,
     nodes: &mut Nodes<'_>,
     options: &RecoverOptions,
     notes: &mut Notes,
-) -> Result<Vec<Wanted<'a>>, Refusal> {
+) -> Result<Vec<CandidateTopic<'a>>, Refusal> {
     if let Some(id) = options.keep.iter().find(|id| all.iter().all(|own| own.topic.id != **id)) {
         let message = format!("--keep {id}: no topic has this id");
         return Err(Reason::UnusedOption.refuse(message, "a deleted topic also needs --undelete"));
     }
-    let mut by_name: BTreeMap<String, Vec<Wanted<'_>>> = BTreeMap::new();
+    let mut by_name: BTreeMap<String, Vec<CandidateTopic<'_>>> = BTreeMap::new();
     all.into_iter().for_each(|own| by_name.entry(own.topic.name.clone()).or_default().push(own));
     let mut kept = Vec::new();
-    for (name, mut rivals) in by_name {
-        let claim = |own: &Wanted<'_>| {
+    for (name, mut same_name_topics) in by_name {
+        let name_priority = |own: &CandidateTopic<'_>| {
             if options.keep.contains(&own.topic.id) { 2 } else { u8::from(own.replicas().any(Replica::has_messages)) }
         };
-        rivals.sort_by_cached_key(|own| (claim(own), own.origin == TopicOrigin::Source));
-        if let [.., second, first] = rivals.as_slice()
-            && claim(second) > 0
-            && claim(second) == claim(first)
+        same_name_topics.sort_by_cached_key(|own| (name_priority(own), own.origin == TopicOrigin::Source));
+        if let [.., second, first] = same_name_topics.as_slice()
+            && name_priority(second) > 0
+            && name_priority(second) == name_priority(first)
         {
-            let message =
-                format!("several topics are called {name}: {}", rivals.iter().map(Wanted::describe).join("; "));
+            let message = format!(
+                "several topics are called {name}: {}",
+                same_name_topics.iter().map(CandidateTopic::describe).join("; ")
+            );
             return Err(
                 Reason::NeedsOption.refuse(message, "choose one with --keep TOPIC_ID; the others are set aside")
             );
         }
-        kept.extend(rivals.pop());
-        rivals.iter().for_each(|own| own.discard(NoteCode::NameTaken, nodes, notes));
+        kept.extend(same_name_topics.pop());
+        same_name_topics.iter().for_each(|own| own.discard(NoteCode::NameTaken, nodes, notes));
     }
     Ok(kept)
 }
 
-fn check_supported(all: &[Wanted<'_>], nodes: &Nodes<'_>) -> Result<(), Refusal> {
-    let is_tiered = |own: &Wanted<'_>| {
+fn check_supported(all: &[CandidateTopic<'_>], nodes: &Nodes<'_>) -> Result<(), Refusal> {
+    let is_tiered = |own: &CandidateTopic<'_>| {
         own.topic.is_set("remote.storage.enable", "true") == Some(true) || own.topic.name == "__remote_log_metadata"
     };
     if all.iter().any(is_tiered)
-        || nodes.settings("remote.log.storage.system.enable").any(|value| value.eq_ignore_ascii_case("true"))
+        || nodes
+            .static_config_values("remote.log.storage.system.enable")
+            .any(|value| value.eq_ignore_ascii_case("true"))
     {
         let hint =
             "a repair is not proven with it, and could delete remote segments; `kraftlens audit` has the steps by hand";
         return Err(Reason::Unsupported.refuse("this cluster uses tiered storage", hint));
     }
     let mut gaps = 0;
-    for Wanted { topic, dirs, .. } in all {
+    for CandidateTopic { topic, dirs, .. } in all {
         let numbers: BTreeSet<i32> = topic.partitions.keys().chain(dirs.keys()).copied().collect();
         gaps += numbers.last().map_or(0, |last| (*last as usize).saturating_add(1).saturating_sub(numbers.len()));
         // Kafka: Topic.validate.
         let is_legal = topic.name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte));
-        if gaps > MAX_GAPS || numbers.first() < Some(&0) && !numbers.is_empty() || !is_legal || topic.name.len() > 249 {
+        if gaps > MAX_MISSING_PARTITIONS
+            || numbers.first() < Some(&0) && !numbers.is_empty()
+            || !is_legal
+            || topic.name.len() > 249
+        {
             let message =
                 format!("Kafka cannot have written the name or the partition numbers of topic {}", topic.name);
             return Err(
@@ -339,15 +356,15 @@ fn check_supported(all: &[Wanted<'_>], nodes: &Nodes<'_>) -> Result<(), Refusal>
 }
 
 /// Announces what shows that the cluster lived on after its metadata ends.
-fn note_outdated(copies: &Copies<'_>, all: &[Wanted<'_>], notes: &mut Notes) {
-    if copies.knows_no_topic() {
+fn note_outdated_metadata(copies: &MetadataCopies<'_>, all: &[CandidateTopic<'_>], notes: &mut Notes) {
+    if copies.source_has_no_disk_topic() {
         notes.add(NoteCode::NoMetadata, "cluster", "");
         notes.add(NoteCode::BrokerList, "cluster", "");
         return;
     }
-    let mut newer = all.iter().filter(|Wanted { topic, dirs, .. }| {
+    let mut newer = all.iter().filter(|CandidateTopic { topic, dirs, .. }| {
         dirs.iter().any(|(number, replicas)| {
-            let logged = known_epoch(copies, topic, *number);
+            let logged = highest_logged_epoch(copies, topic, *number);
             logged.is_none() || replicas.iter().any(|replica| replica.highest_epoch() > logged)
         })
     });
@@ -362,8 +379,8 @@ fn note_outdated(copies: &Copies<'_>, all: &[Wanted<'_>], notes: &mut Notes) {
 }
 
 /// The highest leader epoch that any metadata has for a partition.
-pub(super) fn known_epoch(copies: &Copies<'_>, topic: &Definition, number: i32) -> Option<Epoch> {
-    let others = copies.heads.iter().filter_map(|copy| copy.image().topics().by_id(topic.id)?.partition(number));
+pub(super) fn highest_logged_epoch(copies: &MetadataCopies<'_>, topic: &TopicDefinition, number: i32) -> Option<Epoch> {
+    let others = copies.branch_tips.iter().filter_map(|copy| copy.image().topics().by_id(topic.id)?.partition(number));
     others.map(|own| own.leader_epoch()).chain(topic.partitions.get(&number).map(|own| own.leader_epoch)).max()
 }
 
@@ -377,6 +394,6 @@ fn may_elect_unclean(image: Option<&Image>, nodes: &Nodes<'_>) -> bool {
             .any(|value| is_on(&value))
     };
     image.is_some_and(is_on_in_metadata)
-        || nodes.settings(UNCLEAN_ELECTION).any(is_on)
+        || nodes.static_config_values(UNCLEAN_ELECTION).any(is_on)
         || nodes.controllers.iter().any(|id| nodes.config(*id).is_none())
 }

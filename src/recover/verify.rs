@@ -26,26 +26,26 @@ pub(super) fn check(plan: &RecoveryPlan, expected: &Repaired, notes: &mut Notes)
     let refuse = |why: &dyn std::fmt::Display, hint| {
         Reason::WouldNotStart.refuse(format!("the repair would not work: {why}"), hint)
     };
-    let no_cure = "`kraftlens audit` on the same paths may show the cause";
-    let log = plan.open_snapshot().map_err(|error| refuse(&error, no_cure))?;
+    let no_repair_hint = "`kraftlens audit` on the same paths may show the cause";
+    let log = plan.open_snapshot().map_err(|error| refuse(&error, no_repair_hint))?;
     let evidence = Evidence::from_log(Arc::new(log), None);
     let cluster = &evidence.clusters[0];
     let node = cluster.best_node();
     if let Some(defect) = node.defects().stored().iter().find(|defect| defect.severity == Severity::Error) {
-        return Err(refuse(&defect.summary, no_cure));
+        return Err(refuse(&defect.summary, no_repair_hint));
     }
     let topics = node.state().image().topics();
     let diagnosis = diagnose(cluster, &DiagnoseOptions::default(), &());
     let Some(diagnosis) =
         diagnosis.filter(|_| (topics.len(), topics.partition_count()) == (expected.topics, expected.partitions))
     else {
-        return Err(refuse(&"the new snapshot lacks partitions", no_cure));
+        return Err(refuse(&"the new snapshot lacks partitions", no_repair_hint));
     };
     if let Some(event) = diagnosis.startups.iter().flat_map(|startup| &startup.events).next() {
-        return Err(refuse(&format!("Kafka {}", event.description), no_cure));
+        return Err(refuse(&format!("Kafka {}", event.description), no_repair_hint));
     }
     // Replicas that are behind have their own note, and catch up by themselves.
-    let is_passing = |code| [Code::UNDER_REPLICATED_PARTITION, Code::UNDER_MIN_ISR, Code::AT_MIN_ISR].contains(&code);
+    let is_transient = |code| [Code::UNDER_REPLICATED_PARTITION, Code::UNDER_MIN_ISR, Code::AT_MIN_ISR].contains(&code);
     for cause in diagnosis.problems().filter(|cause| cause.scope == Scope::State) {
         if let Some(problem) =
             cause.problems().find(|own| Code::FATAL_CONFIGS.contains(&own.code) && own.severity == Severity::Error)
@@ -55,7 +55,7 @@ pub(super) fn check(plan: &RecoveryPlan, expected: &Repaired, notes: &mut Notes)
                 "remove the config with --drop-config KEY; `kraftlens audit` names it",
             ));
         }
-        if !is_passing(cause.problem.code) {
+        if !is_transient(cause.problem.code) {
             notes.add(NoteCode::Problem, cause.problem.code, &cause.problem.summary);
         }
     }

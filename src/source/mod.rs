@@ -15,7 +15,7 @@ mod growing;
 mod pipe;
 
 pub(crate) use archive::{
-    Archive, ArchiveOptions, BUNDLE_COMMENT, FilePermissions, OVER_LIMIT_REASON, RetainPolicy, TOPIC_DATA_REASON,
+    Archive, ArchiveOptions, BUNDLE_COMMENT, FilePermissions, OVER_LIMIT_REASON, RetainDecision, TOPIC_DATA_REASON,
 };
 pub(crate) use budget::{BudgetLease, MemoryBudget};
 pub(crate) use files::{ArchiveCache, DirEntry, EntryKind, FileReader, Files, Overlay};

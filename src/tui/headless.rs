@@ -129,13 +129,13 @@ impl HeadlessApp {
 
 /// Logs that are read and diagnosed once, for many scripts to be played on.
 #[derive(Debug)]
-pub struct ScriptRunner {
+pub struct FuzzDriver {
     logs: Vec<LoadedState>,
     /// The keys that are not printable ASCII.
     special_keys: Vec<Key>,
 }
 
-impl ScriptRunner {
+impl FuzzDriver {
     /// Each script begins at the end of the first log.
     ///
     /// # Errors
@@ -160,7 +160,7 @@ impl ScriptRunner {
     ///
     /// # Panics
     /// When the browser does, draws outside its screen, or has its cursor where nobody sees it.
-    pub fn play(&self, script: &[u8], draw_interval: usize) -> String {
+    pub fn run_script(&self, script: &[u8], draw_interval: usize) -> String {
         let mut model = Model::new(LoadingState::default(), settings(Executor::Inline), (0, 0));
         self.load(0).map(|action| model.update(action));
         // Most scripts leave the overview at once, so it is not laid out before the first event.

@@ -62,7 +62,7 @@ pub(super) struct Layout {
     pub(super) body: Rect,
     pub(super) panels: Vec<Rect>,
     pub(super) detail: Rect,
-    pub(super) fillers: Vec<Rect>,
+    pub(super) filler_panels: Vec<Rect>,
     pub(super) time_bar: Rect,
     pub(super) footer: Rect,
 }
@@ -75,7 +75,7 @@ pub(super) fn content_area(panel: Rect) -> Rect {
 impl Layout {
     /// The areas of the panels, and then of the fillers.
     pub(super) fn areas(&self) -> impl Iterator<Item = Rect> {
-        self.panels.iter().chain(&self.fillers).copied()
+        self.panels.iter().chain(&self.filler_panels).copied()
     }
 
     /// None if the screen is too small.
@@ -103,12 +103,12 @@ impl Layout {
         } else {
             stack(area, &wanted, request.active_panel)
         };
-        let fillers = split_rows(
+        let filler_panels = split_rows(
             spare,
             distribute(&filler_heights, 0, (0..filler_heights.len()).collect(), 0, spare.height),
             &filler_heights,
         );
-        Some(Self { header, tabs, banner, body, panels, detail, fillers, time_bar: time, footer: keys })
+        Some(Self { header, tabs, banner, body, panels, detail, filler_panels, time_bar: time, footer: keys })
     }
 }
 
@@ -118,11 +118,11 @@ fn bordered_height(lines: usize) -> u16 {
 }
 
 /// Divides the body into the areas of the panels, the details and the fillers, given the heights that they want.
-fn split_body(body: Rect, wanted: u16, fillers: u16, request: &LayoutRequest) -> (Rect, Rect, Rect) {
+fn split_body(body: Rect, wanted: u16, filler_panels: u16, request: &LayoutRequest) -> (Rect, Rect, Rect) {
     let details = bordered_height(request.detail_lines);
     let is_beside = matches!(request.detail_placement, Placement::Beside { min_width: from, .. } if body.width >= from);
     let spare = body.height.saturating_sub(if is_beside { wanted.max(details) } else { wanted + details });
-    let spare = if spare < MIN_PANEL_HEIGHT || request.details_open { 0 } else { spare.min(fillers) };
+    let spare = if spare < MIN_PANEL_HEIGHT || request.details_open { 0 } else { spare.min(filler_panels) };
     let height = body.height - spare;
     let [body, spare] = Split::vertical([height, spare].map(Constraint::Length)).areas(body);
     let panels = match request.detail_placement {

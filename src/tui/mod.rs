@@ -21,7 +21,7 @@ mod widgets;
 mod tests;
 
 pub(crate) use data::inputs::ReadOptions;
-pub use headless::{HeadlessApp, ScriptRunner};
+pub use headless::{FuzzDriver, HeadlessApp};
 pub(crate) use terminal::{restore_terminal, stop_drawing};
 pub(crate) use theme::Theme;
 

@@ -1,7 +1,7 @@
 //! A million random keys, clicks and sizes of the screen: the browser neither panics nor hangs, draws inside
 //! its screen, and keeps its cursor in sight.
 
-use kraftlens::internal::tui::ScriptRunner;
+use kraftlens::internal::tui::FuzzDriver;
 use rayon::prelude::*;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
@@ -26,7 +26,7 @@ fn browser_survives_million_random_keys() {
             seed.to_be_bytes()[0]
         });
         let script: Vec<u8> = random.take(BYTES).collect();
-        let walked = AssertUnwindSafe(|| ScriptRunner::open(&paths).unwrap().play(&script, 4));
+        let walked = AssertUnwindSafe(|| FuzzDriver::open(&paths).unwrap().run_script(&script, 4));
         catch_unwind(walked).is_err()
     };
     let bad: Vec<u64> = (0..WALKS).into_par_iter().filter(panics).collect();

@@ -13,8 +13,8 @@ use kraftlens::internal::kafka::releases::Release;
 use kraftlens::internal::log::writer::segment_name;
 use kraftlens::internal::log::{Log, LogOptions};
 use kraftlens::internal::predict::upgrade::{
-    BlockingNode, FeatureChange, FeatureState, FeatureVerdict, KafkaVariant, Overrides, RangeSource, Refusal, Request,
-    UpgradeType, VoterSource, decide,
+    BlockingNode, ClusterOverrides, FeatureChange, FeatureState, FeatureVerdict, KafkaVariant, RangeSource, Refusal,
+    Request, UpgradeType, VoterSource, decide,
 };
 use kraftlens::internal::record::{Fields, RecordBuilder, fields, record};
 use std::collections::{BTreeMap, BTreeSet};
@@ -91,7 +91,7 @@ struct RandomCluster {
     /// What controller.quorum.voters of the leader has.
     voters: Vec<i32>,
     kraft_version: i16,
-    overrides: Overrides,
+    overrides: ClusterOverrides,
 }
 
 fn cluster(random: &mut Random, shapes: &mut BTreeMap<Shape, u32>) -> RandomCluster {
@@ -160,7 +160,7 @@ fn cluster(random: &mut Random, shapes: &mut BTreeMap<Shape, u32>) -> RandomClus
         .set("LeaderId", leader)
         .set("Voters", voters.clone())
         .set("GrantingVoters", voters);
-    let mut overrides = Overrides::default();
+    let mut overrides = ClusterOverrides::default();
     let mut configured = live.clone();
     if dynamic {
         let all: Vec<(i32, u8, &str)> = live.iter().map(|id| (*id, *id as u8, "host")).collect();
@@ -284,7 +284,7 @@ fn preflight_matches_kafka() {
         let mut cluster = FeatureState::from_image(state.image(), &generated.overrides);
         if matches!(cluster.active_controller.source, RangeSource::Brokers | RangeSource::Controllers) {
             // The Kafka that is asked runs its own release.
-            let overrides = Overrides {
+            let overrides = ClusterOverrides {
                 release: levels::releases().last().map(|(release, _)| release),
                 ..generated.overrides.clone()
             };

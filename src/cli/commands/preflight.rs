@@ -12,7 +12,7 @@ use crate::kafka::levels;
 use crate::kafka::releases::Release;
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use crate::plan::upgrade::{Preflight, preflight};
-use crate::predict::upgrade::{KafkaVariant, Overrides, Request, RetireKind, UpgradeType, VoterSource};
+use crate::predict::upgrade::{ClusterOverrides, KafkaVariant, Request, RetireKind, UpgradeType, VoterSource};
 use crate::render;
 use crate::render::formats::json;
 use crate::render::formats::rows::{RowFormat, RowWriter};
@@ -128,7 +128,7 @@ pub(crate) fn run(args: &PreflightArgs, global: &GlobalArgs, console: &mut Conso
         Some(Voters(ids)) => Some((ids.clone(), VoterSource::CommandLine)),
         None => static_voters(state.image(), &files)?,
     };
-    let overrides = Overrides { release: args.release, voters, is_past_state: global.at.is_some() };
+    let overrides = ClusterOverrides { release: args.release, voters, is_past_state: global.at.is_some() };
     let preflight = preflight(&state, &request, &overrides, variants, &files);
     match args.format {
         RowFormat::Json => {

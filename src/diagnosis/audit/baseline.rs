@@ -30,7 +30,7 @@ impl Baseline {
     pub(crate) fn add_objects(&mut self, code: Code, affected: &AffectedObjects) {
         let accepted = self.0.entry(code.to_string()).or_default();
         if affected.count > affected.objects.len() as u64 {
-            accepted.up_to = accepted.up_to.max(Some(affected.count));
+            accepted.max_count = accepted.max_count.max(Some(affected.count));
         }
         accepted.objects.extend(affected.objects.iter().map(|object| object.path.clone()));
     }

@@ -114,7 +114,7 @@ fn audit_before_shutdown(mut audit: Audit, options: &AuditOptions) -> Audit {
     let Some(found) = Shutdown::detect(log).filter(|found| found.began_before_snapshot(log)) else {
         return audit;
     };
-    let earlier = log.reopen(log.until(), BaseSnapshot::Before(found.start_offset)).ok();
+    let earlier = log.reopen(log.cutoff_offset(), BaseSnapshot::Before(found.start_offset)).ok();
     let earlier =
         earlier.filter(|earlier| earlier.find_missing_records().is_none() && !found.began_before_snapshot(earlier));
     if let Some(earlier) = earlier {
@@ -147,7 +147,7 @@ fn audit_before_shutdown(mut audit: Audit, options: &AuditOptions) -> Audit {
 
 /// Brokers that are down in the earliest known state and took no part in the shutdown, which had begun by then.
 fn find_brokers_down_before(log: &Log, shutdown: &Shutdown, options: &AuditOptions) -> Option<(Problem, State)> {
-    let first = log.reopen(log.until(), BaseSnapshot::Earliest).ok()?.apply_from().plus(-1);
+    let first = log.reopen(log.cutoff_offset(), BaseSnapshot::Earliest).ok()?.first_applied_offset().plus(-1);
     let Audit { state, rule_problems, .. } =
         audit_to_end(&Arc::new(log.reopen(Some(first), BaseSnapshot::Newest).ok()?), options);
     let mut down = rule_problems.into_iter().find(|p| p.code == Code::BROKER_DOWN && p.severity > Severity::Info)?;

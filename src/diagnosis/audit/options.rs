@@ -5,14 +5,14 @@ use crate::base::ids::Timestamp;
 use crate::diagnosis::rules::framework::{Context, Rule, Violations};
 use crate::image::{Image, State};
 use crate::log::ServerProperties;
-use crate::predict::upgrade::{Overrides, VoterSource};
+use crate::predict::upgrade::{ClusterOverrides, VoterSource};
 use std::sync::Arc;
 
 /// Audit options, and input that the log does not contain.
 #[derive(Clone, Debug)]
 pub struct AuditOptions {
     /// Release, static voters, and whether an earlier state was requested.
-    pub overrides: Overrides,
+    pub overrides: ClusterOverrides,
     /// A node's configuration file, for brokers that do not report theirs.
     pub server_properties: Option<ServerProperties>,
     /// The current time; `None` uses the time of the last record.
@@ -28,7 +28,7 @@ pub struct AuditOptions {
 impl Default for AuditOptions {
     fn default() -> Self {
         Self {
-            overrides: Overrides::default(),
+            overrides: ClusterOverrides::default(),
             server_properties: None,
             now: None,
             runs_rules: true,

@@ -8,7 +8,7 @@ use rayon::prelude::*;
 /// The result of the partition pass.
 #[derive(Default)]
 pub(super) struct PartitionScan<'a> {
-    pub(super) placements: Placements<'a>,
+    pub(super) placements: BrokerPlacements<'a>,
     pub(super) down_impact: PartitionImpact,
     pub(super) shared_address_impact: PartitionImpact,
     pub(super) unexplained_offline: Vec<(&'a Arc<Topic>, &'a Partition)>,
@@ -126,7 +126,7 @@ fn report_violation(rule: &Rule, partition: &PartitionContext<'_>, violations: &
 }
 
 #[derive(Default)]
-struct PlacementCounter<'a>(BrokerMap<Placement<'a>>);
+struct PlacementCounter<'a>(BrokerMap<BrokerPlacement<'a>>);
 
 impl<'a> PlacementCounter<'a> {
     /// Counts a partition against each broker that it is waiting for.
@@ -162,7 +162,7 @@ impl<'a> PlacementCounter<'a> {
     }
 
     #[inline]
-    fn entry(&mut self, broker: i32, name: PartitionName<'a>) -> &mut Placement<'a> {
+    fn entry(&mut self, broker: i32, name: PartitionName<'a>) -> &mut BrokerPlacement<'a> {
         let placement = self.0.entry(broker);
         placement.first_partition.get_or_insert(name);
         placement

@@ -71,7 +71,7 @@ fn report_missing<'a>(broker: NodeId, missing: impl IntoIterator<Item = &'a Miss
                 format!(", and nobody leads until {} starts", format_broker_choice(sources)),
                 ", and copies their data once another broker leads",
             ),
-            ReplicaRecovery::Raced(sources, risk) => {
+            ReplicaRecovery::DependsOnStartOrder(sources, risk) => {
                 (format!(": start {} first", format_broker_choice(sources)), describe_risk(*risk))
             }
             ReplicaRecovery::Lost => (
@@ -89,10 +89,10 @@ fn report_missing<'a>(broker: NodeId, missing: impl IntoIterator<Item = &'a Miss
         };
         let mut problem =
             Problem::new(Code::MissingReplica, Location::default(), summary).kafka_behavior(format!("{start}{then}"));
-        if matches!(recovery, ReplicaRecovery::Raced(..) | ReplicaRecovery::Lost) {
+        if matches!(recovery, ReplicaRecovery::DependsOnStartOrder(..) | ReplicaRecovery::Lost) {
             problem.severity = Severity::Error;
         }
-        if let ReplicaRecovery::Raced(_, risk) = recovery {
+        if let ReplicaRecovery::DependsOnStartOrder(_, risk) = recovery {
             let forget = "delete .kafka_cleanshutdown in its log directories, so that it does not count as complete";
             problem.fixes.extend((*risk == ElectionRisk::CleanShutdown).then(|| Fix::new(forget)));
             problem.fixes.push(Fix::new("start the brokers that have the data first, and this one once they lead"));

@@ -222,7 +222,7 @@ mod tests {
 
     #[test]
     fn summary_has_singular_and_plural() {
-        let summary = Summary::Counted("ACL(s) {has a host|have hosts} that never {matches|match}");
+        let summary = Summary::WithCount("ACL(s) {has a host|have hosts} that never {matches|match}");
         assert_eq!(summary.phrase(true), "ACL has a host that never matches");
         assert_eq!(summary.phrase(false), "ACLs have hosts that never match");
     }

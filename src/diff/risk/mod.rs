@@ -28,14 +28,14 @@ pub struct Risk {
 
 /// A difference and its risks.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Change {
+pub struct AssessedDifference {
     /// The object, and its selected fields that differ.
     pub difference: Difference,
     /// Worst first, each code at most once.
     pub risks: Vec<Risk>,
 }
 
-impl Change {
+impl AssessedDifference {
     pub(crate) fn worst_risk(&self) -> Option<RiskCode> {
         self.risks.first().map(|risk| risk.code)
     }
@@ -71,11 +71,11 @@ impl<'a> RiskAssessor<'a> {
     }
 
     /// Adds the known risks to a difference.
-    pub(super) fn assess(&self, difference: Difference) -> Change {
+    pub(super) fn assess(&self, difference: Difference) -> AssessedDifference {
         let mut found = self.find_risks(&difference).0;
         found.sort_by_key(|risk| risk.code);
         found.dedup_by_key(|risk| risk.code);
-        Change { difference, risks: found }
+        AssessedDifference { difference, risks: found }
     }
 
     fn find_risks(&self, difference: &Difference) -> RiskList {

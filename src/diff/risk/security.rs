@@ -8,7 +8,7 @@ use crate::source::RecordRef;
 
 impl RiskAssessor<'_> {
     pub(super) fn assess_acl(&self, difference: &Difference, found: &mut RiskList) {
-        if difference.action == Action::Renumbered {
+        if difference.action == Action::IdChanged {
             return;
         }
         let permission = |image: &Image, record: Option<RecordRef>| match image.records().read(record?)? {

@@ -31,7 +31,7 @@ pub(super) fn check_frames(log: &Log) -> Defects {
 }
 
 fn is_replayed(batch: &Batch<'_>, log: &Log) -> bool {
-    !batch.in_snapshot() && batch.header.next_offset() > log.apply_from()
+    !batch.in_snapshot() && batch.header.next_offset() > log.first_applied_offset()
 }
 
 fn check_frame(batch: &Batch<'_>, defects: &mut Defects) {
@@ -62,7 +62,7 @@ pub(super) fn check_records(log: &Log) -> Defects {
 fn check_data_record(log: &Log, batch: &Batch<'_>, record: &Record<'_>, defects: &mut Defects) {
     let value = record.value.unwrap_or_default();
     // Defects in replayed records are already reported.
-    let is_reported = batch.in_snapshot() || record.offset >= log.apply_from();
+    let is_reported = batch.in_snapshot() || record.offset >= log.first_applied_offset();
     if !log.has_only_built_in_schemas() {
         let decoded = DecodedRecord::decode(log, record);
         if !matches!(decoded, DecodedRecord::Typed(_) | DecodedRecord::Undecodable(_)) {

@@ -85,7 +85,7 @@ fn defect(difference: &Difference, cause: Option<String>, replayed: &State, loca
     let summary = match difference.action {
         Action::Added => format!("{name} has {object}, which the log does not have"),
         Action::Removed => format!("{name} lacks {object}, which the log has"),
-        Action::Recreated | Action::Renumbered => format!("{name} has another id for {object} than the log"),
+        Action::Recreated | Action::IdChanged => format!("{name} has another id for {object} than the log"),
         Action::Changed => format!("{name} has another value for {object} than the log"),
     };
     let summary = cause.iter().fold(summary, |summary, cause| format!("{summary}: {cause}"));

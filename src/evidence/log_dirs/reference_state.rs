@@ -31,7 +31,8 @@ impl StateWithDeletedTopics {
         let (image, mut deleted_topics) = (state.image(), HashMap::new());
         let mut topic_ids = dirs.flat_map(|dir| &dir.partitions).filter_map(PartitionDir::valid_topic_id);
         let has_unknown = topic_ids.any(|id| image.topics().by_id(id).is_none());
-        let earliest = has_unknown.then(|| image.log().reopen(image.log().until(), BaseSnapshot::Earliest).ok());
+        let earliest =
+            has_unknown.then(|| image.log().reopen(image.log().cutoff_offset(), BaseSnapshot::Earliest).ok());
         let replayed = earliest.flatten().map(Arc::new).map(|log| {
             State::read_with_changes(Arc::clone(&log), &mut |record, change| {
                 if let Change::TopicRemoved { before, .. } = change {

@@ -14,17 +14,17 @@ use tar::{EntryType, Header};
 
 /// A tar.gz with one top directory. Names are relative to that.
 pub(super) struct ArchiveWriter<'a> {
-    tar: tar::Builder<GzEncoder<Detachable<'a>>>,
-    top: PathBuf,
+    tar: tar::Builder<GzEncoder<DetachableWriter<'a>>>,
+    top_dir: PathBuf,
     time: Timestamp,
     manifest: Manifest,
 }
 
 /// The tar and gzip writers finish their output when they are dropped. After an error that would make a stream look
 /// complete, so the output is detached first.
-struct Detachable<'a>(Option<&'a mut dyn Write>);
+struct DetachableWriter<'a>(Option<&'a mut dyn Write>);
 
-impl Write for Detachable<'_> {
+impl Write for DetachableWriter<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.0.as_mut().map_or(Ok(bytes.len()), |out| out.write(bytes))
     }
@@ -41,7 +41,7 @@ impl Drop for ArchiveWriter<'_> {
 }
 
 impl<'a> ArchiveWriter<'a> {
-    pub(super) fn new(out: &'a mut dyn Write, top: &str, time: Timestamp, masked: bool) -> Self {
+    pub(super) fn new(out: &'a mut dyn Write, top_dir: &str, time: Timestamp, masked: bool) -> Self {
         let manifest = Manifest {
             version: Manifest::VERSION,
             kraftlens_version: env!("CARGO_PKG_VERSION").to_owned(),
@@ -49,8 +49,8 @@ impl<'a> ArchiveWriter<'a> {
             masked,
             files: BTreeMap::new(),
         };
-        let gzip = GzBuilder::new().comment(BUNDLE_COMMENT).write(Detachable(Some(out)), Compression::fast());
-        Self { tar: tar::Builder::new(gzip), top: top.into(), time, manifest }
+        let gzip = GzBuilder::new().comment(BUNDLE_COMMENT).write(DetachableWriter(Some(out)), Compression::fast());
+        Self { tar: tar::Builder::new(gzip), top_dir: top_dir.into(), time, manifest }
     }
 
     /// Adds the top directory. Unpacked secrets are safe in it, whatever the modes of their files.
@@ -61,7 +61,7 @@ impl<'a> ArchiveWriter<'a> {
 
     pub(super) fn add_dir(&mut self, name: &Path, permissions: Option<FilePermissions>) -> io::Result<()> {
         let mut header = self.header(EntryType::Directory, permissions, 0);
-        self.tar.append_data(&mut header, self.top.join(name), io::empty())
+        self.tar.append_data(&mut header, self.top_dir.join(name), io::empty())
     }
 
     /// Adds a file, unless there is one of this name already.
@@ -71,23 +71,23 @@ impl<'a> ArchiveWriter<'a> {
         permissions: Option<FilePermissions>,
         bytes: &[u8],
     ) -> io::Result<()> {
-        if !self.register(name, || Some(sha256(bytes))) {
+        if !self.add_to_manifest(name, || Some(sha256(bytes))) {
             return Ok(());
         }
         let mut header = self.header(EntryType::Regular, permissions, bytes.len());
-        self.tar.append_data(&mut header, self.top.join(name), bytes)
+        self.tar.append_data(&mut header, self.top_dir.join(name), bytes)
     }
 
     /// Adds a dangling link, which fails to open like the file that it represents.
     pub(super) fn add_unreadable(&mut self, name: &Path) -> io::Result<()> {
-        if !self.register(name, || None) {
+        if !self.add_to_manifest(name, || None) {
             return Ok(());
         }
         let mut header = self.header(EntryType::Symlink, None, 0);
-        self.tar.append_link(&mut header, self.top.join(name), "unreadable-when-packed")
+        self.tar.append_link(&mut header, self.top_dir.join(name), "unreadable-when-packed")
     }
 
-    fn register(&mut self, name: &Path, hash: impl FnOnce() -> Option<String>) -> bool {
+    fn add_to_manifest(&mut self, name: &Path, hash: impl FnOnce() -> Option<String>) -> bool {
         let name = name.to_string_lossy().into_owned();
         !self.manifest.files.contains_key(&name) && self.manifest.files.insert(name, hash()).is_none()
     }

@@ -11,7 +11,7 @@ use std::path::{Component, Path, PathBuf};
 
 /// What is packed of a path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Part {
+pub(super) enum PartKind {
     MetadataDir,
     LogDir,
     /// Only the identity files of a directory that is not read as a log directory.
@@ -26,7 +26,7 @@ pub(super) enum Part {
 pub struct Contents {
     /// The path to read for each part, by its absolute place. The places keep their relation in the bundle, so that a
     /// reader assigns disks and configs to the same nodes.
-    pub(super) parts: BTreeMap<(Part, PathBuf), PathBuf>,
+    pub(super) parts: BTreeMap<(PartKind, PathBuf), PathBuf>,
     /// The id of each node, if it is known.
     pub nodes: Vec<Option<NodeId>>,
     /// How many of the nodes have a `server.properties`.
@@ -55,11 +55,11 @@ impl Contents {
                 return Err(Error::io(io::Error::other(damage.summary.clone()), path));
             }
             let found = discover(&files, path).unwrap_or_default();
-            found.metadata_dirs.iter().for_each(|dir| contents.add(Part::MetadataDir, dir));
-            found.log_dirs.iter().for_each(|dir| contents.add(Part::LogDir, dir));
+            found.metadata_dirs.iter().for_each(|dir| contents.add(PartKind::MetadataDir, dir));
+            found.log_dirs.iter().for_each(|dir| contents.add(PartKind::LogDir, dir));
         }
         evidence.unreadable.retain(|error| {
-            let is_packed = |path| contents.parts.contains_key(&(Part::MetadataDir, absolute(path)));
+            let is_packed = |path| contents.parts.contains_key(&(PartKind::MetadataDir, absolute(path)));
             !matches!(error.kind(), ErrorKind::NotMetadata { .. })
                 || !error.location().file.as_deref().is_some_and(is_packed)
         });
@@ -72,10 +72,10 @@ impl Contents {
 
     /// The directories and files that are read.
     pub(crate) fn inputs(&self) -> impl Iterator<Item = &Path> {
-        self.parts.iter().filter(|((part, _), _)| *part != Part::Identity).map(|(_, path)| &**path)
+        self.parts.iter().filter(|((part, _), _)| *part != PartKind::Identity).map(|(_, path)| &**path)
     }
 
-    fn add(&mut self, part: Part, path: &Path) {
+    fn add(&mut self, part: PartKind, path: &Path) {
         self.parts.insert((part, absolute(path)), path.to_owned());
     }
 
@@ -83,20 +83,20 @@ impl Contents {
         let log = &node.log;
         self.nodes.push(node.id());
         self.masked_input = self.masked_input.take().or_else(|| log.is_masked().then(|| node.path().to_owned()));
-        node.log_dirs.iter().for_each(|dir| self.add(Part::LogDir, &dir.path));
+        node.log_dirs.iter().for_each(|dir| self.add(PartKind::LogDir, &dir.path));
         match (log.dir(), log.files().first()) {
-            (Some(dir), _) => self.add(Part::MetadataDir, dir),
+            (Some(dir), _) => self.add(PartKind::MetadataDir, dir),
             (None, Some(file)) if node.log_dirs.is_empty() => {
                 // Standard input has no name, and a search finds a single file by its extension.
-                let mut place = absolute(&file.path).into_os_string();
+                let mut bundled_path = absolute(&file.path).into_os_string();
                 let extension = if file.kind.is_snapshot() { ".checkpoint" } else { ".log" };
-                place.push(if may_be_log_file(&file.path) { "" } else { extension });
-                self.parts.insert((Part::LogFile, place.into()), file.path.to_path_buf());
+                bundled_path.push(if may_be_log_file(&file.path) { "" } else { extension });
+                self.parts.insert((PartKind::LogFile, bundled_path.into()), file.path.to_path_buf());
             }
             _ => {}
         }
         if let Some(parent) = log.dir().and_then(|dir| log.storage().parent(dir)).filter(|_| node.log_dirs.is_empty()) {
-            self.add(Part::Identity, if parent == Path::new("") { Path::new(".") } else { &parent });
+            self.add(PartKind::Identity, if parent == Path::new("") { Path::new(".") } else { &parent });
         }
         let Some(config) = &node.config else {
             let dirs = [Some(node.path().to_owned()), log.storage().parent(node.path())].into_iter().flatten();
@@ -105,18 +105,18 @@ impl Contents {
             return self.ignored.extend(errors.filter(|error| !error.is_not_found() && !node.log_dirs.is_empty()));
         };
         self.configured_nodes += 1;
-        let place = match node.config_dir().filter(|_| given.contains(config)) {
+        let bundled_path = match node.config_dir().filter(|_| given.contains(config)) {
             Some(dir) => dir.join(SUPPLIED_CONFIG_FILE),
             None => config.path.to_path_buf(),
         };
-        self.parts.insert((Part::Config, absolute(&place)), config.path.to_path_buf());
+        self.parts.insert((PartKind::Config, absolute(&bundled_path)), config.path.to_path_buf());
     }
 
     /// The directory that becomes the top of the bundle: the deepest one above all nodes.
-    pub(super) fn base(&self) -> PathBuf {
-        let mut parents = self.parts.keys().map(|(part, place)| {
-            let levels = if *part == Part::LogFile { 2 } else { 1 };
-            place.ancestors().take(levels + 1).last().unwrap_or(place)
+    pub(super) fn common_ancestor(&self) -> PathBuf {
+        let mut parents = self.parts.keys().map(|(part, bundled_path)| {
+            let levels = if *part == PartKind::LogFile { 2 } else { 1 };
+            bundled_path.ancestors().take(levels + 1).last().unwrap_or(bundled_path)
         });
         let first = parents.next().unwrap_or(Path::new(""));
         let common =

@@ -20,7 +20,7 @@ const FILLER: u8 = 0xff;
 /// The fields of a damaged batch's header that are kept: offset, length, epoch, attributes, last offset delta, both
 /// timestamps, and the record count. The CRC is not among them, since it would confirm a guessed password.
 const KEPT_FIELDS: [Range<usize>; 8] = [0..8, 8..12, 12..16, 21..23, 23..27, 27..35, 35..43, 57..61];
-const MAGIC: usize = 16;
+const MAGIC_POSITION: usize = 16;
 
 /// Returns the masked bytes of a file.
 pub(super) fn mask_log(file: &ScannedFile, schemas: &Schemas) -> Vec<u8> {
@@ -62,8 +62,8 @@ fn keep_header(batch: &[u8], fields: &[Range<usize>]) -> Vec<u8> {
             _ => out[field].fill(1),
         }
     }
-    if let Some(magic) = batch.get(MAGIC) {
-        out[MAGIC] = *magic;
+    if let Some(magic) = batch.get(MAGIC_POSITION) {
+        out[MAGIC_POSITION] = *magic;
     }
     out
 }
@@ -73,8 +73,8 @@ fn blank_batch(file: &ScannedFile, entry: &BatchEntry, header: &BatchHeader, bat
     let (fields, crc_field) = if header.magic >= 2 { (&KEPT_FIELDS[..], 17..21) } else { (&KEPT_FIELDS[..1], 12..16) };
     let mut out = keep_header(batch, fields);
     // The length has led to this batch's end, and a valid CRC proves the rest of the header.
-    let proven = if entry.is_trusted() { 0..HEADER_SIZE } else { 8..LOG_OVERHEAD };
-    out[proven.clone()].copy_from_slice(&batch[proven]);
+    let verified_range = if entry.is_trusted() { 0..HEADER_SIZE } else { 8..LOG_OVERHEAD };
+    out[verified_range.clone()].copy_from_slice(&batch[verified_range]);
     // Kafka checks no CRC in bootstrap.checkpoint, and starts if this feature is there.
     const FEATURE: &[u8] = b"metadata.version";
     if let Some(start) = memchr::memmem::find(batch, FEATURE).filter(|_| file.kind == FileKind::Bootstrap) {
@@ -128,13 +128,13 @@ struct Masker<'a> {
 
 impl Masker<'_> {
     /// The bytes of the copy that correspond to a slice of the original.
-    fn copy_of(&mut self, part: &[u8]) -> &mut [u8] {
+    fn masked_slice(&mut self, part: &[u8]) -> &mut [u8] {
         let start = part.as_ptr().addr().wrapping_sub(self.original.as_ptr().addr());
         self.masked.get_mut(start..start.saturating_add(part.len())).unwrap_or_default()
     }
 
     fn fill(&mut self, part: &[u8], byte: u8) {
-        self.copy_of(part).fill(byte);
+        self.masked_slice(part).fill(byte);
     }
 
     fn mask_record(&mut self, record: &Record<'_>, is_control: bool) {
@@ -168,7 +168,7 @@ impl Masker<'_> {
             }
             _ => self.fill(frame.body, FILLER),
         }
-        let masked = self.copy_of(value);
+        let masked = self.masked_slice(value);
         if masked != value && masked.first() == Some(&1) {
             masked[0] = Frame::MASKED_VERSION;
         }

@@ -24,7 +24,7 @@ use crate::log::{
 use crate::record::schema::Schemas;
 use crate::source::{Files, Source};
 use archive::ArchiveWriter;
-use contents::Part;
+use contents::PartKind;
 use rayon::prelude::*;
 use small_files::PLACEHOLDER;
 use std::io::{self, Write};
@@ -33,7 +33,7 @@ use std::path::{Path, PathBuf};
 /// How often a directory is listed again because a file vanished.
 const MAX_ATTEMPTS: u32 = 10;
 /// What a partition counts for in the progress, which is in bytes.
-const PARTITION_COST: usize = 4 << 10;
+const PROGRESS_BYTES_PER_PARTITION: usize = 4 << 10;
 
 /// How a bundle is written.
 #[derive(Clone, Debug)]
@@ -50,7 +50,7 @@ pub struct BundleOptions {
 
 /// What was packed.
 #[derive(Debug, Default)]
-pub struct Packed {
+pub struct BundleSummary {
     /// The number of partition directories.
     pub partitions: usize,
     /// Files and partitions that could not be read, or were left out. The bundle shows that too.
@@ -79,23 +79,23 @@ pub fn write_bundle(
     options: &BundleOptions,
     out: &mut dyn Write,
     progress: &dyn Progress,
-) -> std::result::Result<Packed, BundleError> {
+) -> std::result::Result<BundleSummary, BundleError> {
     if let Some(path) = contents.masked_input.as_deref().filter(|_| options.reveal) {
         return Err(Error::io(io::Error::other("it is masked, so --reveal cannot make a backup of it"), path).into());
     }
     let mut archive = ArchiveWriter::new(out, &options.name, options.time, !options.reveal);
     archive.add_top_dir()?;
-    let mut packer = Packer { archive, options, progress, files: Files::Disk, packed: Packed::default() };
-    let base = contents.base();
-    for ((part, place), path) in &contents.parts {
-        let name = place.strip_prefix(&base).unwrap_or(place);
+    let mut packer = Packer { archive, options, progress, files: Files::Disk, packed: BundleSummary::default() };
+    let base = contents.common_ancestor();
+    for ((part, bundled_path), path) in &contents.parts {
+        let name = bundled_path.strip_prefix(&base).unwrap_or(bundled_path);
         packer.files = options.log.storage(path)?;
         match part {
-            Part::MetadataDir => packer.pack_metadata_dir(path, name)?,
-            Part::LogDir => packer.pack_log_dir(path, name)?,
-            Part::Identity => packer.pack_own_files(path, name)?,
-            Part::LogFile => packer.pack_log_file(path, name)?,
-            Part::Config => packer.pack_config(path, name)?,
+            PartKind::MetadataDir => packer.pack_metadata_dir(path, name)?,
+            PartKind::LogDir => packer.pack_log_dir(path, name)?,
+            PartKind::Identity => packer.pack_top_level_files(path, name)?,
+            PartKind::LogFile => packer.pack_log_file(path, name)?,
+            PartKind::Config => packer.pack_config(path, name)?,
         }
     }
     packer.archive.finish()?;
@@ -109,7 +109,7 @@ pub(crate) fn masked_config(config: &ServerProperties) -> ServerProperties {
 }
 
 /// A file that has been read, so that it no longer matters if it vanishes.
-enum Loaded {
+enum LoadedFile {
     Log(FileContent, Box<ScannedFile>),
     Other(Vec<u8>),
 }
@@ -120,7 +120,7 @@ struct Packer<'a> {
     progress: &'a dyn Progress,
     /// Where the current part is.
     files: Files,
-    packed: Packed,
+    packed: BundleSummary,
 }
 
 impl Packer<'_> {
@@ -137,7 +137,7 @@ impl Packer<'_> {
         let loaded = self.load_dir(dir)?;
         self.archive.add_dir(name, self.files.permissions(dir))?;
         self.mark_as_masked(name)?;
-        let sizes = loaded.iter().map(|(_, file)| if let Ok(Loaded::Log(_, file)) = file { file.size } else { 0 });
+        let sizes = loaded.iter().map(|(_, file)| if let Ok(LoadedFile::Log(_, file)) = file { file.size } else { 0 });
         self.progress.set_total(sizes.sum::<u64>() as usize);
         for (path, file) in loaded {
             let name = name.join(path.file_name().unwrap_or_default());
@@ -152,13 +152,13 @@ impl Packer<'_> {
 
     /// Reads all files of a directory, and starts again if one vanishes. The order of their names puts `quorum-state`
     /// and the epochs last, so they are never behind the log.
-    fn load_dir(&self, dir: &Path) -> Result<Vec<(PathBuf, Result<Loaded>)>> {
+    fn load_dir(&self, dir: &Path) -> Result<Vec<(PathBuf, Result<LoadedFile>)>> {
         for _ in 0..MAX_ATTEMPTS {
             let mut paths = self.files.list(dir).map_err(|error| Error::io(error, dir))?;
             paths.retain(|path| !path.ends_with(SUPPLIED_CONFIG_FILE) && !path.ends_with("server.properties"));
             paths.sort();
             let loaded: Vec<_> = paths.into_iter().map(|path| (path.clone(), self.load(&path))).collect();
-            let has_vanished = |(path, file): &(PathBuf, Result<Loaded>)| {
+            let has_vanished = |(path, file): &(PathBuf, Result<LoadedFile>)| {
                 file.as_ref().is_err_and(Error::is_not_found) && !self.files.is_link(path)
             };
             if !loaded.iter().any(has_vanished) {
@@ -168,7 +168,7 @@ impl Packer<'_> {
         Err(Error::new(ErrorKind::DirKeepsChanging, Location::file(dir)))
     }
 
-    fn load(&self, path: &Path) -> Result<Loaded> {
+    fn load(&self, path: &Path) -> Result<LoadedFile> {
         const SIDE_FILES: [&str; 3] = ["quorum-state", "leader-epoch-checkpoint", "partition.metadata"];
         let name = file_name(path);
         let is_index = parse_log_file_offset(name.trim_end_matches(".deleted")).is_some();
@@ -179,19 +179,23 @@ impl Packer<'_> {
             return self.load_log(path);
         } else if !is_known {
             // It could hold anything, even messages.
-            return Ok(Loaded::Other(if self.files.size(path) == Some(0) { Vec::new() } else { PLACEHOLDER.into() }));
+            return Ok(LoadedFile::Other(if self.files.size(path) == Some(0) {
+                Vec::new()
+            } else {
+                PLACEHOLDER.into()
+            }));
         }
         // Never mapped: Kafka shrinks an index when it rolls the segment.
         let source = Source::default();
-        Ok(Loaded::Other(source.bytes(self.files.open(&source, path, false, &mut Defects::default())?).to_vec()))
+        Ok(LoadedFile::Other(source.bytes(self.files.open(&source, path, false, &mut Defects::default())?).to_vec()))
     }
 
-    fn load_log(&self, path: &Path) -> Result<Loaded> {
+    fn load_log(&self, path: &Path) -> Result<LoadedFile> {
         let (content, file) = scan_file(&self.files, path, &self.options.log)?;
-        Ok(Loaded::Log(content, Box::new(file)))
+        Ok(LoadedFile::Log(content, Box::new(file)))
     }
 
-    fn pack_file(&mut self, path: &Path, name: &Path, loaded: Result<Loaded>) -> PackResult {
+    fn pack_file(&mut self, path: &Path, name: &Path, loaded: Result<LoadedFile>) -> PackResult {
         let permissions = self.files.permissions(path);
         // A link may lead to a file that only our user may read, so it must prove to be metadata.
         let reveal = self.options.reveal && !self.files.is_link(path);
@@ -201,10 +205,10 @@ impl Packer<'_> {
                 self.packed.warnings.push(error);
                 return Ok(self.archive.add_unreadable(name)?);
             }
-            Ok(Loaded::Other(bytes)) if reveal => bytes,
-            Ok(Loaded::Other(bytes)) => small_files::mask_small_file(path, &bytes),
-            Ok(Loaded::Log(FileContent::DataTopicLog, _)) => return Ok(()),
-            Ok(Loaded::Log(content, file)) => {
+            Ok(LoadedFile::Other(bytes)) if reveal => bytes,
+            Ok(LoadedFile::Other(bytes)) => small_files::mask_small_file(path, &bytes),
+            Ok(LoadedFile::Log(FileContent::DataTopicLog, _)) => return Ok(()),
+            Ok(LoadedFile::Log(content, file)) => {
                 self.advance(file.size as usize)?;
                 let is_metadata = file.entries.iter().any(BatchEntry::is_trusted);
                 let is_named = FileKind::from_name(&file_name(path)).is_some();
@@ -244,7 +248,7 @@ impl Packer<'_> {
     }
 
     /// Packs the files that Kafka keeps directly in a log directory.
-    fn pack_own_files(&mut self, dir: &Path, name: &Path) -> PackResult {
+    fn pack_top_level_files(&mut self, dir: &Path, name: &Path) -> PackResult {
         if self.files.is_file(&dir.join("bootstrap.checkpoint")) {
             self.mark_as_masked(name)?;
         }
@@ -266,7 +270,7 @@ impl Packer<'_> {
     fn pack_log_dir(&mut self, path: &Path, name: &Path) -> PackResult {
         self.archive.add_dir(name, self.files.permissions(path))?;
         // The offset checkpoints come first, so that they are not ahead of the partitions.
-        self.pack_own_files(path, name)?;
+        self.pack_top_level_files(path, name)?;
         let dir = LogDir::read(path, &self.options.log)?;
         for other in dir.unexpected_dirs.iter().map(|other| Path::new(&**other)) {
             self.archive.add_dir(&name.join(other), self.files.permissions(&path.join(other)))?;
@@ -287,7 +291,7 @@ impl Packer<'_> {
     }
 
     fn pack_partitions(&mut self, dir: &LogDir, name: &Path) -> PackResult {
-        self.progress.set_total(dir.partitions.len() * PARTITION_COST);
+        self.progress.set_total(dir.partitions.len() * PROGRESS_BYTES_PER_PARTITION);
         let mut lines = Vec::new();
         for chunk in dir.partitions.chunks(256) {
             let files = &self.files;
@@ -314,7 +318,7 @@ impl Packer<'_> {
                 lines.push(b'\n');
                 self.packed.partitions += 1;
             }
-            self.advance(chunk.len() * PARTITION_COST)?;
+            self.advance(chunk.len() * PROGRESS_BYTES_PER_PARTITION)?;
         }
         if !lines.is_empty() {
             self.archive.add_file(&name.join(BUNDLED_PARTITIONS_DIR).join(BUNDLED_PARTITIONS_FILE), None, &lines)?;

@@ -66,8 +66,8 @@ impl<'a> ExportTable<'a> {
 
     /// One row that says what was exported, what the verdict is, and what the other tables lack. `unread` describes the
     /// paths that could not be read.
-    pub(crate) fn from_assessment(assessment: &'a Assessment, unread: &'a [String]) -> Self {
-        Self::from_rows(vec![(assessment, unread)], Self::CLUSTER_FIELDS)
+    pub(crate) fn from_assessment(assessment: &'a Assessment, unreadable_inputs: &'a [String]) -> Self {
+        Self::from_rows(vec![(assessment, unreadable_inputs)], Self::CLUSTER_FIELDS)
     }
 
     const CLUSTER_FIELDS: &'a [RowField<(&'a Assessment, &'a [String])>] = &[
@@ -81,8 +81,8 @@ impl<'a> ExportTable<'a> {
         ("incomplete", T::Bool, |(a, _), to| {
             to.put(IncompleteState::from_state(a.cluster.best_node().state()).is_some());
         }),
-        ("notSeen", T::Texts, |(a, unread), to| {
-            to.all(a.diagnosis.evidence_gaps.iter().chain(*unread).map(String::as_str))
+        ("notSeen", T::Texts, |(a, unreadable_inputs), to| {
+            to.all(a.diagnosis.evidence_gaps.iter().chain(*unreadable_inputs).map(String::as_str))
         }),
         ("kraftlensVersion", T::Text, |_, to| to.put(env!("CARGO_PKG_VERSION"))),
     ];

@@ -25,7 +25,7 @@ const ROWS_PER_GROUP: usize = 1 << 16;
 /// How many rows are buffered before they are encoded. They should fit into the CPU's cache.
 const ROWS_PER_BATCH: usize = 1 << 10;
 /// How many row groups are encoded before they are written. It limits the memory on machines with many cores.
-const GROUPS_PER_ROUND: usize = 8;
+const PARALLEL_GROUPS: usize = 8;
 /// The end of the year 9999. Spark and DuckDB fail on times near `i64::MAX`, which a token's expiry can be.
 const MAX_TIME: i64 = 253_402_300_799_999;
 
@@ -52,7 +52,7 @@ fn write_groups(table: &ExportTable<'_>, reveal: bool, out: impl Write + Send, p
     let schema = SchemaDescriptor::new(schema);
     let starts = (0..table.row_count).step_by(ROWS_PER_GROUP);
     let groups: Vec<_> = starts.map(|start| start..table.row_count.min(start + ROWS_PER_GROUP)).collect();
-    for groups in groups.chunks(GROUPS_PER_ROUND) {
+    for groups in groups.chunks(PARALLEL_GROUPS) {
         let encode = |rows: &Range<usize>| encode_group(table, rows.clone(), reveal, &schema, &properties);
         for chunks in groups.par_iter().with_max_len(1).map(encode).collect::<Result<Vec<_>>>()? {
             let mut group = file.next_row_group()?;
@@ -180,7 +180,7 @@ impl Leaf {
     }
 
     /// Counts a value, which the caller adds to the list for its type.
-    fn present(&mut self) -> &mut Self {
+    fn mark_present(&mut self) -> &mut Self {
         self.push_level(self.max_level);
         self
     }
@@ -195,7 +195,7 @@ impl Leaf {
             (.., Some(&flag), _) => self.bools.push(flag),
             (.., number) => self.reals.extend(number.copied()),
         }
-        self.present();
+        self.mark_present();
     }
 
     fn flush(&mut self, writer: &mut ColumnWriter<'_>) -> Result<()> {
@@ -238,23 +238,23 @@ impl ValueSink for ColumnBuffer {
             (Value::Null | Value::AtOrBefore(_), _) => self.null(),
             (Value::Uuid(id) | Value::Directory(id), [leaf]) => {
                 let text = self.texts.ids.entry(*id).or_insert_with(|| id.to_string().into_bytes().into());
-                leaf.present().texts.push(text.clone());
+                leaf.mark_present().texts.push(text.clone());
             }
             // The old and new value of an event can have any type.
             _ if self.kind == T::Text => self.text(&value.format(ValueFormat::MachineReadable)),
             (Value::Bool(flag), _) => self.bool(*flag),
-            (Value::Real(number), [leaf]) => leaf.present().reals.push(*number),
+            (Value::Real(number), [leaf]) => leaf.mark_present().reals.push(*number),
             (Value::Time(time), _) if time.0 >= 0 => self.int(time.0.min(MAX_TIME)),
             (Value::Int(_) | Value::Count(_) | Value::Size(_), _) => self.int(value.as_i64().unwrap_or(i64::MAX)),
             (Value::Range(min, max), [.., min_leaf, max_leaf]) => {
-                min_leaf.present().ints.push((*min).into());
-                max_leaf.present().ints.push((*max).into());
+                min_leaf.mark_present().ints.push((*min).into());
+                max_leaf.mark_present().ints.push((*max).into());
             }
             (Value::Endpoint(host, port, protocol), [_, host_leaf, port_leaf, protocol_leaf]) => {
-                host_leaf.present().texts.push(host.as_str().into());
-                port_leaf.present().ints.push((*port).into());
+                host_leaf.mark_present().texts.push(host.as_str().into());
+                port_leaf.mark_present().ints.push((*port).into());
                 match protocol.map(|code| codes::SecurityProtocol(code).display_name().to_string()) {
-                    Some(name) => protocol_leaf.present().texts.push(name.into_bytes().into()),
+                    Some(name) => protocol_leaf.mark_present().texts.push(name.into_bytes().into()),
                     None => protocol_leaf.push_level(protocol_leaf.max_level - 1),
                 }
             }
@@ -267,11 +267,11 @@ impl ValueSink for ColumnBuffer {
     }
 
     fn bool(&mut self, flag: bool) {
-        self.leaves[0].present().bools.push(flag);
+        self.leaves[0].mark_present().bools.push(flag);
     }
 
     fn int(&mut self, number: i64) {
-        self.leaves[0].present().ints.push(number);
+        self.leaves[0].mark_present().ints.push(number);
     }
 
     fn ints(&mut self, numbers: Array<'_, i32>) {
@@ -281,7 +281,7 @@ impl ValueSink for ColumnBuffer {
 
     fn text(&mut self, text: &str) {
         let last = self.texts.last.take().filter(|last| last.data() == text.as_bytes());
-        self.leaves[0].present().texts.push(self.texts.last.insert(last.unwrap_or_else(|| text.into())).clone());
+        self.leaves[0].mark_present().texts.push(self.texts.last.insert(last.unwrap_or_else(|| text.into())).clone());
     }
 
     fn secret(&mut self, text: &str) {

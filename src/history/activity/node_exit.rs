@@ -25,7 +25,7 @@ impl NodeExit {
         let (Some(dir), Some(end), Some(segment)) = (log.dir(), log.log_end(), log.segments().last()) else {
             return Self::Unknown;
         };
-        if log.has_records_past_until() {
+        if log.has_records_past_cutoff() {
             return Self::Unknown;
         }
         let last_entry = log.storage().tail(&segment.path.with_extension("index"), 8).ok();
@@ -44,7 +44,7 @@ impl NodeExit {
 
 /// Whether the broker of this node finished its last shutdown.
 pub(crate) fn has_clean_shutdown_file(log: &Log) -> bool {
-    !log.has_records_past_until() && is_in_log_dir(log, CLEAN_SHUTDOWN_FILE)
+    !log.has_records_past_cutoff() && is_in_log_dir(log, CLEAN_SHUTDOWN_FILE)
 }
 
 /// Whether the log directory has files that only a broker writes.

@@ -113,12 +113,12 @@ impl Shutdown {
         let [mut last_controlled, mut last_killed, mut first_registered] = [None::<&PositionedEvent>; 3];
         for entry in &recent_events {
             let precedes = |other: Option<&PositionedEvent>| other.is_some_and(|it| it.batch_index > entry.batch_index);
-            let until_kill = last_killed.map(|last| entry.trailing_ms - last.trailing_ms);
+            let ms_until_last_kill = last_killed.map(|last| entry.trailing_ms - last.trailing_ms);
             let id = match entry.event {
-                E::Fenced(_) if precedes(last_controlled) || until_kill > Some(MAX_FENCING_SPREAD_MS) => break,
+                E::Fenced(_) if precedes(last_controlled) || ms_until_last_kill > Some(MAX_FENCING_SPREAD_MS) => break,
                 // After a cold start, the first broker may register just before the old sessions of the others expire.
                 E::Registered(id)
-                    if last_controlled.is_none() && until_kill.is_some_and(|ms| ms <= MAX_FAILOVER_MS) =>
+                    if last_controlled.is_none() && ms_until_last_kill.is_some_and(|ms| ms <= MAX_FAILOVER_MS) =>
                 {
                     id
                 }
@@ -192,8 +192,8 @@ impl Shutdown {
             return self.is_orderly_end(before);
         }
         // A registration or election implies an active controller.
-        let has_run_on = self.has_later_elections || self.has_reregistered_broker();
-        if has_run_on || self.trailing_ms_ignoring_cutoff > Self::MAX_NODE_STOP_MS || self.has_crash(before) {
+        let has_kept_running = self.has_later_elections || self.has_reregistered_broker();
+        if has_kept_running || self.trailing_ms_ignoring_cutoff > Self::MAX_NODE_STOP_MS || self.has_crash(before) {
             return false;
         }
         // The last nodes cannot record their own stop, so only their files show whether they ran on.
@@ -255,7 +255,7 @@ impl Shutdown {
 
     /// Whether it began before the end of the snapshot, so that replay never passes through the state before it.
     pub(crate) fn began_before_snapshot(&self, log: &Log) -> bool {
-        self.start_offset < log.apply_from()
+        self.start_offset < log.first_applied_offset()
     }
 
     /// Whether all brokers did a controlled shutdown.
@@ -297,8 +297,8 @@ fn read_tail(log: &Log) -> LogTail {
             }
         }
         next_batch = Some(batch);
-        let is_far = last_event_ms.is_some_and(|last| elapsed_ms - last > MAX_DEPARTURE_GAP_MS);
-        if is_far || recent_events.len() > MAX_SCANNED_BATCHES {
+        let is_before_shutdown = last_event_ms.is_some_and(|last| elapsed_ms - last > MAX_DEPARTURE_GAP_MS);
+        if is_before_shutdown || recent_events.len() > MAX_SCANNED_BATCHES {
             break;
         }
         let needs_election = last_event_ms.is_none() && leader_elected_at.is_none();
@@ -339,7 +339,7 @@ fn is_controller_restart(earlier: &Batch<'_>, later: &Batch<'_>) -> bool {
 
 /// Milliseconds that the controllers ran on after the requested moment, up to just over `MAX_DEPARTURE_GAP_MS`.
 fn millis_after_cutoff(log: &Log) -> i64 {
-    let Some(until) = log.until().filter(|_| log.has_records_past_until()) else { return 0 };
+    let Some(until) = log.cutoff_offset().filter(|_| log.has_records_past_cutoff()) else { return 0 };
     let from = log.split_batches_at(until).0.saturating_sub(1);
     let batches = (from..log.batch_count()).filter_map(|index| log.batch(index));
     let mut batches = batches.filter(|batch| batch.is_applicable() && !batch.in_snapshot());
@@ -375,14 +375,17 @@ fn departed_voter_majority(image: &Image, has_left: impl Fn(i32) -> bool) -> Opt
 fn first_fencing_batch(log: &Log, last: usize) -> usize {
     let time = |batch: &Batch<'_>| batch.header.max_timestamp.0;
     let Some(fenced_at) = log.batch(last).as_ref().map(time) else { return last };
-    let is_part = |batch: &Batch<'_>| {
+    let is_fencing_batch = |batch: &Batch<'_>| {
         let mut values = batch.records().map_while(Result::ok).filter_map(|record| record.value);
         let is_change = |value| Frame::parse(value).is_ok_and(|frame| frame.api_key == PartitionChangeRecord::API_KEY);
         let is_recent = fenced_at.saturating_sub(time(batch)) <= 1000;
         !batch.in_snapshot() && batch.is_applicable() && is_recent && values.all(is_change)
     };
     let before = (0..last).rev().take(MAX_SCANNED_BATCHES);
-    before.take_while(|batch_index| log.batch(*batch_index).is_some_and(|batch| is_part(&batch))).last().unwrap_or(last)
+    before
+        .take_while(|batch_index| log.batch(*batch_index).is_some_and(|batch| is_fencing_batch(&batch)))
+        .last()
+        .unwrap_or(last)
 }
 
 /// Returns the broker events in a batch, plus partition elections if `include_elections` is set. Sets

@@ -29,7 +29,7 @@ impl ClusterHistory {
     /// Replays the longest history that the files of `log` have, up to where `log` ends. Returns `None` if canceled.
     pub(crate) fn replay_longest(log: &Arc<Log>, options: &HistoryOptions, progress: &dyn Progress) -> Option<Self> {
         // A running node may have written more since `log` was opened.
-        let until = log.until().or(log.end().map(|end| end.plus(-1)));
+        let until = log.cutoff_offset().or(log.end().map(|end| end.plus(-1)));
         let longest =
             log.has_older_history().then(|| log.reopen(until, BaseSnapshot::EarliestWithDeleted).ok()).flatten();
         let log = longest.map_or_else(|| Arc::clone(log), Arc::new);
@@ -40,7 +40,7 @@ impl ClusterHistory {
 /// Reads the longest history of the directory of `log` and returns `ClusterHistory::last_healthy_offset`. Also `None` if it
 /// is canceled, or the files can no longer be read.
 pub fn find_last_healthy(log: &Log, progress: &dyn Progress) -> Option<Offset> {
-    let log = Arc::new(log.reopen(log.until(), BaseSnapshot::EarliestWithDeleted).ok()?);
+    let log = Arc::new(log.reopen(log.cutoff_offset(), BaseSnapshot::EarliestWithDeleted).ok()?);
     ClusterHistory::replay(&log, &HistoryOptions::default(), progress)?.last_healthy_offset(&log)
 }
 
@@ -52,7 +52,7 @@ pub(crate) struct HistoryRecorder {
     options: HistoryOptions,
     events: Vec<ClusterEvent>,
     /// How many events [`Self::take_new_events`] has returned.
-    taken_count: usize,
+    emitted_event_count: usize,
     intervals: Vec<Interval>,
     /// Where the history begins.
     history_start: LogPoint,
@@ -78,9 +78,9 @@ impl HistoryRecorder {
             image: Image::empty(Arc::clone(log)),
             options,
             events: Vec::new(),
-            taken_count: 0,
+            emitted_event_count: 0,
             intervals: Vec::new(),
-            history_start: LogPoint { offset: log.apply_from(), time },
+            history_start: LogPoint { offset: log.first_applied_offset(), time },
             current_batch_end: None,
             previous_batch_end: None,
             is_initial_state: true,
@@ -99,8 +99,8 @@ impl HistoryRecorder {
     /// Returns the events since the last call. What has not ended yet has no duration.
     pub(crate) fn take_new_events(&mut self) -> Vec<ClusterEvent> {
         self.attribute_transitions();
-        let new = self.events[self.taken_count..].to_vec();
-        self.taken_count = self.events.len();
+        let new = self.events[self.emitted_event_count..].to_vec();
+        self.emitted_event_count = self.events.len();
         self.select_and_fold(new)
     }
 
@@ -116,10 +116,10 @@ impl HistoryRecorder {
         let offline_counts = self.finish_partitions(end);
         let (events, mut intervals) = (std::mem::take(&mut self.events), std::mem::take(&mut self.intervals));
         // Leaders that the snapshot has outlived are not part of this history.
-        let is_outlived = |one: &Interval| {
+        let ended_before_history = |one: &Interval| {
             matches!(one.kind, IntervalKind::Leader { .. }) && !one.is_ongoing && one.end == self.history_start
         };
-        intervals.retain(|interval| !is_outlived(interval) && self.includes(interval));
+        intervals.retain(|interval| !ended_before_history(interval) && self.includes(interval));
         intervals.sort_by_key(|interval| (interval.start.offset, !interval.began_before_log));
         let range = self.current_batch_end.map(|end| (self.history_start, end));
         ClusterHistory { events: self.select_and_fold(events), intervals, offline_counts, range }
@@ -179,7 +179,7 @@ impl HistoryRecorder {
 
     /// The latest event, unless it has been returned already.
     fn last_event(&mut self) -> Option<&mut ClusterEvent> {
-        self.events[self.taken_count..].last_mut()
+        self.events[self.emitted_event_count..].last_mut()
     }
 
     /// Begins an interval and returns its index.
@@ -249,8 +249,8 @@ impl HistoryRecorder {
         let mut events = Vec::new();
         diff_change(change, &self.image, &mut |difference, is_side_effect| {
             // Voters that come and go are controller events.
-            let has_own_kind = difference.kind() == Kind::Voter && difference.action != Action::Changed;
-            if is_side_effect == side_effects && !has_own_kind && self.selects_difference(&difference) {
+            let has_own_event_kind = difference.kind() == Kind::Voter && difference.action != Action::Changed;
+            if is_side_effect == side_effects && !has_own_event_kind && self.selects_difference(&difference) {
                 let update = Box::new(self.object_update(difference, is_side_effect));
                 events.push(ClusterEvent::new(ClusterEventKind::Object(update), self.point(record_ref)));
             }
@@ -285,7 +285,7 @@ impl HistoryRecorder {
 
 /// Whether a batch has records that are applied on top of the snapshot.
 fn is_replayed(batch: &Batch<'_>) -> bool {
-    !batch.in_snapshot() && batch.is_applicable() && batch.header.last_offset() >= batch.log.apply_from()
+    !batch.in_snapshot() && batch.is_applicable() && batch.header.last_offset() >= batch.log.first_applied_offset()
 }
 
 fn is_no_op_batch(batch: &Batch<'_>) -> bool {

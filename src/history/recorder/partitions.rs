@@ -36,7 +36,7 @@ pub(super) struct PartitionTracker {
     /// The lowest such count so far: these have been out of sync since before the log begins.
     initial_out_of_sync: u64,
     /// The open intervals for the preexisting ones, and for those beyond them.
-    initial_lag_interval: Option<usize>,
+    initial_out_of_sync_interval: Option<usize>,
     out_of_sync_interval: Option<usize>,
 }
 
@@ -162,9 +162,9 @@ impl HistoryRecorder {
     pub(super) fn partitions_created(&mut self, topic: Uuid, partitions: &[Partition]) {
         let event = (!self.is_initial_state).then(|| self.add_partitions(topic, partitions)).flatten();
         for partition in partitions.iter().filter(|new| new.is_offline() || new.is_under_replicated()) {
-            let counted = self.selected_fields(topic, partition.id());
-            self.count_out_of_sync(false, counted.isr && partition.is_under_replicated(), partition.creation_record());
-            if counted.leader && partition.is_offline() {
+            let selected = self.selected_fields(topic, partition.id());
+            self.count_out_of_sync(false, selected.isr && partition.is_under_replicated(), partition.creation_record());
+            if selected.leader && partition.is_offline() {
                 self.begin_offline(topic, partition.id(), event);
                 self.record_offline_count(self.point(partition.creation_record()));
             }
@@ -194,20 +194,20 @@ impl HistoryRecorder {
     }
 
     pub(super) fn partition_changed(&mut self, topic: Uuid, before: &Partition, after: &Partition) {
-        let counted = self.selected_fields(topic, after.id());
+        let selected = self.selected_fields(topic, after.id());
         let keeps_replicas =
             before.is_reassigning() == after.is_reassigning() && before.replica_count() == after.replica_count();
         let change = Transition {
             record: after.last_record(),
             topic,
             partition: after.id(),
-            old_leader: if counted.leader { before.leader() } else { after.leader() },
+            old_leader: if selected.leader { before.leader() } else { after.leader() },
             new_leader: after.leader(),
-            is_unclean: counted.leader && after.is_recovering() && !before.is_recovering(),
-            has_lost_replica: counted.isr && keeps_replicas && after.isr_count() < before.isr_count(),
-            began_reassignment: (counted.replicas && !keeps_replicas).then_some(after.is_reassigning()),
+            is_unclean: selected.leader && after.is_recovering() && !before.is_recovering(),
+            has_lost_replica: selected.isr && keeps_replicas && after.isr_count() < before.isr_count(),
+            began_reassignment: (selected.replicas && !keeps_replicas).then_some(after.is_reassigning()),
         };
-        if counted.isr {
+        if selected.isr {
             self.count_out_of_sync(before.is_under_replicated(), after.is_under_replicated(), change.record);
         }
         if change.old_leader != change.new_leader || change.has_lost_replica || change.began_reassignment.is_some() {
@@ -220,7 +220,7 @@ impl HistoryRecorder {
     pub(super) fn attribute_transitions(&mut self) {
         let since = self.partitions.pending_since.take().unwrap_or(self.history_start);
         let Some(first) = self.partitions.transitions.first().map(|first| self.point(first.record)) else { return };
-        let recent = self.events.iter().enumerate().skip(self.taken_count).rev().take(MAX_CAUSES);
+        let recent = self.events.iter().enumerate().skip(self.emitted_event_count).rev().take(MAX_CAUSES);
         let causes = recent.filter_map(|(event, recent)| match recent.kind {
             _ if since.millis_since(recent.end) > MAX_CAUSE_DELAY_MS => None,
             ClusterEventKind::Broker(_, BrokerChange::ShuttingDown) if recent.start > first => None,
@@ -328,7 +328,7 @@ impl HistoryRecorder {
     pub(super) fn open_initial_out_of_sync(&mut self) {
         let peak = self.partitions.out_of_sync;
         self.partitions.initial_out_of_sync = peak;
-        self.partitions.initial_lag_interval =
+        self.partitions.initial_out_of_sync_interval =
             (peak > 0).then(|| self.open_interval(IntervalKind::OutOfSync { peak }, self.history_start));
     }
 
@@ -350,7 +350,7 @@ impl HistoryRecorder {
         }
         let state = &mut self.partitions;
         state.initial_out_of_sync = count;
-        for index in [state.out_of_sync_interval.take(), state.initial_lag_interval.take_if(|_| count == 0)] {
+        for index in [state.out_of_sync_interval.take(), state.initial_out_of_sync_interval.take_if(|_| count == 0)] {
             index.into_iter().for_each(|index| self.close_interval(index, self.point(record)));
         }
     }

@@ -17,7 +17,7 @@ use std::collections::{BTreeSet, HashMap};
 pub(crate) fn check(image: &Image, open: Option<&Transaction>, is_level_certain: bool, defects: &mut Defects) {
     let log = image.log();
     // An open transaction is normal if reading stopped before the end of the log.
-    let unfinished = open.filter(|_| !log.has_records_past_until());
+    let unfinished = open.filter(|_| !log.has_records_past_cutoff());
     if let Some(transaction) = unfinished {
         defects.push(open_transaction(image, transaction));
     }

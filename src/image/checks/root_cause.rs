@@ -179,7 +179,7 @@ enum MissingObject {
     Broker,
     Controller,
     Acl,
-    FreeTopicName,
+    TopicRemoval,
     Transaction,
     RemovalTarget,
 }
@@ -192,7 +192,7 @@ impl MissingObject {
             Code::UnknownBroker | Code::BrokerEpochMismatch => Self::Broker,
             Code::UnknownController => Self::Controller,
             Code::UnknownAcl => Self::Acl,
-            Code::DuplicateTopicName | Code::DuplicateTopicId => Self::FreeTopicName,
+            Code::DuplicateTopicName | Code::DuplicateTopicId => Self::TopicRemoval,
             Code::BadTransaction => Self::Transaction,
             Code::RemovesNothing => Self::RemovalTarget,
             _ => return None,
@@ -207,7 +207,7 @@ impl MissingObject {
             Self::Broker => api_key == 0,
             Self::Controller => api_key == 27,
             Self::Acl => api_key == 18,
-            Self::FreeTopicName => api_key == 9,
+            Self::TopicRemoval => api_key == 9,
             Self::Transaction => matches!(api_key, 23..=25),
             Self::RemovalTarget => matches!(api_key, 0 | 11 | 27),
         }

@@ -36,9 +36,9 @@ pub(crate) fn report(log: &Log, image: &Image, defects: &mut Defects) {
     );
 }
 
-type Unrepresentable = Option<(&'static str, RecordRef)>;
+type FirstUnsupportedObject = Option<(&'static str, RecordRef)>;
 
-fn unsupported_broker(image: &Image, level: i16) -> Unrepresentable {
+fn unsupported_broker(image: &Image, level: i16) -> FirstUnsupportedObject {
     if level >= levels::CORDONED_DIRECTORIES {
         return None;
     }
@@ -66,7 +66,7 @@ fn unsupported_records(image: &Image, level: i16) -> impl Iterator<Item = (&'sta
     })
 }
 
-fn unsupported_partition(image: &Image, level: i16) -> Unrepresentable {
+fn unsupported_partition(image: &Image, level: i16) -> FirstUnsupportedObject {
     if level >= levels::DIRECTORIES {
         return None;
     }
@@ -83,7 +83,7 @@ fn lists_directories(image: &Image, partition: &Partition) -> bool {
         && matches!(image.partition(partition).directories, Directories::Listed(_))
 }
 
-fn unsupported_mirror(image: &Image, level: i16) -> Unrepresentable {
+fn unsupported_mirror(image: &Image, level: i16) -> FirstUnsupportedObject {
     if level >= levels::MIRRORS {
         return None;
     }

@@ -169,7 +169,7 @@ impl RecordRun {
         expected_partitions: &mut usize,
     ) -> Option<Self> {
         let (log, in_snapshot) = (batch.log, batch.in_snapshot());
-        let applies = |offset| in_snapshot || (offset >= log.apply_from() && log.includes_offset(offset));
+        let applies = |offset| in_snapshot || (offset >= log.first_applied_offset() && log.includes_offset(offset));
         let first = records.peek_fast().filter(|first| !batch.header.is_control() && applies(first.offset))?;
         let Frame { api_key, version, .. } = Frame::parse(first.value?).ok()?;
         if !log.has_only_built_in_schemas() && !log.schemas().uses_builtin_layout(api_key, version) {

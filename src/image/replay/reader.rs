@@ -104,7 +104,7 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
         self.count(batch, true, Some(kind), bytes);
         match read {
             Ok(control) => {
-                let old = !in_snapshot && record.offset < self.log.apply_from();
+                let old = !in_snapshot && record.offset < self.log.first_applied_offset();
                 // Skip voter sets older than the snapshot, but keep the leaders of all epochs.
                 if !old || matches!(control, ControlRecord::LeaderChange(_)) {
                     replay.apply_control_record(record.reference, batch.header.epoch, &control, self);
@@ -134,9 +134,9 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
         let value = record.value.unwrap_or_default();
         let bytes = u64::from(record.length);
         let in_snapshot = batch.in_snapshot();
-        let apply_from = self.log.apply_from();
+        let first_applied_offset = self.log.first_applied_offset();
         let offset = record.offset;
-        if !in_snapshot && offset < apply_from {
+        if !in_snapshot && offset < first_applied_offset {
             let kind = Frame::parse(value).ok().map(|frame| frame.api_key);
             self.count(batch, false, kind, bytes);
             return;

@@ -85,7 +85,7 @@ impl Timeline {
         if timeline.options.follow {
             timeline.follower = Some(Follower::new(&log, &timeline.options)?);
         }
-        let requested = log.until();
+        let requested = log.cutoff_offset();
         timeline.add_cache(log, requested);
         let last = timeline.last_offset();
         let offset = requested.map_or(last, |requested| last.map(|last| requested.min(last)));

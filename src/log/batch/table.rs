@@ -164,10 +164,10 @@ impl<'a> Batch<'a> {
         self.file.kind.is_snapshot()
     }
 
-    /// Whether its records are applied: those of the snapshot, and those of the log from [`Log::apply_from`] on. Also
-    /// true for a batch that straddles that offset, so callers must check record offsets.
+    /// Whether its records are applied: those of the snapshot, and those of the log from [`Log::first_applied_offset`]
+    /// on. Also true for a batch that straddles that offset, so callers must check record offsets.
     pub(crate) fn is_applied(&self) -> bool {
-        self.is_applicable() && (self.in_snapshot() || self.header.last_offset() >= self.log.apply_from)
+        self.is_applicable() && (self.in_snapshot() || self.header.last_offset() >= self.log.first_applied_offset)
     }
 
     /// The buffer that its records are in: the file's, or one of its own when it is compressed.

@@ -26,7 +26,7 @@ impl Log {
             Code::TruncatedBatch => in_snapshot,
             _ => false,
         };
-        let is_covered = defect.location.offset.is_some_and(|offset| offset < self.apply_from());
+        let is_covered = defect.location.offset.is_some_and(|offset| offset < self.first_applied_offset());
         defect.severity == Severity::Error && !is_unrelated && (in_snapshot || !is_covered)
     }
 }

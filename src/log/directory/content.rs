@@ -10,7 +10,7 @@ use crate::log::batch::scan::{ScannedFile, control_type};
 use crate::log::batch::table::BatchEntry;
 use crate::log::file::{FileKind, file_name, has_metadata_name};
 use crate::record::Frame;
-use crate::source::{Files, RetainPolicy};
+use crate::source::{Files, RetainDecision};
 use std::path::Path;
 
 pub(crate) const ZIP: &str = "a zip archive";
@@ -86,7 +86,7 @@ pub(crate) fn sniff_content(storage: &Files, path: &Path) -> Result<FileContent>
 }
 
 /// Decides from its name and first bytes whether to keep a file that can be read only once.
-pub(crate) fn retain_policy(path: &Path, head: &[u8]) -> RetainPolicy {
+pub(crate) fn retain_policy(path: &Path, head: &[u8]) -> RetainDecision {
     /// Decompression limit for classifying the first batch.
     const MAX_BATCH_BYTES: u64 = 32 << 20;
     let name = file_name(path);
@@ -96,14 +96,14 @@ pub(crate) fn retain_policy(path: &Path, head: &[u8]) -> RetainPolicy {
         || [BUNDLE_MANIFEST, BUNDLED_PARTITIONS_FILE].contains(&&*name)
         || LOG_DIR_FILES.contains(&&*name)
     {
-        return RetainPolicy::Retain;
+        return RetainDecision::Retain;
     }
     let file = ScannedFile::probe(path, head.to_vec(), MAX_BATCH_BYTES);
     match has_metadata_records(&file) {
-        Some(true) => RetainPolicy::Retain,
-        Some(false) => RetainPolicy::TopicData,
-        None if may_be_log_file(path) || !file.entries.is_empty() => RetainPolicy::Undecided,
-        None => RetainPolicy::Discard,
+        Some(true) => RetainDecision::Retain,
+        Some(false) => RetainDecision::TopicData,
+        None if may_be_log_file(path) || !file.entries.is_empty() => RetainDecision::Undecided,
+        None => RetainDecision::Discard,
     }
 }
 

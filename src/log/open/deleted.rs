@@ -92,7 +92,7 @@ impl Log {
 
     /// Whether [`BaseSnapshot::EarliestWithDeleted`] may begin earlier than this log does.
     pub(crate) fn has_older_history(&self) -> bool {
-        !self.has_earliest_base() || (self.apply_from.0 > 0 && self.has_unread_deleted_files())
+        !self.has_earliest_base() || (self.first_applied_offset.0 > 0 && self.has_unread_deleted_files())
     }
 
     /// Says that `*.deleted` files were read, if any were.

@@ -50,7 +50,7 @@ impl LogLoader {
             batch_entries: ChunkedList::new(),
             buffer_owners: ChunkedList::new(),
             ignored_files: Vec::new(),
-            apply_from: Offset(0),
+            first_applied_offset: Offset(0),
             until: None,
             options: options.clone(),
             truncation: None,
@@ -211,11 +211,11 @@ impl LogLoader {
             self.log.defects.push(defect);
         }
         let mut log = self.log;
-        log.apply_from = match &snapshot {
+        log.first_applied_offset = match &snapshot {
             Some(snapshot) => check_against_log(snapshot, &segments, &mut log.defects),
             None => segments.first().and_then(|first| first.kind.base_offset()).unwrap_or_default(),
         };
-        exclude_unreachable_batches(&mut segments, log.apply_from);
+        exclude_unreachable_batches(&mut segments, log.first_applied_offset);
         if let Some(moment) = log.options.at {
             let until = moment.resolve(snapshot.as_ref(), &segments);
             log.until =
@@ -235,10 +235,13 @@ impl LogLoader {
 
 /// Excludes batches that claim offsets past the snapshot but are in segments that it covers.
 // Kafka: reading starts at the segment whose name covers the first offset after the snapshot.
-fn exclude_unreachable_batches(segments: &mut [ScannedFile], apply_from: Offset) {
-    let covered = segments.iter().skip(1).take_while(|next| next.kind.base_offset() <= Some(apply_from)).count();
+fn exclude_unreachable_batches(segments: &mut [ScannedFile], first_applied_offset: Offset) {
+    let covered =
+        segments.iter().skip(1).take_while(|next| next.kind.base_offset() <= Some(first_applied_offset)).count();
     let entries = segments[..covered].iter_mut().flat_map(|file| &mut file.entries);
-    entries.filter(|entry| entry.next_offset() > apply_from).for_each(|entry| entry.flags &= !BatchEntry::APPLICABLE);
+    entries
+        .filter(|entry| entry.next_offset() > first_applied_offset)
+        .for_each(|entry| entry.flags &= !BatchEntry::APPLICABLE);
 }
 
 /// Reads a segment that may grow, leaving out a partially written batch.

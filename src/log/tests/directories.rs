@@ -19,7 +19,7 @@ fn newest_complete_snapshot_by_epoch_is_used() {
     let kind = FileKind::Snapshot { snapshot_end: Offset(6), epoch: Epoch(2) };
     assert_eq!(log.snapshot().unwrap().kind, kind);
     assert_eq!(log.snapshot().unwrap().last_contained_time, Some(TIME));
-    assert_eq!((log.apply_from(), log.end()), (Offset(6), Some(Offset(12))));
+    assert_eq!((log.first_applied_offset(), log.end()), (Offset(6), Some(Offset(12))));
     assert_eq!(log.files().len(), 3);
     let defect = only_defect(&log);
     assert_eq!((defect.code, defect.severity), (Code::NoFooter, Severity::Error));
@@ -51,7 +51,7 @@ fn bootstrap_snapshot_is_used_only_while_log_has_no_data() {
     let dir = TestDir::new().snapshot(0, 0, snapshot(0).finish()).segment(0, "");
     let log = dir.open();
     assert!(log.snapshot().unwrap().kind.is_bootstrap());
-    assert_eq!(log.apply_from(), Offset(0));
+    assert_eq!(log.first_applied_offset(), Offset(0));
     let mut leader = Vec::new();
     BatchWriter::new(Offset(0), Epoch(1), TIME)
         .control()
@@ -87,11 +87,11 @@ fn snapshot_inside_batch_or_ahead_of_log_is_reported() {
     assert_eq!(only_defect(&inside).code, Code::SnapshotInsideBatch);
     let ahead = TestDir::new().segment(0, segment(0, 1)).snapshot(9, 1, snapshot(1).finish()).open();
     assert_eq!(only_defect(&ahead).code, Code::SnapshotAhead);
-    assert_eq!((ahead.apply_from(), ahead.end()), (Offset(9), Some(Offset(9))));
+    assert_eq!((ahead.first_applied_offset(), ahead.end()), (Offset(9), Some(Offset(9))));
     // The epoch decides before the offset: Kafka drops this log too.
     let later = TestDir::new().segment(0, segment(0, 1)).snapshot(2, 2, snapshot(2).finish()).open();
     assert_eq!(only_defect(&later).code, Code::SnapshotAhead);
-    assert_eq!(later.apply_from(), Offset(6));
+    assert_eq!(later.first_applied_offset(), Offset(6));
 }
 
 /// Renaming a snapshot makes Kafka drop the log in its favor.
@@ -148,7 +148,7 @@ fn standalone_snapshots_open() {
     assert_eq!(renamed.snapshot().unwrap().kind, kind);
     assert_eq!(renamed.end(), None);
     let deleted = open("00000000000000000007-0000000003.checkpoint.deleted");
-    assert_eq!((deleted.apply_from(), deleted.end()), (Offset(7), Some(Offset(7))));
+    assert_eq!((deleted.first_applied_offset(), deleted.end()), (Offset(7), Some(Offset(7))));
     assert_eq!(open("bootstrap.checkpoint").snapshot().unwrap().kind, FileKind::Bootstrap);
     let cut = open("00000000000000000009-0000000003.checkpoint");
     assert_eq!(only_defect(&cut).code, Code::NoFooter);

@@ -155,7 +155,7 @@ impl NodeHistory {
     fn set_voters(&mut self, voters: BTreeSet<NodeId>, mut since: EventTime) {
         let before = std::mem::replace(&mut self.voters, voters.clone());
         // The first voter set in a log that was cleaned may be much older than its record.
-        since.is_exact &= !before.is_empty() || self.log.apply_from() <= Offset(0);
+        since.is_exact &= !before.is_empty() || self.log.first_applied_offset() <= Offset(0);
         for added in voters.difference(&before) {
             self.add(added.0, ControllerEvent::AddedAsVoter, since);
         }

@@ -66,7 +66,9 @@ fn is_either_masked(old: &Option<Value>, new: &Option<Value>) -> bool {
 
 /// Whether one log sets a credential or a config a second time, which shows a change without the values.
 fn is_overwritten(kind: Kind, before: Option<&Object<'_>>, after: Option<&Object<'_>>) -> bool {
-    let is_set_again = |(a, b): (&Object<'_>, &Object<'_>)| std::ptr::eq(a.log(), b.log()) && a.set_by() != b.set_by();
+    let is_set_again = |(a, b): (&Object<'_>, &Object<'_>)| {
+        std::ptr::eq(a.log(), b.log()) && a.last_set_record() != b.last_set_record()
+    };
     matches!(kind, Kind::Scram | Kind::Config) && before.zip(after).is_some_and(is_set_again)
 }
 

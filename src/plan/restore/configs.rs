@@ -118,7 +118,7 @@ fn config_target(resource: &Resource) -> Option<ConfigTarget> {
 
 pub(super) fn alter_step(
     target: &[(&'static str, Option<String>)],
-    ConfigEdits { set, delete, may_delete_records: expires_data }: &ConfigEdits,
+    ConfigEdits { set, delete, may_delete_records }: &ConfigEdits,
 ) -> RestoreStep {
     let file = (!set.values().all(|value| fits_add_config(value))).then(|| format_properties(set));
     let change = ConfigChange {
@@ -131,7 +131,7 @@ pub(super) fn alter_step(
     RestoreStep::Run(RestoreCommand {
         admin: AdminCommand::AlterConfigs(change),
         file_content: file,
-        is_destructive: *expires_data || !delete.is_empty(),
+        is_destructive: *may_delete_records || !delete.is_empty(),
     })
 }
 

@@ -11,7 +11,7 @@ use crate::source::RecordRef;
 
 impl RestorePlanner<'_> {
     pub(super) fn restore_acl(&mut self, difference: &Difference) {
-        if difference.action == Action::Renumbered {
+        if difference.action == Action::IdChanged {
             return;
         }
         match difference.before_record.map(|record| acl_binding(self.before, record)) {

@@ -41,18 +41,18 @@ impl FeatureVerdict {
         }
         // The direction can be corrected, so any other reason comes first.
         let reasons = self.refusals.iter().filter(|refusal| !refusal.is_about_node());
-        Some(match reasons.min_by_key(|refusal| matches!(refusal, Refusal::Lowers | Refusal::Raises))? {
+        Some(match reasons.min_by_key(|refusal| matches!(refusal, Refusal::IsDowngrade | Refusal::IsUpgrade))? {
             Refusal::NoMetadataVersion => "the files have no metadata.version".to_owned(),
             Refusal::Negative => format!("{feature} cannot be below 0"),
-            Refusal::Lowers => format!("{feature} is at {from}, so {to} is a downgrade"),
-            Refusal::Raises => format!("{feature} is at {from}, so {to} is an upgrade"),
+            Refusal::IsDowngrade => format!("{feature} is at {from}, so {to} is a downgrade"),
+            Refusal::IsUpgrade => format!("{feature} is at {from}, so {to} is an upgrade"),
             Refusal::NotALevel => format!("{feature} has no level {}", self.change.level),
-            Refusal::CrossesChange { .. } => format!(
+            Refusal::CrossesMetadataChange { .. } => format!(
                 "{feature} cannot be downgraded from {from} to {to}. Metadata records changed at {}, and no release \
                  can downgrade past that",
                 DowngradeLoss::lowest_reachable(self.from)?
             ),
-            Refusal::NoWayBack => format!("{KRAFT_VERSION} cannot be downgraded"),
+            Refusal::DowngradeUnsupported => format!("{KRAFT_VERSION} cannot be downgraded"),
             Refusal::NotAFeature => format!("Kafka has no feature {feature}"),
             Refusal::Requires { feature: other, level, has } => format!(
                 "{feature} {to} needs {other} {} or later, which is at {}",
@@ -106,12 +106,12 @@ impl Adviser<'_> {
         let mut fixes = Vec::new();
         let mut tasks: BTreeMap<NodeTask, Vec<BlockingNode>> = BTreeMap::new();
         let mut add = |task, node| tasks.entry(task).or_default().push(cluster.identify_leader(node));
-        let mut needed = String::new();
+        let mut needed_release = String::new();
         let voters = cluster.voters();
         for action in &remedy.actions {
             match action {
                 RemedyAction::RunRelease { node, release } => {
-                    needed = format!("Kafka {release} or later");
+                    needed_release = format!("Kafka {release} or later");
                     match *node {
                         BlockingNode::ActiveController if cluster.is_leader_already_checked() => {}
                         BlockingNode::Controller(_) if cluster.registered_node(*node).is_none() => {
@@ -131,34 +131,34 @@ impl Adviser<'_> {
                 RemedyAction::LeaveStaticVoters { id } => {
                     add(NodeTask::LeaveStaticVoters, BlockingNode::Controller(*id))
                 }
-                RemedyAction::FinishMigration if cluster.left_behind.is_empty() => fixes.push(Fix::new(
+                RemedyAction::FinishMigration if cluster.zk_brokers_after_migration.is_empty() => fixes.push(Fix::new(
                     "finish the migration from ZooKeeper on the current release: `kraftlens audit` shows what is \
                      missing",
                 )),
                 RemedyAction::FinishMigration => {
-                    fixes.extend(cluster.left_behind.iter().map(|id| {
+                    fixes.extend(cluster.zk_brokers_after_migration.iter().map(|id| {
                         Fix::new(format!("restart broker {id} in KRaft mode, or unregister it if it is gone"))
                     }))
                 }
-                RemedyAction::RaiseFirst { release, is_newer } => {
+                RemedyAction::IntermediateUpgrade { release, is_newer } => {
                     if *is_newer {
                         fixes.push(Fix::new(format!("upgrade all nodes to Kafka {release}, and no further")));
                     }
                     let raise = format!("raise {METADATA_VERSION} to that of Kafka {release}");
                     fixes.push(self.fix(raise, AdminCommand::UpgradeMetadata(release.to_string())));
                 }
-                RemedyAction::AskAs { .. } => {}
-                RemedyAction::AskAlso { feature, level } => {
+                RemedyAction::ChangeUpgradeType { .. } => {}
+                RemedyAction::AddFeature { feature, level } => {
                     fixes.push(Fix::new(format!("raise {feature} to {} as well", level_text(feature, *level))));
                 }
-                RemedyAction::LeaveOut { feature } => {
+                RemedyAction::DropFeature { feature } => {
                     let verdict = verdicts.iter().find(|verdict| verdict.change.feature == *feature);
                     let reason = verdict.and_then(FeatureVerdict::describe_refusal).map(|reason| format!(": {reason}"));
                     fixes.push(Fix::new(format!("leave out {feature}{}", reason.unwrap_or_default())));
                 }
             }
         }
-        fixes.extend(tasks.iter().flat_map(|(task, nodes)| self.task_fixes(*task, nodes, &needed)));
+        fixes.extend(tasks.iter().flat_map(|(task, nodes)| self.task_fixes(*task, nodes, &needed_release)));
         fixes
     }
 

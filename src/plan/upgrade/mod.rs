@@ -14,8 +14,9 @@ use crate::kafka::features::KRAFT_VERSION;
 use crate::log::ServerProperties;
 use crate::model::analysis::admin_endpoints;
 use crate::predict::upgrade::{
-    Blocker, ConfigCheck, DowngradeLoss, FIRST_KRAFT_UPGRADE_RELEASE, FeatureChange, FeatureState, FeatureVerdict,
-    KafkaVariant, Note, Overrides, Request, Retirement, UpgradeType, collect_notes, decide, find_blockers, find_losses,
+    Blocker, ClusterOverrides, ConfigCheck, DowngradeLoss, FIRST_KRAFT_UPGRADE_RELEASE, FeatureChange, FeatureState,
+    FeatureVerdict, KafkaVariant, Note, Request, Retirement, UpgradeType, collect_notes, decide, find_blockers,
+    find_losses,
 };
 use advice::Adviser;
 use remedy::{Remedy, find_remedy};
@@ -111,7 +112,7 @@ impl Preflight {
 pub(crate) fn preflight(
     state: &State,
     request: &Request,
-    overrides: &Overrides,
+    overrides: &ClusterOverrides,
     variants: &[KafkaVariant],
     files: &[ServerProperties],
 ) -> Preflight {

@@ -28,7 +28,8 @@ pub(crate) enum RemedyAction {
     FinishMigration,
     /// Raise metadata.version with an older release first, because no release that supports the request starts at the
     /// current level.
-    RaiseFirst {
+    #[serde(rename = "raise-first")]
+    IntermediateUpgrade {
         /// The newest release that starts at the current level.
         release: Release,
         /// Whether nodes must be upgraded to it first.
@@ -44,15 +45,18 @@ pub(crate) enum RemedyAction {
     /// Take an id out of `controller.quorum.voters`, on every node.
     LeaveStaticVoters { id: i32 },
     /// Request a change with a different upgrade type.
-    AskAs {
+    #[serde(rename = "ask-as")]
+    ChangeUpgradeType {
         feature: String,
         /// The upgrade type to use instead.
         kind: UpgradeType,
     },
     /// Also request this level, earlier or in the same request.
-    AskAlso { feature: String, level: i16 },
+    #[serde(rename = "ask-also")]
+    AddFeature { feature: String, level: i16 },
     /// Drop this feature from the request.
-    LeaveOut { feature: String },
+    #[serde(rename = "leave-out")]
+    DropFeature { feature: String },
 }
 
 /// What makes a request pass.
@@ -70,7 +74,7 @@ pub(crate) fn find_remedy(cluster: &FeatureState, request: &Request, variant: Ka
     let mut actions = Vec::new();
     let upgrades = changes.iter().filter(|change| change.kind == UpgradeType::Upgrade);
     let first = upgrades.filter_map(FeatureChange::first_release).max();
-    if cluster.migrates && first.is_some_and(|release| release.major >= 4) {
+    if cluster.has_unfinished_migration && first.is_some_and(|release| release.major >= 4) {
         actions.push(RemedyAction::FinishMigration);
     }
     if let Some(action) = intermediate_upgrade(&cluster, first) {
@@ -107,9 +111,9 @@ pub(crate) fn find_remedy(cluster: &FeatureState, request: &Request, variant: Ka
 fn intermediate_upgrade(cluster: &FeatureState, first: Option<Release>) -> Option<RemedyAction> {
     let is_old = cluster.metadata_version.is_some_and(|level| level < levels::MIN_LEVEL_FOR_4X);
     let (release, level) = levels::releases().filter(|(release, _)| release.major < 4).last()?;
-    let lacks = |member: &RegisteredNode| member.range(METADATA_VERSION).1 < level;
+    let lacks = |node: &RegisteredNode| node.range(METADATA_VERSION).1 < level;
     let is_newer = cluster.active_controller.release < Some(release) || cluster.brokers.values().any(lacks);
-    (is_old && first > Some(release)).then_some(RemedyAction::RaiseFirst { release, is_newer })
+    (is_old && first > Some(release)).then_some(RemedyAction::IntermediateUpgrade { release, is_newer })
 }
 
 /// Removes request edits that the node actions make unnecessary: upgraded software may support a dropped feature.
@@ -128,8 +132,10 @@ fn remove_needless_edits(
     };
     let mut index = 0;
     while let Some(action) = actions.get(index) {
-        let edits_request =
-            matches!(action, RemedyAction::AskAs { .. } | RemedyAction::AskAlso { .. } | RemedyAction::LeaveOut { .. });
+        let edits_request = matches!(
+            action,
+            RemedyAction::ChangeUpgradeType { .. } | RemedyAction::AddFeature { .. } | RemedyAction::DropFeature { .. }
+        );
         if edits_request {
             let action = actions.remove(index);
             if passes(actions) {
@@ -146,25 +152,28 @@ fn request_actions(verdicts: &[FeatureVerdict], request: &Request) -> Vec<Remedy
     let (mut actions, mut required) = (Vec::new(), BTreeMap::new());
     for verdict in verdicts {
         let feature = verdict.change.feature.clone();
-        let is_hopeless = verdict.refusals.iter().any(|refusal| {
+        let is_unfixable = verdict.refusals.iter().any(|refusal| {
             use Refusal as R;
-            matches!(refusal, R::Negative | R::NotALevel | R::NotAFeature | R::NoWayBack | R::CrossesChange { .. })
+            matches!(
+                refusal,
+                R::Negative | R::NotALevel | R::NotAFeature | R::DowngradeUnsupported | R::CrossesMetadataChange { .. }
+            )
         });
         let corrected_kind = verdict.refusals.iter().find_map(|refusal| match refusal {
-            Refusal::Lowers => Some(UpgradeType::SafeDowngrade),
-            Refusal::Raises => Some(UpgradeType::Upgrade),
+            Refusal::IsDowngrade => Some(UpgradeType::SafeDowngrade),
+            Refusal::IsUpgrade => Some(UpgradeType::Upgrade),
             _ => None,
         });
         // A release implies features that the user may not want; only metadata.version is essential.
         let is_optional = request.changes.len() > 1 && feature != METADATA_VERSION;
-        if is_optional && (is_hopeless || corrected_kind.is_some() && request.release.is_some()) {
-            actions.push(RemedyAction::LeaveOut { feature });
+        if is_optional && (is_unfixable || corrected_kind.is_some() && request.release.is_some()) {
+            actions.push(RemedyAction::DropFeature { feature });
             continue;
         }
-        if is_hopeless {
+        if is_unfixable {
             continue;
         }
-        actions.extend(corrected_kind.map(|kind| RemedyAction::AskAs { feature, kind }));
+        actions.extend(corrected_kind.map(|kind| RemedyAction::ChangeUpgradeType { feature, kind }));
         if verdict.change.kind != UpgradeType::Upgrade {
             continue;
         }
@@ -175,7 +184,7 @@ fn request_actions(verdicts: &[FeatureVerdict], request: &Request) -> Vec<Remedy
             }
         }
     }
-    let also = required.into_iter().map(|(feature, level)| RemedyAction::AskAlso { feature: feature.into(), level });
+    let also = required.into_iter().map(|(feature, level)| RemedyAction::AddFeature { feature: feature.into(), level });
     actions.into_iter().chain(also).collect()
 }
 
@@ -203,8 +212,8 @@ fn node_actions(
             _ => {}
         }
     }
-    let fitting = first_supporting_release(cluster, changes);
-    let run = |node| fitting.map(|release| RemedyAction::RunRelease { node, release });
+    let supporting_release = first_supporting_release(cluster, changes);
+    let run = |node| supporting_release.map(|release| RemedyAction::RunRelease { node, release });
     let removable = cluster.metadata_version >= Some(levels::CONTROLLER_UNREGISTRATION);
 
     let down = cluster.down_brokers();
@@ -252,9 +261,9 @@ fn first_supporting_release(cluster: &FeatureState, changes: &[FeatureChange]) -
 impl Remedy {
     /// Whether an upgrade was requested that is in fact a downgrade.
     pub(crate) fn turns_into_downgrade(&self) -> bool {
-        self.actions
-            .iter()
-            .any(|action| matches!(action, RemedyAction::AskAs { kind, .. } if *kind != UpgradeType::Upgrade))
+        self.actions.iter().any(
+            |action| matches!(action, RemedyAction::ChangeUpgradeType { kind, .. } if *kind != UpgradeType::Upgrade),
+        )
     }
 
     /// The requested changes after applying the actions.
@@ -282,7 +291,7 @@ impl RemedyAction {
                     }
                 }
             }
-            Self::RaiseFirst { release, is_newer } => {
+            Self::IntermediateUpgrade { release, is_newer } => {
                 cluster.metadata_version = levels::latest_production_level(*release);
                 if *is_newer {
                     cluster.active_controller.ranges = release_ranges(*release);
@@ -292,28 +301,30 @@ impl RemedyAction {
                     }
                 }
             }
-            Self::FinishMigration => cluster.migrates = false,
+            Self::FinishMigration => cluster.has_unfinished_migration = false,
             Self::UnregisterBroker { id } => drop(cluster.brokers.remove(id)),
             Self::UnregisterController { id } => drop(cluster.controllers.remove(id)),
             Self::Decommission { id } => cluster.controllers.entry(*id).or_default().decommissioned = true,
             Self::LeaveStaticVoters { id } => cluster.static_voters.ids.retain(|i| i != id),
-            Self::AskAs { .. } | Self::AskAlso { .. } | Self::LeaveOut { .. } => self.edit_request(changes),
+            Self::ChangeUpgradeType { .. } | Self::AddFeature { .. } | Self::DropFeature { .. } => {
+                self.edit_request(changes)
+            }
         }
     }
 
     /// Applies the action to `changes`, if it edits the request.
     fn edit_request(&self, changes: &mut Vec<FeatureChange>) {
         match self {
-            Self::AskAs { feature, kind } => {
+            Self::ChangeUpgradeType { feature, kind } => {
                 for change in changes.iter_mut().filter(|c| c.feature == *feature) {
                     change.kind = *kind;
                 }
             }
-            Self::AskAlso { feature, level } => {
+            Self::AddFeature { feature, level } => {
                 changes.retain(|c| c.feature != *feature);
                 changes.push(FeatureChange { feature: feature.clone(), level: *level, kind: UpgradeType::Upgrade });
             }
-            Self::LeaveOut { feature } => changes.retain(|c| c.feature != *feature),
+            Self::DropFeature { feature } => changes.retain(|c| c.feature != *feature),
             _ => {}
         }
     }

@@ -64,7 +64,7 @@ fn remedy_drops_features_implied_by_release() {
     assert!(refusals(&cluster, &request.changes, KafkaVariant::Stock).is_empty());
     cluster.features.clear();
     let found = find_remedy(&cluster, &request, KafkaVariant::Stock);
-    let left_out = RemedyAction::LeaveOut { feature: "group.version".into() };
+    let left_out = RemedyAction::DropFeature { feature: "group.version".into() };
     assert_eq!(found.actions, [left_out]);
 }
 

@@ -27,7 +27,8 @@ pub enum Impact {
     /// No replica can lead, so it can be neither written nor read.
     NoLeader,
     /// It is already offline, and loses all the complete replicas that it is waiting for.
-    LastCopy,
+    #[serde(rename = "last-copy")]
+    LosesLastReplica,
     /// It has a leader, but fewer in-sync replicas than min.insync.replicas: producers with acks=all are rejected.
     UnderMinIsr,
 }
@@ -183,7 +184,7 @@ impl<'a> Outage<'a> {
             if !self.loses_last_replica(view, &outcome.candidates) {
                 return;
             }
-            if outcome.is_unclean { Impact::Loss } else { Impact::LastCopy }
+            if outcome.is_unclean { Impact::Loss } else { Impact::LosesLastReplica }
         } else {
             if let Some(next) = leader.filter(|next| *next != partition.leader().0) {
                 *self.new_leaders_by_broker.entry(next).or_default() += 1;

@@ -17,7 +17,8 @@ pub enum ReplicaRecovery {
     Later(Vec<i32>),
     /// There is no leader. The empty replica is elected if its broker starts before these brokers, which have the
     /// records.
-    Raced(Vec<i32>, ElectionRisk),
+    #[serde(rename = "raced")]
+    DependsOnStartOrder(Vec<i32>, ElectionRisk),
     /// No other replica is known to have them.
     Lost,
 }
@@ -87,9 +88,9 @@ impl<'a> BrokerRestart<'a> {
         if sources.is_empty() {
             ReplicaRecovery::Lost
         } else if stays_eligible {
-            ReplicaRecovery::Raced(sources, ElectionRisk::CleanShutdown)
+            ReplicaRecovery::DependsOnStartOrder(sources, ElectionRisk::CleanShutdown)
         } else if self.unclean_elections.is_enabled(topic) {
-            ReplicaRecovery::Raced(sources, ElectionRisk::UncleanElection)
+            ReplicaRecovery::DependsOnStartOrder(sources, ElectionRisk::UncleanElection)
         } else {
             ReplicaRecovery::Later(sources)
         }

@@ -20,7 +20,7 @@ pub(crate) const FIRST_KRAFT_UPGRADE_RELEASE: Release = Release::new(4, 1);
 
 /// User-supplied facts that the log does not contain.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Overrides {
+pub struct ClusterOverrides {
     /// The release of the active controller.
     pub release: Option<Release>,
     /// The static voters and where they come from.
@@ -154,14 +154,16 @@ pub struct FeatureState {
     /// The ids of the voters in the log; `None` in a static quorum.
     pub live_voters: Option<Vec<i32>>,
     /// Whether a migration from ZooKeeper has begun and is not finished, or has left a broker behind.
-    pub migrates: bool,
+    #[serde(rename = "migrates")]
+    pub has_unfinished_migration: bool,
     /// Brokers that are still in ZooKeeper mode although the migration is over.
-    pub left_behind: Vec<i32>,
+    #[serde(rename = "leftBehind")]
+    pub zk_brokers_after_migration: Vec<i32>,
 }
 
 impl FeatureState {
     /// Collects the finalized levels and the registrations.
-    pub fn from_image(image: &Image, overrides: &Overrides) -> Self {
+    pub fn from_image(image: &Image, overrides: &ClusterOverrides) -> Self {
         let records = image.records();
         let metadata_version = image.features().metadata_version().map(|(level, _)| level);
         let (mut brokers, mut controllers, mut zk_brokers) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
@@ -190,8 +192,8 @@ impl FeatureState {
             controllers,
             static_voters: find_static_voters(image, kraft_version, overrides),
             live_voters: quorum.voters().map(|set| set.voters.iter().map(|v| v.id.0).collect()),
-            migrates: is_migrating || !zk_brokers.is_empty(),
-            left_behind: if is_migrating { Vec::new() } else { zk_brokers },
+            has_unfinished_migration: is_migrating || !zk_brokers.is_empty(),
+            zk_brokers_after_migration: if is_migrating { Vec::new() } else { zk_brokers },
         }
     }
 
@@ -280,7 +282,7 @@ impl FeatureState {
 }
 
 /// The leader according to the log, or to `quorum-state` if that has a later epoch.
-fn find_leader(image: &Image, overrides: &Overrides) -> Option<Leader> {
+fn find_leader(image: &Image, overrides: &ClusterOverrides) -> Option<Leader> {
     let last = image.quorum().leaders().last().map(|l| Leader { id: l.leader.0, epoch: l.epoch });
     let state =
         image.log().side_files().quorum_state.as_ref().filter(|s| !overrides.is_past_state && s.leader_id.0 >= 0);
@@ -292,7 +294,7 @@ fn find_active_controller(
     image: &Image,
     controllers: &BTreeMap<i32, RegisteredNode>,
     brokers: &BTreeMap<i32, RegisteredNode>,
-    overrides: &Overrides,
+    overrides: &ClusterOverrides,
 ) -> ActiveController {
     let leader = find_leader(image, overrides);
     let has_real_ranges = |node: &&RegisteredNode| !node.has_unbounded_ranges() && !node.ranges.is_empty();
@@ -324,7 +326,7 @@ fn newest_release(brokers: &BTreeMap<i32, RegisteredNode>) -> Option<Release> {
     up.or_else(|| brokers.values().filter_map(release).max())
 }
 
-fn find_static_voters(image: &Image, kraft_version: i16, overrides: &Overrides) -> StaticVoters {
+fn find_static_voters(image: &Image, kraft_version: i16, overrides: &ClusterOverrides) -> StaticVoters {
     if let Some((ids, source)) = &overrides.voters {
         return StaticVoters { ids: ids.clone(), source: source.clone() };
     }

@@ -54,18 +54,22 @@ pub enum Refusal {
         id: i32,
     },
     /// An upgrade to a level below the finalized one.
-    Lowers,
+    #[serde(rename = "lowers")]
+    IsDowngrade,
     /// A downgrade to a level above the finalized one.
-    Raises,
+    #[serde(rename = "raises")]
+    IsUpgrade,
     /// The feature has no such level.
     NotALevel,
     /// Metadata records changed at this level, which the downgrade would cross.
-    CrossesChange {
+    #[serde(rename = "crosses-change")]
+    CrossesMetadataChange {
         /// The lowest such level.
         level: i16,
     },
     /// kraft.version cannot go down.
-    NoWayBack,
+    #[serde(rename = "no-way-back")]
+    DowngradeUnsupported,
     /// No feature has this name.
     NotAFeature,
     /// Another feature must reach a minimum level first.
@@ -169,10 +173,10 @@ fn check_support(cluster: &FeatureState, change: &FeatureChange, variant: KafkaV
 fn check_direction(cluster: &FeatureState, change: &FeatureChange, refusals: &mut Vec<Refusal>) {
     let from = cluster.level(&change.feature);
     if change.level < from && change.level >= 0 && change.kind == UpgradeType::Upgrade {
-        refusals.push(Refusal::Lowers);
+        refusals.push(Refusal::IsDowngrade);
     }
     if change.level > from && change.kind != UpgradeType::Upgrade {
-        refusals.push(Refusal::Raises);
+        refusals.push(Refusal::IsUpgrade);
     }
 }
 
@@ -187,7 +191,7 @@ fn check_metadata_version(cluster: &FeatureState, change: &FeatureChange, refusa
     } else if let Some(crossed) =
         cluster.metadata_version.and_then(|from| levels::downgrade_blocker(from, change.level))
     {
-        refusals.push(Refusal::CrossesChange { level: crossed.level });
+        refusals.push(Refusal::CrossesMetadataChange { level: crossed.level });
     }
 }
 
@@ -202,7 +206,7 @@ fn check_kraft_version(
     if change.level > 1 && change.kind == UpgradeType::Upgrade {
         refusals.push(Refusal::NotALevel);
     } else if change.level < from && change.level >= 0 {
-        refusals.push(Refusal::NoWayBack);
+        refusals.push(Refusal::DowngradeUnsupported);
     } else if change.level > from && change.kind == UpgradeType::Upgrade {
         if cluster.ignores_kraft_upgrade() {
             conditions.push(Condition::NoEffect);

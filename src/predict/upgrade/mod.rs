@@ -22,7 +22,7 @@ pub(crate) mod tests;
 pub use crate::kafka::tools::UpgradeType;
 pub(crate) use blocker::{Blocker, BlockerCause, NodeStatus, find_blockers};
 pub(crate) use cluster::FIRST_KRAFT_UPGRADE_RELEASE;
-pub use cluster::{FeatureState, Overrides, RangeSource, VoterSource};
+pub use cluster::{ClusterOverrides, FeatureState, RangeSource, VoterSource};
 pub(crate) use configs::{ConfigCheck, ConfigProblem};
 pub(crate) use decide::Condition;
 pub use decide::{FeatureVerdict, KafkaVariant, Refusal, decide};

@@ -52,8 +52,8 @@ pub(crate) fn cluster(level: i16) -> FeatureState {
         },
         static_voters: StaticVoters { ids: Vec::new(), source: VoterSource::Unknown },
         live_voters: Some(vec![1, 2, 3]),
-        migrates: false,
-        left_behind: Vec::new(),
+        has_unfinished_migration: false,
+        zk_brokers_after_migration: Vec::new(),
     }
 }
 
@@ -193,12 +193,12 @@ fn downgrade_cannot_cross_metadata_changes() {
     let stock = |from, to, kind| refusals(&cluster(from), &ask(MV, to, kind), KafkaVariant::Stock);
     use UpgradeType as K;
     assert_eq!(stock(29, 23, K::SafeDowngrade), NONE);
-    assert_eq!(stock(29, 23, K::Upgrade), [Refusal::Lowers]);
+    assert_eq!(stock(29, 23, K::Upgrade), [Refusal::IsDowngrade]);
     for kind in [K::SafeDowngrade, K::UnsafeDowngrade] {
-        let crossed = Refusal::CrossesChange { level: 30 };
+        let crossed = Refusal::CrossesMetadataChange { level: 30 };
         assert_eq!(stock(30, 29, kind), [crossed]);
     }
-    assert_eq!(stock(29, 30, K::SafeDowngrade), [Refusal::Raises]);
+    assert_eq!(stock(29, 30, K::SafeDowngrade), [Refusal::IsUpgrade]);
     assert_eq!(stock(29, 29, K::UnsafeDowngrade), NONE);
     let own = Refusal::Unsupported { node: BlockingNode::ActiveController, range: (7, 33) };
     assert_eq!(stock(33, 34, K::Upgrade).first(), Some(&own));
@@ -233,11 +233,11 @@ fn kraft_version_cannot_be_downgraded() {
     };
     use UpgradeType as K;
     assert_eq!(ask(&cluster, 1, K::Upgrade), (vec![], vec![]));
-    assert_eq!(ask(&cluster, 0, K::UnsafeDowngrade).0, [Refusal::NoWayBack]);
+    assert_eq!(ask(&cluster, 0, K::UnsafeDowngrade).0, [Refusal::DowngradeUnsupported]);
     cluster.kraft_version = 0;
     let upgrade = ask(&cluster, 1, K::Upgrade);
     assert_eq!(upgrade, (vec![], vec![Condition::EveryVoterUp]));
-    assert_eq!(ask(&cluster, 1, K::SafeDowngrade).0, [Refusal::Raises]);
+    assert_eq!(ask(&cluster, 1, K::SafeDowngrade).0, [Refusal::IsUpgrade]);
     cluster.active_controller.release = Some(R40);
     assert_eq!(ask(&cluster, 1, K::Upgrade), (vec![], vec![Condition::NoEffect]));
 }

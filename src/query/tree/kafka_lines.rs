@@ -69,7 +69,7 @@ impl Tree<'_> {
         let listed = quotas.iter().map(|(entity, _)| {
             let found =
                 Some(entity.without_defaults()).filter(|plain| !plain.is_empty() && quotas.get(plain).is_some());
-            (names::kafka_entity_name(entity), found.map(Node::QuotaEntity))
+            (names::entity_name_as_kafka_prints_it(entity), found.map(Node::QuotaEntity))
         });
         listed.sorted_by(|a, b| java_cmp(&a.0, &b.0)).collect()
     }

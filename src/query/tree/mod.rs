@@ -311,7 +311,7 @@ impl<'a> Tree<'a> {
 
     /// The record that last set a node.
     pub(crate) fn record(&self, node: &Node) -> Option<RecordRef> {
-        self.object(node)?.set_by()
+        self.object(node)?.last_set_record()
     }
 
     /// The fields of an object, or the settings of a resource, entity or broker. Empty for other directories. Secrets

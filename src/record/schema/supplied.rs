@@ -3,7 +3,7 @@
 use super::load::MAX_SCHEMA_BYTES;
 use super::{Record, SchemaFile, Schemas, load};
 use crate::base::error::{Error, ErrorKind, Location, Result};
-use crate::source::{ArchiveCache, ArchiveOptions, Files, RetainPolicy};
+use crate::source::{ArchiveCache, ArchiveOptions, Files, RetainDecision};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -98,8 +98,8 @@ fn is_json(file: &Path) -> bool {
 }
 
 /// Decides whether to keep a file from a stream. A standalone file has an empty name.
-fn retain_policy(file: &Path, _: &[u8]) -> RetainPolicy {
-    if is_json(file) || file == Path::new("") { RetainPolicy::Retain } else { RetainPolicy::Discard }
+fn retain_policy(file: &Path, _: &[u8]) -> RetainDecision {
+    if is_json(file) || file == Path::new("") { RetainDecision::Retain } else { RetainDecision::Discard }
 }
 
 /// The jar with the schemas in an installation of Kafka, or in its `libs`.

@@ -14,7 +14,7 @@ pub(crate) fn action_mark(action: Action) -> (&'static str, Option<Tone>) {
         Action::Added => ("+", Some(Tone::Added)),
         Action::Removed => ("-", Some(Tone::Removed)),
         Action::Changed => ("~", None),
-        Action::Renumbered => ("=", Some(Tone::Dim)),
+        Action::IdChanged => ("=", Some(Tone::Dim)),
         Action::Recreated => ("!", Some(Tone::Error)),
     }
 }
@@ -25,7 +25,7 @@ pub(crate) fn describe_action(action: Action) -> &'static str {
         Action::Removed => "removed",
         Action::Changed => "changed",
         Action::Recreated => "deleted and created again",
-        Action::Renumbered => "unchanged except for its id",
+        Action::IdChanged => "unchanged except for its id",
     }
 }
 

@@ -37,7 +37,7 @@ pub fn details<'a>(tree: &Tree<'a>, node: &Node, derived: &DerivedState<'a>, ver
     let lines = shown.lines().into_iter();
     let mut rows: Vec<Row> = lines.map(|line| Row::new("  ".repeat(line.depth) + &line.label, line.value)).collect();
     if !matches!(node, Node::Topic(..) | Node::Object(Id::Broker(_))) {
-        let since = derived.written_at(&object, |object| object.set_by());
+        let since = derived.written_at(&object, |object| object.last_set_record());
         rows.extend(since.map(|since| Row::new("last set", describe_time(since))));
     }
     details.page.rows(rows);
@@ -128,7 +128,8 @@ impl<'a> DetailsBuilder<'_, 'a> {
     }
 
     fn track_last_change(&mut self, object: &Object<'a>, what: String) {
-        self.changes.extend(self.derived.written_at(object, |object| object.set_by()).map(|since| (since, what)));
+        self.changes
+            .extend(self.derived.written_at(object, |object| object.last_set_record()).map(|since| (since, what)));
     }
 
     fn row_limit(&self) -> usize {
@@ -177,7 +178,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
 
         let changed = topic.partitions().iter().filter(|partition| partition.partition_epoch().0 > 0);
         let times = changed.filter_map(|partition| {
-            Some((self.derived.written_at(&object(partition), |object| object.set_by())?, partition))
+            Some((self.derived.written_at(&object(partition), |object| object.last_set_record())?, partition))
         });
         if let Some((since, partition)) = times.max_by_key(|(since, _)| since.offset) {
             self.changes.push((since, format!("the latest change of a partition ({})", partition.id())));

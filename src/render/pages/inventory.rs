@@ -88,7 +88,7 @@ fn file_rows(node: &Node) -> Vec<Row> {
         let (first, last) = (first.header.base_offset, end.plus(-1));
         rows.push(Row::new("log", format!("offsets {first} to {last}, {size:#} in {segments}")));
         // A snapshot is made of committed records, and a single voter commits without waiting for anyone.
-        let (from, last) = (log.apply_from(), log.until().unwrap_or(last));
+        let (from, last) = (log.first_applied_offset(), log.cutoff_offset().unwrap_or(last));
         if from <= last && node.voter_ids().len() != 1 {
             let text = format!("offsets {from} to {last}: may be uncommitted (the high watermark is not stored)");
             rows.push(Row::new("unknown", text));

@@ -97,15 +97,16 @@ impl PreflightPage<'_> {
         }
         let remedy = self.deciding_answer.remedy.as_ref()?;
         let first = remedy.actions.iter().find_map(|action| match action {
-            RemedyAction::FinishMigration if cluster.left_behind.is_empty() => {
+            RemedyAction::FinishMigration if cluster.zk_brokers_after_migration.is_empty() => {
                 Some("the migration from ZooKeeper is not finished, and Kafka 4.x cannot finish it".to_owned())
             }
             RemedyAction::FinishMigration => {
-                let left =
-                    format_nodes(&Vec::from_iter(cluster.left_behind.iter().map(|id| BlockingNode::Broker(*id))));
+                let left = format_nodes(&Vec::from_iter(
+                    cluster.zk_brokers_after_migration.iter().map(|id| BlockingNode::Broker(*id)),
+                ));
                 Some(format!("the migration left {left} in ZooKeeper mode, which Kafka 4.x does not have"))
             }
-            RemedyAction::RaiseFirst { .. } => {
+            RemedyAction::IntermediateUpgrade { .. } => {
                 let level = level_name(cluster.level(METADATA_VERSION));
                 Some(format!("Kafka 4.x does not start on {METADATA_VERSION} {level}, which the cluster has"))
             }

@@ -137,7 +137,7 @@ pub(crate) fn describe_collisions(all: &[Assessment], collisions: &[IdCollision]
         let (newer, older) = (nodes(pair.newer), nodes(pair.older));
         format!("{newer}: the current cluster. {older}: an older one with the same cluster.id. Do not start it beside the others.")
     });
-    let formatted = with(Relation::FormattedAgain).map(|pair| {
+    let formatted = with(Relation::Reformatted).map(|pair| {
         format!(
             "{}: the current node. {}: the same node before it was formatted again.",
             nodes(pair.newer),
@@ -147,7 +147,7 @@ pub(crate) fn describe_collisions(all: &[Assessment], collisions: &[IdCollision]
     let clones = clusters(Relation::Cloned).map(|names| {
         format!("{names} begin with the same records: a copy was started as a separate cluster. Do not start them side by side.")
     });
-    let strangers = clusters(Relation::Strangers).map(|names| {
+    let strangers = clusters(Relation::Unrelated).map(|names| {
         format!("{names} have only their cluster.id in common, so Kafka cannot notice when a node reaches the wrong cluster.")
     });
     replaced.chain(formatted).chain(clones).chain(strangers).collect()
@@ -285,7 +285,7 @@ fn describe_node(node: &Node, image: &Image) -> String {
     };
     let name = if node.log.is_masked() { format!("{name}, masked") } else { name };
     let (offset, last) = (node.state().image().provenance().offset, node.log_end().1.plus(-1));
-    match node.log.until() {
+    match node.log.cutoff_offset() {
         _ if !node.has_records() => format!("{name}, no records"),
         Some(until) if until < last => {
             format!("{name}, up to offset {offset} as requested; the log has records up to {last}")

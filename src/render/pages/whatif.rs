@@ -76,7 +76,7 @@ fn describe_impact(outage: &Outage<'_>) -> String {
         let (one, many) = match impact {
             Impact::Loss => ("loses records", "lose records"),
             Impact::NoLeader => ("goes offline", "go offline"),
-            Impact::LastCopy => {
+            Impact::LosesLastReplica => {
                 ("that is offline loses the replica that it needs", "that are offline lose the replicas that they need")
             }
             Impact::UnderMinIsr => ("refuses writes with acks=all", "refuse writes with acks=all"),

@@ -77,14 +77,14 @@ pub(crate) fn record_fields<'a>(batch: &Batch<'a>, record: &Record<'_>, reveal: 
     let hides_value = !is_control
         && (redaction::redacts_value(has_valid_crc, key, value)
             || frame.is_some_and(|frame| redaction::is_api_key_reused(schemas, &frame)));
-    let hides_bytes = redaction::redacts_unparsed_bytes(batch, record);
+    let redacts_unparsed_bytes = redaction::redacts_unparsed_bytes(batch, record);
     let bytes = batch.record_bytes(record);
     let start = record.reference.position().0;
     let to_field = |label: LabeledSpan<'_>| {
         let field = bytes.get(label.span.clone());
         // A single zero byte means no tagged fields.
         let is_empty = label.path.ends_with("(tags)") && field == Some(&[0_u8][..]);
-        let hidden = !reveal && !is_empty && is_hidden(&label, hides_value, hides_bytes);
+        let hidden = !reveal && !is_empty && is_hidden(&label, hides_value, redacts_unparsed_bytes);
         ByteField {
             position: start + label.span.start as u64,
             length: label.span.len(),
@@ -98,14 +98,14 @@ pub(crate) fn record_fields<'a>(batch: &Batch<'a>, record: &Record<'_>, reveal: 
 }
 
 /// Whether to redact a span. Framing numbers and non-secret fields are shown unless the whole value is hidden.
-fn is_hidden(label: &LabeledSpan<'_>, hides_value: bool, hides_bytes: bool) -> bool {
+fn is_hidden(label: &LabeledSpan<'_>, hides_value: bool, redacts_unparsed_bytes: bool) -> bool {
     let in_value = label.depth > 0 || label.path == "value";
     match label.field {
         _ if hides_value && in_value => true,
         Some((data, index)) => {
             !matches!(label.value, SpanValue::Value(Value::Null)) && should_redact_field(&data, index)
         }
-        None => hides_bytes && !matches!(label.value, SpanValue::Number(_)),
+        None => redacts_unparsed_bytes && !matches!(label.value, SpanValue::Number(_)),
     }
 }
 

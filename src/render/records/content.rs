@@ -5,7 +5,7 @@ use crate::base::error::Location;
 use crate::base::ids::{Epoch, Offset, Timestamp};
 use crate::base::problem::{Code, Defect};
 use crate::image::{DecodedRecord, parse_error_defect, type_name, unknown_tags_defect};
-use crate::log::{Batch, Log, Origin, Record};
+use crate::log::{Batch, Log, Record};
 use crate::model::{Id, Selector, Subject, TopicNames};
 use crate::record::{
     self, ControlRecord, ControlRecordError, MetadataRecord, ParseError, ParsedControlRecord, ParsedRecord,
@@ -87,9 +87,9 @@ pub(crate) struct RecordContext<'w, 'l> {
     /// The metadata transaction that it is in.
     pub(crate) transaction: Option<&'w TransactionSpan>,
     /// The log offset. For a snapshot record, the last offset that the snapshot contains.
-    pub(crate) offset: Offset,
+    pub(crate) log_offset: Offset,
     /// The log time. For a snapshot record, the last timestamp that the snapshot contains.
-    pub(crate) time: Timestamp,
+    pub(crate) log_time: Timestamp,
 }
 
 impl<'l> RecordContext<'_, 'l> {
@@ -126,14 +126,14 @@ pub(crate) fn with_record<'l, T>(
 ) -> Option<T> {
     let (batch, record) = (log.batch_of_record(handle)?, log.record(handle)?);
     let content = RecordContent::decode(&batch, &record);
-    let Origin { offset, time, .. } = batch.origin(&record);
+    let origin = batch.origin(&record);
     Some(visit(&RecordContext {
         batch: &batch,
         record: &record,
         content: &content,
         names,
         transaction: None,
-        offset,
-        time,
+        log_offset: origin.offset,
+        log_time: origin.time,
     }))
 }

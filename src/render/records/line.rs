@@ -63,7 +63,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
     }
 
     /// Whether to redact bytes outside any known field.
-    fn hides_bytes(&self) -> bool {
+    fn redacts_unparsed_bytes(&self) -> bool {
         !self.reveal && redaction::redacts_unparsed_bytes(self.context.batch, self.context.record)
     }
 
@@ -140,7 +140,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
         match self.context.record.value {
             None => write!(f, "{}; null", self.error(error)),
             Some(value) => {
-                write!(f, "{}; {} bytes: {}", self.error(error), value.len(), hex(value, self.hides_bytes()))
+                write!(f, "{}; {} bytes: {}", self.error(error), value.len(), hex(value, self.redacts_unparsed_bytes()))
             }
         }
     }
@@ -215,7 +215,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
             f,
             "  {} {}",
             self.error(format_args!("{} bytes left over:", bytes.len())),
-            hex(bytes, self.hides_bytes())
+            hex(bytes, self.redacts_unparsed_bytes())
         )
     }
 
@@ -224,7 +224,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
         super::unknown_tags::for_each_unknown_tag(&decoded.data, &mut |path, tag, bytes| {
             let location = if path.is_record() { String::new() } else { format!(" in {path}") };
             let label = self.warning(format_args!("unknown tag {tag}{location}:"));
-            result = result.and_then(|()| write!(f, "  {label} {}", hex(bytes, self.hides_bytes())));
+            result = result.and_then(|()| write!(f, "  {label} {}", hex(bytes, self.redacts_unparsed_bytes())));
         });
         result
     }

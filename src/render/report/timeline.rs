@@ -31,7 +31,7 @@ enum Lane {
 
 /// What a bar means, the least severe first. This decides its color.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Level {
+enum BarSeverity {
     Up,
     Change,
     Planned,
@@ -40,7 +40,7 @@ enum Level {
     Failed,
 }
 
-impl Level {
+impl BarSeverity {
     const ALL: [Self; 6] = [Self::Up, Self::Change, Self::Planned, Self::Degraded, Self::Unknown, Self::Failed];
 
     /// The CSS class, and the text in the legend.
@@ -57,8 +57,8 @@ impl Level {
 }
 
 /// An interval, or consecutive ones in which a broker was not up.
-struct Span {
-    level: Level,
+struct LaneInterval {
+    level: BarSeverity,
     interval: Interval,
     title: String,
     cause: Option<String>,
@@ -69,10 +69,10 @@ struct Bar<'a> {
     from: i64,
     to: i64,
     count: usize,
-    longest: &'a Span,
+    longest: &'a LaneInterval,
 }
 
-impl Span {
+impl LaneInterval {
     fn length(&self) -> String {
         let is_cut = self.interval.is_ongoing || self.interval.began_before_log;
         format!("{}{:#}", if is_cut { "≥ " } else { "" }, self.interval.duration())
@@ -83,7 +83,7 @@ impl Bar<'_> {
     fn label(&self) -> String {
         match (&self.longest.interval.kind, self.count) {
             (IntervalKind::Leader { id: Some(id), .. }, 1) => format!("controller {id}"),
-            _ if self.longest.level <= Level::Change => String::new(),
+            _ if self.longest.level <= BarSeverity::Change => String::new(),
             (_, 1) => self.longest.length(),
             (_, count) => format!("{count}×, longest {}", self.longest.length()),
         }
@@ -93,7 +93,7 @@ impl Bar<'_> {
 pub(super) struct Timeline {
     from: i64,
     to: i64,
-    lanes: BTreeMap<Lane, Vec<Span>>,
+    lanes: BTreeMap<Lane, Vec<LaneInterval>>,
 }
 
 impl Timeline {
@@ -106,29 +106,29 @@ impl Timeline {
         };
         let from = time(bounds.from).map_or(first.time, |time| time.max(first.time)).0.max(0);
         let to = time(bounds.to).map_or(last.time, |time| time.min(last.time)).0.max(from.saturating_add(1));
-        let mut lanes: BTreeMap<Lane, Vec<Span>> = BTreeMap::new();
+        let mut lanes: BTreeMap<Lane, Vec<LaneInterval>> = BTreeMap::new();
         for interval in &history.intervals {
             let (lane, level) = match interval.kind {
-                IntervalKind::Leader { .. } => (Lane::Leader, Level::Up),
-                IntervalKind::NoLeader => (Lane::Leader, Level::Failed),
-                IntervalKind::Broker { id, state: BrokerPhase::Up } => (Lane::Broker(id), Level::Up),
-                IntervalKind::Broker { id, state: BrokerPhase::Down } => (Lane::Broker(id), Level::Failed),
-                IntervalKind::Broker { id, .. } => (Lane::Broker(id), Level::Planned),
-                IntervalKind::Offline { .. } => (Lane::Offline, Level::Failed),
-                IntervalKind::OutOfSync { .. } => (Lane::OutOfSync, Level::Degraded),
-                IntervalKind::Unknown => (Lane::Unknown, Level::Unknown),
+                IntervalKind::Leader { .. } => (Lane::Leader, BarSeverity::Up),
+                IntervalKind::NoLeader => (Lane::Leader, BarSeverity::Failed),
+                IntervalKind::Broker { id, state: BrokerPhase::Up } => (Lane::Broker(id), BarSeverity::Up),
+                IntervalKind::Broker { id, state: BrokerPhase::Down } => (Lane::Broker(id), BarSeverity::Failed),
+                IntervalKind::Broker { id, .. } => (Lane::Broker(id), BarSeverity::Planned),
+                IntervalKind::Offline { .. } => (Lane::Offline, BarSeverity::Failed),
+                IntervalKind::OutOfSync { .. } => (Lane::OutOfSync, BarSeverity::Degraded),
+                IntervalKind::Unknown => (Lane::Unknown, BarSeverity::Unknown),
             };
             let cause = history.cause(interval).filter(|_| interval.is_partition_problem());
-            let span = Span {
+            let span = LaneInterval {
                 level,
                 interval: interval.clone(),
                 title: interval.title(),
                 cause: cause.map(|event| event.title_without_duration()),
             };
             let spans = lanes.entry(lane).or_default();
-            let is_same_outage = |last: &&mut Span| {
+            let is_same_outage = |last: &&mut LaneInterval| {
                 matches!(lane, Lane::Broker(_))
-                    && level.min(last.level) > Level::Up
+                    && level.min(last.level) > BarSeverity::Up
                     && last.interval.end == interval.start
             };
             match spans.last_mut().filter(is_same_outage) {
@@ -151,8 +151,8 @@ impl Timeline {
                 began_before_log: false,
                 is_ongoing: false,
             };
-            lanes.entry(Lane::Access).or_default().push(Span {
-                level: Level::Change,
+            lanes.entry(Lane::Access).or_default().push(LaneInterval {
+                level: BarSeverity::Change,
                 interval,
                 title: event.summary(),
                 cause: None,
@@ -162,14 +162,15 @@ impl Timeline {
     }
 
     pub(super) fn picture(&self) -> Markup {
-        let worst = |spans: &[Span]| spans.iter().map(|span| span.level).max();
+        let worst = |spans: &[LaneInterval]| spans.iter().map(|span| span.level).max();
         let mut lanes: Vec<_> = self.lanes.iter().collect();
         lanes.sort_by_key(|(lane, spans)| (matches!(lane, Lane::Broker(_)), Reverse(worst(spans))));
         let omitted = lanes.split_off(lanes.len().min(MAX_LANES)).len();
         lanes.sort_by_key(|(lane, _)| **lane);
         let lane_height = if lanes.len() > 20 { 17 } else { 28 };
         let height = AXIS_HEIGHT + lane_height * lanes.len() as i64;
-        let is_used = |level: &Level| lanes.iter().any(|(_, spans)| spans.iter().any(|span| span.level == *level));
+        let is_used =
+            |level: &BarSeverity| lanes.iter().any(|(_, spans)| spans.iter().any(|span| span.level == *level));
         let (from, to) = (ShortUtc(Timestamp(self.from)), ShortUtc(Timestamp(self.to)));
         html! {
             h3 { "Timeline " span.intro { "from " (from) " to " (to) } }
@@ -180,7 +181,9 @@ impl Timeline {
                 }
             } }
             figcaption {
-                @for level in Level::ALL.into_iter().filter(is_used) { span.(level.style().0) { (level.style().1) } }
+                @for level in BarSeverity::ALL.into_iter().filter(is_used) {
+                    span.(level.style().0) { (level.style().1) }
+                }
                 "≥ began before the log, or has not ended"
                 @if omitted > 0 { ". Not drawn: " (counted(omitted, "more broker", "more brokers")) }
             }
@@ -210,14 +213,14 @@ impl Timeline {
         } }
     }
 
-    fn lane(&self, lane: Lane, spans: &[Span], top: i64, height: i64) -> Markup {
-        let mut bars: BTreeMap<Level, Vec<Bar<'_>>> = BTreeMap::new();
+    fn lane(&self, lane: Lane, spans: &[LaneInterval], top: i64, height: i64) -> Markup {
+        let mut bars: BTreeMap<BarSeverity, Vec<Bar<'_>>> = BTreeMap::new();
         for span in spans {
             let from = self.x(span.interval.start.time.0);
             let to = self.x(span.interval.end.time.0).max(from + MIN_BAR_WIDTH);
             let bars = bars.entry(span.level).or_default();
             // Two terms of leaders stay apart, unless one is too short to be seen.
-            let overlap = if span.level == Level::Up { MIN_BAR_WIDTH } else { 0 };
+            let overlap = if span.level == BarSeverity::Up { MIN_BAR_WIDTH } else { 0 };
             match bars
                 .last_mut()
                 .filter(|bar| from <= bar.to && (overlap == 0 || to <= bar.to + overlap) && to >= bar.from)
@@ -230,11 +233,11 @@ impl Timeline {
             }
         }
         // A label goes into its bar, or else beside it, wherever it covers no outage and no other label.
-        let outages = bars.range(Level::Planned..).flat_map(|(_, bars)| bars);
+        let outages = bars.range(BarSeverity::Planned..).flat_map(|(_, bars)| bars);
         let mut taken: Vec<(i64, i64)> = outages.map(|bar| (bar.from, bar.to)).collect();
         let mut labels = Vec::new();
         for bar in bars.values().rev().flatten().filter(|bar| !bar.label().is_empty()) {
-            let (label, is_up) = (bar.label(), bar.longest.level == Level::Up);
+            let (label, is_up) = (bar.label(), bar.longest.level == BarSeverity::Up);
             let width = label.chars().count() as i64 * CHAR_WIDTH + 6;
             let is_free = |x: &i64| {
                 (LEFT..=WIDTH - width).contains(x) && taken.iter().all(|(from, to)| x + width <= *from || x >= to)
@@ -262,7 +265,7 @@ impl Timeline {
                 rect.(span.level.style().0) x=(bar.from) y=(top + margin) width=(width) height=(height - 2 * margin) {
                     title {
                         (ShortUtc(span.interval.start.time)) " " (escape(&span.title))
-                        @if span.level != Level::Change { " (" (span.length()) ")" }
+                        @if span.level != BarSeverity::Change { " (" (span.length()) ")" }
                     }
                 }
             }
@@ -272,7 +275,8 @@ impl Timeline {
 
     /// In log order. If there are too many, the most severe and then the longest are kept.
     pub(super) fn outages(&self, from: Option<Offset>) -> Markup {
-        let mut outages: Vec<&Span> = self.lanes.values().flatten().filter(|span| span.level > Level::Change).collect();
+        let mut outages: Vec<&LaneInterval> =
+            self.lanes.values().flatten().filter(|span| span.level > BarSeverity::Change).collect();
         outages.retain(|span| Some(span.interval.end.offset) >= from);
         let count = outages.len();
         outages.sort_by_key(|span| Reverse((span.level, span.interval.duration())));

@@ -1,7 +1,7 @@
 //! Indexes an archive's members when it is opened.
 
 use super::member::DeferredMember;
-use super::retain::{Chunk, RetainPolicy, TOPIC_DATA_REASON};
+use super::retain::{Chunk, RetainDecision, TOPIC_DATA_REASON};
 use super::tar::{self, TarEntryKind, TarInput, TarReader};
 use super::{Archive, ArchiveDamage, FilePermissions, Member, MemberData, resolve_inside, zip};
 use crate::source::{Bytes, fill_until_error};
@@ -70,13 +70,13 @@ impl Archive {
                     Some(contents) => borrow_member(contents, &entry),
                     None => {
                         match self.buffer_member(&entry.name, entry.size, |consume| tar.read_content(&entry, consume)) {
-                            Ok(retained) if retained.policy == RetainPolicy::TopicData => {
+                            Ok(retained) if retained.policy == RetainDecision::TopicData => {
                                 self.budget.add(retained.charged_bytes);
                                 self.drop_data_partition(dir);
                                 data_partition = Some(dir.to_owned());
                                 MemberData::Unreadable(TOPIC_DATA_REASON.into())
                             }
-                            Ok(retained) if retained.policy == RetainPolicy::Discard => {
+                            Ok(retained) if retained.policy == RetainDecision::Discard => {
                                 self.budget.add(retained.charged_bytes);
                                 MemberData::Unreadable("it is ignored inside an archive; unpack it".into())
                             }

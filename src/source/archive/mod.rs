@@ -21,7 +21,7 @@ use crate::base::ids::Position;
 use crate::base::problem::{Code, Defect, Defects, Severity};
 use compressed::{Compression, Decompressor};
 use member::DeferredMember;
-pub(crate) use retain::{RetainPolicy, TOPIC_DATA_REASON};
+pub(crate) use retain::{RetainDecision, TOPIC_DATA_REASON};
 use std::collections::BTreeMap;
 use std::io::{self, BufRead, Read as _};
 use std::ops::{Bound, Range};
@@ -61,7 +61,7 @@ pub(crate) struct Archive {
     /// The remaining budget for probing deflated members.
     probe_budget: MemoryBudget,
     /// Decides which streamed members to keep.
-    classifier: fn(&Path, &[u8]) -> RetainPolicy,
+    classifier: fn(&Path, &[u8]) -> RetainDecision,
 }
 
 /// How an archive is read.
@@ -72,7 +72,7 @@ pub(crate) struct ArchiveOptions {
     /// The decompression budget in bytes for its first 1 MiB.
     pub(crate) decompression_budget: u64,
     /// Decides from its path and first bytes whether to keep a streamed member.
-    pub(crate) classifier: fn(&Path, &[u8]) -> RetainPolicy,
+    pub(crate) classifier: fn(&Path, &[u8]) -> RetainDecision,
 }
 
 /// Who owns a file, and its Unix permission bits.

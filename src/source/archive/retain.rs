@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 /// Whether a streamed file is worth keeping.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum RetainPolicy {
+pub(crate) enum RetainDecision {
     Retain,
     /// Discard: it is topic data, so its directory is a data partition.
     TopicData,
@@ -36,7 +36,7 @@ pub(super) type ChunkConsumer<'a> = dyn FnMut(Chunk<'_>) -> bool + 'a;
 /// What was read of a file.
 pub(super) struct RetainedFile {
     pub(super) bytes: Bytes,
-    pub(super) policy: RetainPolicy,
+    pub(super) policy: RetainDecision,
     /// Bytes taken from the budget, to be given back if the file is discarded.
     pub(super) charged_bytes: u64,
     damage: Option<Arc<str>>,
@@ -67,7 +67,7 @@ impl Archive {
         const MAX_HEAP_COPY_BYTES: usize = 16 << 10;
         let max_size = size.min(MAX_SEGMENT_SIZE as u64) as usize;
         let buffer = GrowingBuffer::new(max_size, max_size).map_err(|_| "it does not fit into memory")?;
-        let (mut policy, mut next_check) = (RetainPolicy::Undecided, FIRST_CLASSIFY_BYTES);
+        let (mut policy, mut next_check) = (RetainDecision::Undecided, FIRST_CLASSIFY_BYTES);
         let (mut rejection, mut charged) = (None, 0u64);
         let damage = read(&mut |chunk| {
             self.grow_budget_for_stream(chunk.archive_position);
@@ -91,23 +91,23 @@ impl Archive {
                 rejection = Some("it is too large to be a log file");
                 return false;
             }
-            if buffer.bytes().len() >= next_check && policy == RetainPolicy::Undecided {
+            if buffer.bytes().len() >= next_check && policy == RetainDecision::Undecided {
                 policy = if next_check > MAX_CLASSIFY_BYTES {
-                    RetainPolicy::Retain
+                    RetainDecision::Retain
                 } else {
                     (self.classifier)(name, buffer.bytes())
                 };
                 next_check = next_check.saturating_mul(2);
             }
-            matches!(policy, RetainPolicy::Retain | RetainPolicy::Undecided)
+            matches!(policy, RetainDecision::Retain | RetainDecision::Undecided)
         });
         if let Some(reason) = rejection {
             return Err(reason.into());
         }
         let content = buffer.bytes();
         // Keep other small files, since they may still be needed.
-        if policy == RetainPolicy::Undecided && (self.classifier)(name, content) == RetainPolicy::TopicData {
-            policy = RetainPolicy::TopicData;
+        if policy == RetainDecision::Undecided && (self.classifier)(name, content) == RetainDecision::TopicData {
+            policy = RetainDecision::TopicData;
         }
         let bytes =
             if content.len() <= MAX_HEAP_COPY_BYTES { Bytes::Owned(content.into()) } else { Bytes::Growing(buffer) };

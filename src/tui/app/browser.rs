@@ -9,7 +9,7 @@ use crate::query::tree::{Node, Secrets};
 use crate::tui::data::context::Context;
 use crate::tui::data::events::EventLog;
 use crate::tui::data::health::Health;
-use crate::tui::data::moment::Mark;
+use crate::tui::data::moment::MarkedState;
 use crate::tui::data::time_travel::{Destination, StateUpdate, TimeTravel};
 use crate::tui::detail::{DetailPane, Section};
 use crate::tui::keys::Command;
@@ -18,7 +18,7 @@ use crate::tui::task::{Task, take_result};
 use crate::tui::views::records::{is_at_offset, record_at};
 use crate::tui::views::table::TableView;
 use crate::tui::views::{Response, Selection, Target, View, ViewId, controllers, diff, effective_configs, overview};
-use crate::tui::widgets::pager::wrap_line;
+use crate::tui::widgets::page_view::wrap_line;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 use std::path::PathBuf;
@@ -41,14 +41,14 @@ struct ScreenStack {
     /// Never empty: the last one is shown.
     screens: Vec<Screen>,
     /// The panels for spare room. They never have the focus.
-    fillers: Vec<Box<dyn View>>,
+    filler_panels: Vec<Box<dyn View>>,
 }
 
 impl ScreenStack {
     fn open(id: ViewId, ctx: &Context) -> Self {
         let active = if id == ViewId::Overview { overview::INITIAL_FOCUS_PANEL } else { 0 };
         let screen = Screen { panels: (id.entry().open)(ctx), active_panel: active, max_detail_lines: 0 };
-        Self { id, screens: vec![screen], fillers: id.open_filler_panels(ctx) }
+        Self { id, screens: vec![screen], filler_panels: id.open_filler_panels(ctx) }
     }
 }
 
@@ -106,7 +106,8 @@ impl Browser {
 
     /// Diagnoses the state, unless that is done.
     fn start_diagnosis(&mut self) {
-        let check = |ctx: &Context, progress: &_| Health::check(&ctx.state, ctx.moment.is_end, &ctx.input, progress);
+        let check =
+            |ctx: &Context, progress: &_| Health::check(&ctx.state, ctx.log_position.is_end, &ctx.input, progress);
         self.diagnosis_task = if self.ctx.health.is_none() { self.ctx.spawn(check) } else { None };
     }
 
@@ -121,7 +122,7 @@ impl Browser {
 
     /// Whether anything on the screen waits for a background task.
     pub(crate) fn is_busy(&self) -> bool {
-        self.screen().panels.iter().chain(self.fillers()).any(|view| view.progress().is_some())
+        self.screen().panels.iter().chain(self.filler_panels()).any(|view| view.progress().is_some())
             || self.time_travel.progress().is_some()
             || self.detail.as_ref().is_some_and(DetailPane::is_busy)
             || self.is_diagnosing()
@@ -130,14 +131,14 @@ impl Browser {
 
     /// Switches to another state, keeping the position in each view.
     pub(crate) fn set_context(&mut self, mut ctx: Context) {
-        if self.ctx.moment.is_end {
-            self.end_of_log_health = self.ctx.health.clone().map(|health| (self.ctx.moment.offset, health));
+        if self.ctx.log_position.is_end {
+            self.end_of_log_health = self.ctx.health.clone().map(|health| (self.ctx.log_position.offset, health));
         }
         if !Arc::ptr_eq(&ctx.input, &self.ctx.input) || ctx.secrets != self.ctx.secrets {
             (self.history_task, self.end_of_log_health) = (None, None);
         }
         let is_current =
-            |(offset, _): &(Offset, _)| *offset == ctx.moment.offset && self.time_travel.following.is_none();
+            |(offset, _): &(Offset, _)| *offset == ctx.log_position.offset && self.time_travel.following.is_none();
         let cached = self.end_of_log_health.clone().filter(is_current);
         let reused = self.ctx.health.clone().filter(|_| self.reuses_diagnosis);
         ctx.health = ctx.health.or(cached.map(|(_, health)| health)).or(reused);
@@ -151,7 +152,7 @@ impl Browser {
     fn reload_views(&mut self) {
         for stack in self.stacks.iter_mut().chain(&mut self.closed_stacks) {
             let panels = stack.screens.iter_mut().flat_map(|screen| &mut screen.panels);
-            panels.chain(&mut stack.fillers).for_each(|view| view.reload(&self.ctx));
+            panels.chain(&mut stack.filler_panels).for_each(|view| view.reload(&self.ctx));
         }
     }
 
@@ -168,7 +169,7 @@ impl Browser {
     pub(crate) fn poll_time_travel(&mut self) -> Option<String> {
         match self.time_travel.poll(&self.ctx.executor)? {
             StateUpdate::NoOpsOnly(state, _) => {
-                (self.ctx.state, self.ctx.moment) = (state, self.time_travel.moment.clone());
+                (self.ctx.state, self.ctx.log_position) = (state, self.time_travel.log_position.clone());
                 None
             }
             StateUpdate::Changed(loaded, _) => {
@@ -185,10 +186,10 @@ impl Browser {
 
     /// Toggles the mark. Returns a status message.
     pub(crate) fn toggle_mark(&mut self) -> &'static str {
-        let moment = self.time_travel.moment.clone();
+        let log_position = self.time_travel.log_position.clone();
         self.time_travel.shows_time_bar = true;
-        let was_marked = self.ctx.mark.take().is_some_and(|mark| mark.moment.offset == moment.offset);
-        self.ctx.mark = (!was_marked).then(|| Mark { state: self.ctx.state.clone(), moment });
+        let was_marked = self.ctx.mark.take().is_some_and(|mark| mark.log_position.offset == log_position.offset);
+        self.ctx.mark = (!was_marked).then(|| MarkedState { state: self.ctx.state.clone(), log_position });
         self.reload_views();
         if was_marked { "mark removed" } else { "marked: go to another time and press D to compare" }
     }
@@ -211,15 +212,15 @@ impl Browser {
         (stack.screens.last_mut().expect("a stack is never empty"), ctx)
     }
 
-    pub(crate) fn fillers(&self) -> &[Box<dyn View>] {
-        &self.stack().fillers
+    pub(crate) fn filler_panels(&self) -> &[Box<dyn View>] {
+        &self.stack().filler_panels
     }
 
     /// The panels of the screen and then the fillers, as [`Layout::areas`] has them.
     pub(crate) fn views_mut(&mut self) -> (impl Iterator<Item = &mut Box<dyn View>>, &Context) {
         let (stack, ctx) = self.stack_mut();
         let panels = stack.screens.last_mut().into_iter().flat_map(|screen| &mut screen.panels);
-        (panels.chain(&mut stack.fillers), ctx)
+        (panels.chain(&mut stack.filler_panels), ctx)
     }
 
     /// The active view.
@@ -353,7 +354,7 @@ impl Browser {
             }
             _ => return self.show_and_select(ViewId::Tree, &Target::Node(node)),
         };
-        view.reveal(&Target::Node(node), &self.ctx);
+        view.select_target(&Target::Node(node), &self.ctx);
         self.push(view);
     }
 
@@ -361,7 +362,7 @@ impl Browser {
     fn show_and_select(&mut self, id: ViewId, target: &Target) {
         self.show(id);
         let (view, ctx) = self.active_view_mut();
-        view.reveal(target, ctx);
+        view.select_target(target, ctx);
     }
 
     /// Goes to the previous screen. Returns false if there is none.
@@ -470,7 +471,7 @@ impl Browser {
             commands.extend(view.filter().map(|_| Command::Filter));
             commands.extend(view.commands());
         }
-        commands.extend((!self.time_travel.moment.is_end).then_some(Command::EndOfLog));
+        commands.extend((!self.time_travel.log_position.is_end).then_some(Command::EndOfLog));
         if self.shows_main_screen(ViewId::Overview) {
             commands.extend((self.ctx.input.copies.len() > 1).then_some(Command::NextNodeCopy));
             commands.extend(self.ctx.has_timeline().then_some(Command::LastHealthy));
@@ -498,7 +499,7 @@ impl Browser {
         let screen = self.screen();
         let mut request = LayoutRequest {
             panel_lines: screen.panels.iter().map(|view| view.height()).collect(),
-            filler_lines: self.fillers().iter().map(|view| view.height()).collect(),
+            filler_lines: self.filler_panels().iter().map(|view| view.height()).collect(),
             detail_lines: screen.max_detail_lines,
             active_panel: screen.active_panel,
             is_dashboard: self.shows_main_screen(ViewId::Overview),
@@ -531,8 +532,8 @@ impl Browser {
         let has_operand = matches!(&*command, "list" | "diff") && arguments.get(1).is_some_and(|a| !a.starts_with('-'));
         let index = (1 + usize::from(has_operand)).min(arguments.len());
         arguments.splice(index..index, paths.iter().map(|path| path.to_string_lossy().into_owned()));
-        if !ctx.moment.is_end && !matches!(&*command, "diff" | "records" | "history" | "compare") {
-            arguments.extend(["--at".to_owned(), ctx.moment.offset.to_string()]);
+        if !ctx.log_position.is_end && !matches!(&*command, "diff" | "records" | "history" | "compare") {
+            arguments.extend(["--at".to_owned(), ctx.log_position.offset.to_string()]);
         }
         for file in
             ctx.input.options.server_properties.iter().filter(|_| matches!(&*command, "info" | "audit" | "list"))
@@ -558,9 +559,10 @@ impl Browser {
             self.ctx.revision += 1;
         }
         // The verdict comes first, and only the screens that show events pay for them.
-        let has_fillers = self.layout(size).is_some_and(|layout| layout.fillers.iter().any(|area| !area.is_empty()));
+        let has_filler_panels =
+            self.layout(size).is_some_and(|layout| layout.filler_panels.iter().any(|area| !area.is_empty()));
         let shows_events = self.current_view_id() == ViewId::Timeline
-            || self.ctx.health.is_some() && (self.current_view_id() == ViewId::Overview || has_fillers);
+            || self.ctx.health.is_some() && (self.current_view_id() == ViewId::Overview || has_filler_panels);
         if shows_events
             && self.history_task.is_none()
             && (std::mem::take(&mut self.history_is_stale) || self.ctx.events.is_none())
@@ -595,7 +597,7 @@ impl Browser {
             self.detail = selected.map(|object| DetailPane::new(object, &self.ctx));
         }
         let Some(detail) = &mut self.detail else {
-            if self.active_view().has_rows() {
+            if self.active_view().is_loaded() {
                 self.close_details();
             }
             return;

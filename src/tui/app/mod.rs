@@ -260,7 +260,7 @@ impl Model {
     fn has_loaded_rows(&self) -> bool {
         self.browser().is_some_and(|browser| {
             let detail = browser.detail.as_ref().filter(|_| browser.focus == Focus::Detail);
-            detail.is_none_or(|detail| !detail.is_loading()) && browser.active_view().has_rows()
+            detail.is_none_or(|detail| !detail.is_loading()) && browser.active_view().is_loaded()
         })
     }
 
@@ -303,7 +303,7 @@ impl Model {
             Err(reason) => return self.message = Some(escape(&reason).into_owned()),
         };
         let mut ctx = Context::new(loaded, &self.settings);
-        let time = TimeTravel::new(ctx.input.timeline.clone(), ctx.moment.clone());
+        let time = TimeTravel::new(ctx.input.timeline.clone(), ctx.log_position.clone());
         let Content::Ready(browser) = &mut self.content else {
             return self.content = Content::Ready(Box::new(Browser::new(ctx, time)));
         };

@@ -3,7 +3,7 @@
 use super::events::EventLog;
 use super::health::Health;
 use super::inputs::{Inputs, ReadOptions};
-use super::moment::{LogPosition, Mark};
+use super::moment::{LogPosition, MarkedState};
 use crate::base::error::Error;
 use crate::base::ids::Timestamp;
 use crate::image::{State, TimelinePoint};
@@ -22,11 +22,11 @@ use std::sync::{Arc, Mutex, OnceLock};
 #[derive(Clone, Debug)]
 pub(crate) struct LoadedState {
     pub(crate) state: Arc<State>,
-    pub(crate) moment: LogPosition,
+    pub(crate) log_position: LogPosition,
     /// The nodes that the last step to it changed, and those above them.
     pub(crate) changed_nodes: Arc<HashSet<Node>>,
     /// A mark that was set on the way.
-    pub(crate) mark: Option<Mark>,
+    pub(crate) mark: Option<MarkedState>,
     pub(crate) message: Option<&'static str>,
     /// Its diagnosis, if that is known already.
     pub(crate) health: Option<Arc<Health>>,
@@ -39,9 +39,9 @@ pub(crate) struct LoadedState {
 impl LoadedState {
     /// A state without time travel.
     pub(crate) fn new(state: Arc<State>) -> Self {
-        let moment = LogPosition::end_of(&state);
+        let log_position = LogPosition::end_of(&state);
         let (changed, mark, message, health, input, events) = Default::default();
-        Self { state, moment, changed_nodes: changed, mark, message, health, input, events }
+        Self { state, log_position, changed_nodes: changed, mark, message, health, input, events }
     }
 
     /// Reads `copy`, or else the newest copy below the paths.
@@ -58,7 +58,11 @@ impl LoadedState {
     /// The state at another moment.
     pub(crate) fn from_point(point: TimelinePoint) -> Self {
         let changed = Arc::new(Tree::new(&point.state, Secrets::Masked).changed_nodes(&point.changes.first_changes));
-        Self { moment: LogPosition::from_point(&point), changed_nodes: changed, ..Self::new(Arc::new(point.state)) }
+        Self {
+            log_position: LogPosition::from_point(&point),
+            changed_nodes: changed,
+            ..Self::new(Arc::new(point.state))
+        }
     }
 }
 
@@ -89,11 +93,11 @@ pub(crate) struct Context {
     /// Starts what may take longer than a frame.
     pub(crate) executor: Executor,
     /// The position of the state in the log.
-    pub(crate) moment: LogPosition,
+    pub(crate) log_position: LogPosition,
     /// The nodes that the last step changed, and those above them.
     pub(crate) changed_nodes: Arc<HashSet<Node>>,
     /// The point in time that diffs compare with.
-    pub(crate) mark: Option<Mark>,
+    pub(crate) mark: Option<MarkedState>,
     /// Grows whenever a background result is added, so that views can catch up.
     pub(crate) revision: usize,
     tables: Arc<[OnceLock<Arc<OwnedTable>>; Kind::ALL.len()]>,
@@ -104,7 +108,7 @@ pub(crate) struct Context {
 
 impl Context {
     pub(crate) fn new(loaded: LoadedState, settings: &Settings) -> Self {
-        let LoadedState { state, moment, changed_nodes: changed, mark, health, input, events, .. } = loaded;
+        let LoadedState { state, log_position, changed_nodes: changed, mark, health, input, events, .. } = loaded;
         let input = input.unwrap_or_default();
         Self {
             derived: DerivedCache::build(&state, &input),
@@ -114,7 +118,7 @@ impl Context {
             secrets: settings.secrets,
             health,
             executor: settings.executor.clone(),
-            moment,
+            log_position,
             changed_nodes: changed,
             mark,
             revision: 0,
@@ -125,9 +129,18 @@ impl Context {
 
     /// Another moment of the same log.
     pub(crate) fn at_moment(&self, loaded: LoadedState) -> Self {
-        let LoadedState { state, moment, changed_nodes: changed, mark, health, .. } = loaded;
+        let LoadedState { state, log_position, changed_nodes: changed, mark, health, .. } = loaded;
         let (mark, derived) = (mark.or_else(|| self.mark.clone()), DerivedCache::build(&state, &self.input));
-        Self { state, moment, changed_nodes: changed, mark, health, tables: Arc::default(), derived, ..self.clone() }
+        Self {
+            state,
+            log_position,
+            changed_nodes: changed,
+            mark,
+            health,
+            tables: Arc::default(),
+            derived,
+            ..self.clone()
+        }
     }
 
     pub(crate) fn with_secrets(&self, secrets: Secrets) -> Self {

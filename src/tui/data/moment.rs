@@ -77,14 +77,14 @@ impl LogPosition {
 
 /// The point in time that diffs compare with.
 #[derive(Clone, Debug)]
-pub(crate) struct Mark {
+pub(crate) struct MarkedState {
     pub(crate) state: Arc<State>,
-    pub(crate) moment: LogPosition,
+    pub(crate) log_position: LogPosition,
 }
 
-impl Mark {
+impl MarkedState {
     pub(crate) fn from_point(point: TimelinePoint) -> Self {
-        Self { moment: LogPosition::from_point(&point), state: Arc::new(point.state) }
+        Self { log_position: LogPosition::from_point(&point), state: Arc::new(point.state) }
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::context::LoadedState;
 use super::inputs::SharedTimeline;
-use super::moment::{LogPosition, Mark};
+use super::moment::{LogPosition, MarkedState};
 use crate::base::error::{Error, ErrorKind};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{TimeSpec, escape, resolve_time};
@@ -54,7 +54,7 @@ pub(crate) struct FollowState {
 
 pub(crate) struct TimeTravel {
     timeline: Option<SharedTimeline>,
-    pub(crate) moment: LogPosition,
+    pub(crate) log_position: LogPosition,
     /// The offsets that the bar spans.
     pub(crate) offset_range: (Offset, Offset),
     /// What was asked for since `moment`.
@@ -67,13 +67,13 @@ pub(crate) struct TimeTravel {
 
 impl TimeTravel {
     /// At the moment that was read first.
-    pub(crate) fn new(timeline: Option<SharedTimeline>, moment: LogPosition) -> Self {
+    pub(crate) fn new(timeline: Option<SharedTimeline>, log_position: LogPosition) -> Self {
         let span = timeline.as_ref().and_then(|timeline| span(&*timeline.lock().ok()?));
         Self {
             timeline,
-            shows_time_bar: !moment.is_end,
-            offset_range: span.unwrap_or((moment.offset, moment.offset)),
-            moment,
+            shows_time_bar: !log_position.is_end,
+            offset_range: span.unwrap_or((log_position.offset, log_position.offset)),
+            log_position,
             pending_moves: Vec::new(),
             task: None,
             following: None,
@@ -89,7 +89,7 @@ impl TimeTravel {
         // Moving stops following.
         self.following = None;
         self.pending_moves.push(to);
-        let (moves, from) = (self.pending_moves.clone(), self.moment.clone());
+        let (moves, from) = (self.pending_moves.clone(), self.log_position.clone());
         self.task = None;
         self.task = Some(executor.spawn(move |progress| {
             // The task that holds the lock was canceled, and will release it soon.
@@ -116,10 +116,13 @@ impl TimeTravel {
         self.pending_moves.clear();
         match &update {
             StateUpdate::Changed(loaded, span) => {
-                (self.moment, self.offset_range) = (loaded.moment.clone(), span.unwrap_or(self.offset_range))
+                (self.log_position, self.offset_range) =
+                    (loaded.log_position.clone(), span.unwrap_or(self.offset_range))
             }
             // What changed last stays on the bar.
-            StateUpdate::NoOpsOnly(_, moment) => (self.moment.offset, self.moment.time) = (moment.offset, moment.time),
+            StateUpdate::NoOpsOnly(_, log_position) => {
+                (self.log_position.offset, self.log_position.time) = (log_position.offset, log_position.time)
+            }
             StateUpdate::Availability { .. } => {}
             StateUpdate::Failed(_) => self.following = None,
         }
@@ -128,15 +131,15 @@ impl TimeTravel {
             match update {
                 // Offsets of the old log no longer apply.
                 StateUpdate::Changed(_, Some(_)) => {
-                    (following.start_offset, following.change_count) = (self.moment.offset, 0)
+                    (following.start_offset, following.change_count) = (self.log_position.offset, 0)
                 }
                 // Records that existed before following began are not new.
-                StateUpdate::Changed(..) if self.moment.offset > following.start_offset => {
-                    following.change_count += self.moment.change_count
+                StateUpdate::Changed(..) if self.log_position.offset > following.start_offset => {
+                    following.change_count += self.log_position.change_count
                 }
                 _ => {}
             }
-            self.offset_range.1 = self.offset_range.1.max(self.moment.offset);
+            self.offset_range.1 = self.offset_range.1.max(self.log_position.offset);
             self.spawn_poll(executor);
         }
         Some(update)
@@ -149,8 +152,12 @@ impl TimeTravel {
         }
         self.shows_time_bar = true;
         self.cancel();
-        self.following =
-            Some(FollowState { task: None, start_offset: self.moment.offset, change_count: 0, was_readable: true });
+        self.following = Some(FollowState {
+            task: None,
+            start_offset: self.log_position.offset,
+            change_count: 0,
+            was_readable: true,
+        });
         self.spawn_poll(executor);
         "following the log; F stops"
     }
@@ -160,7 +167,7 @@ impl TimeTravel {
         let (Some(timeline), Some(following)) = (self.timeline.clone(), &mut self.following) else {
             return;
         };
-        let (sleeper, at_end) = (executor.clone(), self.moment.is_end);
+        let (sleeper, at_end) = (executor.clone(), self.log_position.is_end);
         let was_readable = following.was_readable;
         following.task = Some(executor.spawn(move |progress| {
             loop {
@@ -204,8 +211,8 @@ fn poll_log(timeline: &mut Timeline, at_end: bool, progress: &TaskProgress) -> R
             Some(StateUpdate::Changed(Box::new(LoadedState { message, ..LoadedState::from_point(point) }), Some(span)))
         }
         (Some((point, None)), _) if at_end && point.changes.total == 0 => {
-            let moment = LogPosition::from_point(&point);
-            Some(StateUpdate::NoOpsOnly(Arc::new(point.state), moment))
+            let log_position = LogPosition::from_point(&point);
+            Some(StateUpdate::NoOpsOnly(Arc::new(point.state), log_position))
         }
         (Some((point, None)), _) => Some(changed(point)),
         // From another moment it goes to the end first.
@@ -286,7 +293,7 @@ fn travel(
         return Err(blocked.to_owned());
     }
     let mut load = |offset, stride| timeline.state_at(offset, stride, progress).map_err(|error| describe(&error));
-    let mark = marked.map(|offset| load(offset, StepSize::Record)).transpose()?.flatten().map(Mark::from_point);
+    let mark = marked.map(|offset| load(offset, StepSize::Record)).transpose()?.flatten().map(MarkedState::from_point);
     Ok(load(target, last)?.map(|point| LoadedState { mark, message, ..LoadedState::from_point(point) }))
 }
 

@@ -184,31 +184,31 @@ impl HexView {
         let span = self.fields.get(self.field_cursor.cursor()).map_or(0..0, |field| field.span.clone());
         let (length, from) =
             (counted(span.len() as u64, "byte", "bytes"), self.start.saturating_add(span.start as u64));
-        let mut pen = canvas.line(fields + 1);
-        pen.write(&format!("── {length} at {from} "), theme::DIM);
-        pen.write(&"─".repeat(pen.remaining()), theme::DIM);
+        let mut writer = canvas.line(fields + 1);
+        writer.write(&format!("── {length} at {from} "), theme::DIM);
+        writer.write(&"─".repeat(writer.remaining()), theme::DIM);
         let highlight = theme::selection(theme::Status::Plain, canvas.focus);
         let style = |is_selected: bool| if is_selected { highlight } else { theme::TEXT };
         for (row, bytes) in self.bytes.chunks(bytes_per_line).enumerate().skip(self.top).take(rows) {
             let indexes = row * bytes_per_line..row * bytes_per_line + bytes.len();
-            let mut pen = canvas.line(fields + 2 + row - self.top);
-            pen.write(&format!("{:>1$}  ", self.start + indexes.start as u64, self.position_width()), theme::DIM);
+            let mut writer = canvas.line(fields + 2 + row - self.top);
+            writer.write(&format!("{:>1$}  ", self.start + indexes.start as u64, self.position_width()), theme::DIM);
             for (index, byte) in indexes.clone().zip(bytes) {
                 let cursor =
                     if index == self.selected_byte { Modifier::BOLD | Modifier::UNDERLINED } else { Modifier::empty() };
                 let hex = byte.map_or("**".to_owned(), |byte| format!("{byte:02x}"));
-                pen.write(&hex, style(span.contains(&index)).add_modifier(cursor));
+                writer.write(&hex, style(span.contains(&index)).add_modifier(cursor));
                 // The gap belongs to the field when the next byte does.
-                pen.write(" ", style(span.contains(&index) && index + 1 < span.end.min(indexes.end)));
+                writer.write(" ", style(span.contains(&index) && index + 1 < span.end.min(indexes.end)));
             }
-            pen.skip((bytes_per_line - bytes.len()) * 3 + 1);
+            writer.skip((bytes_per_line - bytes.len()) * 3 + 1);
             let letter = |byte: &Option<u8>| match byte {
                 Some(byte @ 0x20..0x7f) => char::from(*byte),
                 Some(_) => '.',
                 None => '*',
             };
-            if pen.remaining() >= bytes.len() {
-                pen.write(&bytes.iter().map(letter).collect::<String>(), theme::DIM);
+            if writer.remaining() >= bytes.len() {
+                writer.write(&bytes.iter().map(letter).collect::<String>(), theme::DIM);
             }
         }
     }
@@ -218,10 +218,10 @@ impl HexView {
         let widest = shown.clone().map(|(_, field)| display_width(&field.name)).max();
         let width = widest.unwrap_or(0).min(usize::from(canvas.area.width) / 2);
         for (line, (index, field)) in (1..).zip(shown) {
-            let mut pen = canvas.line(line);
+            let mut writer = canvas.line(line);
             // Keep the end of a long name.
-            pen.write_cell(&truncate_start(&field.name, width), width + GAP, theme::DIM);
-            pen.write(&field.value, theme::TEXT);
+            writer.write_cell(&truncate_start(&field.name, width), width + GAP, theme::DIM);
+            writer.write(&field.value, theme::TEXT);
             if index == self.field_cursor.cursor() {
                 canvas.highlight_line(line);
             }

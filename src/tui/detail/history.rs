@@ -29,7 +29,7 @@ pub(super) fn load(query: Selector, ctx: &Context, progress: &TaskProgress) -> O
             omitted += 1;
         }
         let is_in_log = event.origin.as_ref().is_some_and(|origin| !origin.in_snapshot);
-        let time = event.time.filter(|_| is_in_log).map(|time| event_time(time, ctx.moment.time));
+        let time = event.time.filter(|_| is_in_log).map(|time| event_time(time, ctx.log_position.time));
         let row = Row::new(time.unwrap_or_default(), event_summary(event, ctx.secrets == Secrets::Revealed));
         events.push_back(Row {
             link: is_in_log.then(|| format!("@{}", event.offset)),

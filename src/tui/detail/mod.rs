@@ -10,7 +10,7 @@ use super::task::{Task, take_result};
 use super::theme;
 use super::views::{Response, Selection, Target};
 use super::widgets::canvas::Canvas;
-use super::widgets::pager::Pager;
+use super::widgets::page_view::PageView;
 use crate::base::ids::Offset;
 use crate::base::text::escape;
 use crate::model::{Selector, TopicNames};
@@ -45,7 +45,7 @@ pub(super) struct DetailPane {
     exact_times_task: Option<Task<(Page, Option<Offset>)>>,
     /// The offset of the record that set it, if that was found there.
     pub(super) set_at_offset: Option<Offset>,
-    pager: Pager,
+    page_view: PageView,
     hex_view: Option<HexView>,
     had_focus: bool,
 }
@@ -69,7 +69,7 @@ impl DetailPane {
             task: None,
             exact_times_task: None,
             set_at_offset: None,
-            pager: Pager::default(),
+            page_view: PageView::default(),
             hex_view: None,
             had_focus: false,
         }
@@ -82,10 +82,10 @@ impl DetailPane {
             _ => None,
         };
         let revealed = node_value.map(|value| if ctx.tree().reveals_secrets() { value.revealed() } else { value });
-        let selected = self.pager.selected_value().filter(|_| focused);
+        let selected = self.page_view.selected_value().filter(|_| focused);
         selected
             .or_else(|| revealed.map(|value| escape(&value.inline()).into_owned()))
-            .unwrap_or_else(|| Pager::new(summary::describe(&self.object, false, ctx)).text())
+            .unwrap_or_else(|| PageView::new(summary::describe(&self.object, false, ctx)).text())
     }
 
     /// The equivalent command without PATH, if there is one.
@@ -130,18 +130,18 @@ impl DetailPane {
 
     /// The first line on the screen, and how many there are.
     pub(super) fn scroll_extent(&self) -> (usize, usize) {
-        (self.pager.list.top(), self.pager.list.len())
+        (self.page_view.list.top(), self.page_view.list.len())
     }
 
     /// Loads a section in the background if it is not the current one, and fits it to the pane.
     pub(super) fn update(&mut self, section: Section, focused: bool, ctx: &Context, size: (usize, usize)) {
         if self.section.replace(section) != Some(section) {
-            (self.pager, self.hex_view, self.task, self.had_focus) = (Pager::default(), None, None, false);
+            (self.page_view, self.hex_view, self.task, self.had_focus) = (PageView::default(), None, None, false);
             self.exact_times_task = None;
             self.load(section, ctx);
         }
         if let Some(page) = take_result(&mut self.task) {
-            self.pager = Pager::new(page);
+            self.page_view = PageView::new(page);
             if let (Selection::Node(node), Section::Summary | Section::AllFields) = (&self.object, section)
                 && ctx.state.image().log().has_older_history()
             {
@@ -151,13 +151,13 @@ impl DetailPane {
             }
         }
         if let Some((page, set_at)) = take_result(&mut self.exact_times_task) {
-            let list = self.pager.list;
-            (self.pager, self.set_at_offset) = (Pager::new(page), set_at);
-            self.pager.list = list;
+            let list = self.page_view.list;
+            (self.page_view, self.set_at_offset) = (PageView::new(page), set_at);
+            self.page_view.list = list;
         }
-        self.pager.fit(size);
+        self.page_view.fit(size);
         if self.task.is_none() && focused && !std::mem::replace(&mut self.had_focus, true) {
-            self.pager.select_first_link(size.1);
+            self.page_view.select_first_link(size.1);
         }
         if let Some(bytes) = &mut self.hex_view {
             bytes.fit(size);
@@ -182,7 +182,7 @@ impl DetailPane {
         };
         let mut page = Page::default();
         page.line(missing, Tone::Dim);
-        self.pager = Pager::new(page);
+        self.page_view = PageView::new(page);
     }
 
     /// The object whose history is shown, as `kraftlens history` takes it.
@@ -207,9 +207,9 @@ impl DetailPane {
             Some(bytes) if command == Command::Open => Some(Response::Go(Target::Record(bytes.record_ref))),
             Some(bytes) => bytes.handle(command, height).then_some(Response::Handled),
             None if matches!(command, Command::Open | Command::Right) => {
-                Some(Response::Go(Target::from_link(self.pager.link(self.pager.list.cursor())?)))
+                Some(Response::Go(Target::from_link(self.page_view.link(self.page_view.list.cursor())?)))
             }
-            None => self.pager.list.handle(command, height).then_some(Response::Handled),
+            None => self.page_view.list.handle(command, height).then_some(Response::Handled),
         }
     }
 
@@ -220,13 +220,13 @@ impl DetailPane {
             bytes.click(position);
             return None;
         }
-        (self.pager.list.select_screen_line(position.1) && double).then(|| self.handle(Command::Open, 1))?
+        (self.page_view.list.select_screen_line(position.1) && double).then(|| self.handle(Command::Open, 1))?
     }
 
     pub(super) fn scroll(&mut self, by: isize, height: usize) {
         match &mut self.hex_view {
             Some(bytes) => drop(bytes.handle(if by < 0 { Command::Up } else { Command::Down }, height)),
-            None => self.pager.list.scroll(by, height),
+            None => self.page_view.list.scroll(by, height),
         }
     }
 
@@ -234,7 +234,7 @@ impl DetailPane {
         match &self.hex_view {
             Some(bytes) => bytes.draw(canvas),
             None if self.task.is_some() => canvas.line(0).write(" reading …", theme::DIM),
-            None => self.pager.draw(canvas),
+            None => self.page_view.draw(canvas),
         }
     }
 }

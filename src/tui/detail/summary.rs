@@ -45,7 +45,7 @@ pub(super) fn describe_with_exact_times(
 ) -> Option<(Page, Option<Offset>)> {
     ctx.with_derived_state(progress, |derived| {
         let object = node.object().and_then(|id| derived.object(id));
-        let since = object.and_then(|object| derived.written_at(&object, |object| object.set_by()));
+        let since = object.and_then(|object| derived.written_at(&object, |object| object.last_set_record()));
         (
             describe_node(node, shows_all_fields, derived, ctx),
             since.filter(|since| since.is_exact).map(|since| since.offset),

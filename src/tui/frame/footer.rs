@@ -37,20 +37,20 @@ pub(super) fn draw(model: &Model, browser: &Browser, layout: &Layout, buffer: &m
             .style(theme::TITLE)
             .render(area, buffer);
     }
-    let mut pen = LineWriter::new(buffer, layout.footer);
+    let mut writer = LineWriter::new(buffer, layout.footer);
     let Some((sign, line)) = prompt else {
         for (_, key, label) in hints(browser, layout.footer.width) {
-            pen.write(&format!(" {key}"), theme::ACCENT);
-            pen.write(&format!(" {label} "), theme::TEXT);
+            writer.write(&format!(" {key}"), theme::ACCENT);
+            writer.write(&format!(" {label} "), theme::TEXT);
         }
         return None;
     };
     // The line scrolls to keep the cursor visible.
     let before: String = line.value().chars().take(line.cursor()).collect();
-    pen.write(sign, theme::ACCENT);
-    pen.write(&truncate_start(&escape(&before), pen.remaining() - 1), theme::TEXT);
-    let cursor = pen.x;
-    pen.write(&escape(line.value().get(before.len()..)?), theme::TEXT);
+    writer.write(sign, theme::ACCENT);
+    writer.write(&truncate_start(&escape(&before), writer.remaining() - 1), theme::TEXT);
+    let cursor = writer.x;
+    writer.write(&escape(line.value().get(before.len()..)?), theme::TEXT);
     Some(cursor)
 }
 

@@ -22,20 +22,20 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::{Tabs, Widget as _};
 
 pub(super) fn draw(browser: &Browser, now: Option<Timestamp>, layout: &Layout, buffer: &mut Buffer) {
-    let mut pen = LineWriter::new(buffer, layout.header);
+    let mut writer = LineWriter::new(buffer, layout.header);
     for (text, style) in verdict(browser).iter().rev() {
-        pen.write_right(&format!(" {text} "), *style);
+        writer.write_right(&format!(" {text} "), *style);
     }
     if layout.header.width >= 100 {
-        pen.write(" kraftlens ", theme::ACCENT.add_modifier(Modifier::REVERSED));
+        writer.write(" kraftlens ", theme::ACCENT.add_modifier(Modifier::REVERSED));
     }
     // Drop a part rather than truncate it.
     for (index, (part, style)) in title_parts(&browser.ctx, now).iter().enumerate() {
-        if index > 0 && display_width(part) + 3 > pen.remaining() {
+        if index > 0 && display_width(part) + 3 > writer.remaining() {
             break;
         }
-        pen.write(if index == 0 { " " } else { " · " }, theme::DIM);
-        pen.write(part, *style);
+        writer.write(if index == 0 { " " } else { " · " }, theme::DIM);
+        writer.write(part, *style);
     }
     let current = browser.current_view_id().has_tab().then_some(browser.current_view_id() as usize);
     let tabs =
@@ -79,8 +79,11 @@ fn title_parts(ctx: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
         TrustMode::AsKafka => vec![("AS KAFKA".to_owned(), Status::Warning.symbol_style())],
     };
     parts.push((file_name(ctx.input.paths.first().map_or(log.path(), |path| path)), theme::TITLE));
-    if let Some(time) = ctx.moment.time.filter(|time| time.0 > 0) {
-        parts.push((format!("{} UTC", ShortUtc(time)), if ctx.moment.is_end { theme::TEXT } else { theme::ACCENT }));
+    if let Some(time) = ctx.log_position.time.filter(|time| time.0 > 0) {
+        parts.push((
+            format!("{} UTC", ShortUtc(time)),
+            if ctx.log_position.is_end { theme::TEXT } else { theme::ACCENT },
+        ));
     }
     let node = meta.and_then(|meta| meta.node_id).map(|id| format!("node {id}"));
     let copies = ctx.input.copies.len();
@@ -91,7 +94,8 @@ fn title_parts(ctx: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
         }
         None => node.map(|node| (node, theme::TEXT)),
     });
-    let age = now.zip(ctx.moment.time).filter(|(_, time)| time.0 > 0).map(|(now, time)| now.0.saturating_sub(time.0));
+    let age =
+        now.zip(ctx.log_position.time).filter(|(_, time)| time.0 > 0).map(|(now, time)| now.0.saturating_sub(time.0));
     parts.extend(age.filter(|age| *age >= 1000).map(|age| (format!("{} ago", round_duration(age)), theme::DIM)));
     parts.into_iter().map(|(part, style)| (escape(&part).into_owned(), style)).collect()
 }

@@ -68,7 +68,7 @@ fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut 
             browser.detail.as_ref().filter(|_| is_alone && layout.detail.is_empty()).map_or("", |detail| &detail.path);
         draw_panel(view.as_ref(), (&title, path), &browser.ctx, Canvas { buffer, area: *area, focus });
     }
-    for (view, area) in browser.fillers().iter().zip(&layout.fillers) {
+    for (view, area) in browser.filler_panels().iter().zip(&layout.filler_panels) {
         draw_panel(
             view.as_ref(),
             (&view.title(), ""),
@@ -112,7 +112,7 @@ fn draw_panel(view: &dyn View, (title, path): (&str, &str), ctx: &Context, canva
     let mut summary = view.summary(ctx).map(|summary| format!(": {summary}")).unwrap_or_default();
     match view.progress() {
         Some(percent @ 1..) => summary += &format!(" … {percent}%"),
-        Some(0) if !view.has_rows() => summary += " …",
+        Some(0) if !view.is_loaded() => summary += " …",
         _ => {}
     }
     draw_border((title, &summary), path, focus == PaneFocus::Focused, area, buffer);

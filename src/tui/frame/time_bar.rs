@@ -29,84 +29,87 @@ pub(crate) fn offset_at(browser: &Browser, bar: Rect, position: Position) -> Opt
 }
 
 pub(super) fn draw(browser: &Browser, area: Rect, buffer: &mut Buffer) {
-    let moment = &browser.time_travel.moment;
+    let log_position = &browser.time_travel.log_position;
 
     if area.height > 1 {
-        let mut pen = LineWriter::new(buffer, area);
-        let mark = browser.ctx.mark.as_ref().map(|mark| mark.moment.offset);
+        let mut writer = LineWriter::new(buffer, area);
+        let mark = browser.ctx.mark.as_ref().map(|mark| mark.log_position.offset);
         if let width @ 1.. = track_area(area).width {
-            pen.write_right(&track(browser.time_travel.offset_range, moment.offset, mark, width.into()), theme::ACCENT);
+            writer.write_right(
+                &track(browser.time_travel.offset_range, log_position.offset, mark, width.into()),
+                theme::ACCENT,
+            );
         }
-        pen.write(&format!(" {}", moment.describe()), theme::ACCENT);
-        if let Some(leader) = moment.leader {
-            pen.write(&format!(" · led by {leader}"), theme::TEXT);
+        writer.write(&format!(" {}", log_position.describe()), theme::ACCENT);
+        if let Some(leader) = log_position.leader {
+            writer.write(&format!(" · led by {leader}"), theme::TEXT);
         }
-        pen.write(if moment.is_end { " · the end" } else { "" }, theme::TEXT);
+        writer.write(if log_position.is_end { " · the end" } else { "" }, theme::TEXT);
         if let Some(mark) = mark {
             let mark = format!(" · mark at {}", Thousands(mark.0.unsigned_abs()));
-            pen.write(&mark, theme::ACCENT);
+            writer.write(&mark, theme::ACCENT);
         }
     }
-    let mut pen = LineWriter::new(buffer, Rect { y: area.bottom() - 1, height: 1, ..area });
-    pen.skip(1);
+    let mut writer = LineWriter::new(buffer, Rect { y: area.bottom() - 1, height: 1, ..area });
+    writer.skip(1);
     if let Some(percent) = browser.time_travel.progress() {
-        pen.write(&format!("loading … {percent}%  Esc: cancel"), theme::TITLE);
+        writer.write(&format!("loading … {percent}%  Esc: cancel"), theme::TITLE);
         return;
     }
     if area.height == 1 {
-        pen.write(&format!("{}: ", moment.offset), theme::TITLE);
+        writer.write(&format!("{}: ", log_position.offset), theme::TITLE);
     }
-    draw_change(browser, &mut pen);
+    draw_change(browser, &mut writer);
 }
 
-fn draw_change(browser: &Browser, pen: &mut LineWriter<'_>) {
-    let moment = &browser.time_travel.moment;
+fn draw_change(browser: &Browser, writer: &mut LineWriter<'_>) {
+    let log_position = &browser.time_travel.log_position;
     if let Some(following) = &browser.time_travel.following {
         let changes = counted(Thousands(following.change_count as u64), "change", "changes");
         let message =
             format!("following · {changes} since offset {}", Thousands(following.start_offset.0.unsigned_abs()));
-        pen.write(&format!("{message}  "), theme::GOOD);
+        writer.write(&format!("{message}  "), theme::GOOD);
     }
-    let Some(first) = &moment.first_change else {
+    let Some(first) = &log_position.first_change else {
         if browser.time_travel.following.is_some() {
             return;
         }
-        let message = match moment.record_name {
-            Some(record) if moment.is_in_open_transaction => {
+        let message = match log_position.record_name {
+            Some(record) if log_position.is_in_open_transaction => {
                 format!("{record}: pending until its transaction ends")
             }
             Some("NoOpRecord") => String::new(),
             Some(record) => format!("nothing changes at this offset ({record})"),
             None => "state from a snapshot: the log has no earlier records".to_owned(),
         };
-        pen.write(&message, theme::DIM);
+        writer.write(&message, theme::DIM);
         return;
     };
-    let more = moment.change_count.saturating_sub(1);
+    let more = log_position.change_count.saturating_sub(1);
     if more > 0 {
         let more = format!("  and {} more: D", Thousands(more as u64));
-        pen.write_right(&more, theme::DIM);
+        writer.write_right(&more, theme::DIM);
     }
     let [object, message] = describe_change(first, browser.ctx.secrets);
-    pen.write(&object, theme::CHANGED);
-    pen.write(&format!("  {message}"), theme::TEXT);
-    if let Some(record) = moment.record_name
-        && record.len() + 2 <= pen.remaining()
+    writer.write(&object, theme::CHANGED);
+    writer.write(&format!("  {message}"), theme::TEXT);
+    if let Some(record) = log_position.record_name
+        && record.len() + 2 <= writer.remaining()
     {
-        pen.write_right(record, theme::DIM);
+        writer.write_right(record, theme::DIM);
     }
 }
 
 /// `├────●──┼─┤`: a place between the first and the last offset, and a mark.
-fn track(span: (Offset, Offset), moment: Offset, mark: Option<Offset>, width: usize) -> String {
+fn track(span: (Offset, Offset), current: Offset, mark: Option<Offset>, width: usize) -> String {
     let inside = width.saturating_sub(3);
     let column_of = |offset: Offset| {
         let (elapsed, length) = (offset.0.saturating_sub(span.0.0), span.1.0.saturating_sub(span.0.0).max(1));
         (i128::from(elapsed.clamp(0, length)) * inside as i128 / i128::from(length)) as usize
     };
-    let (moment, mark) = (column_of(moment), mark.map(column_of));
+    let (current, mark) = (column_of(current), mark.map(column_of));
     let line = (0..=inside).map(|column| match column {
-        _ if column == moment => '●',
+        _ if column == current => '●',
         _ if Some(column) == mark => '┼',
         _ => '─',
     });
@@ -120,7 +123,7 @@ mod tests {
     #[test]
     fn track_shows_position_and_mark() {
         let track =
-            |moment, mark: Option<i64>| super::track((Offset(10), Offset(110)), Offset(moment), mark.map(Offset), 13);
+            |current, mark: Option<i64>| super::track((Offset(10), Offset(110)), Offset(current), mark.map(Offset), 13);
         assert_eq!(track(10, None), "├●──────────┤");
         assert_eq!(track(110, Some(60)), "├─────┼────●┤");
         assert_eq!(track(999, Some(-1)), "├┼─────────●┤");

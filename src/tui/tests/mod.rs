@@ -18,7 +18,7 @@ use super::headless::{self, parse_keys};
 use super::keys::{Group, Key};
 use super::task::{Executor, TaskProgress};
 use super::theme::Theme;
-use super::{ScriptRunner, frame};
+use super::{FuzzDriver, frame};
 use crate::image::Progress as _;
 use crate::query::tree::Secrets;
 use ratatui::Terminal;
@@ -188,7 +188,7 @@ fn several_nodes_open_newest_copy_and_c_switches() {
     let cluster = "sample-snapshots/kafka-4.4.0-dynamic";
     let mut model = open_overview(cluster, (120, 40));
     let copies = browser(&model).ctx.input.copies.clone();
-    assert_eq!((copies.len(), browser(&model).ctx.moment.offset.0), (4, 235));
+    assert_eq!((copies.len(), browser(&model).ctx.log_position.offset.0), (4, 235));
     keys(&mut model, ":copies<Enter>");
     line_with(&model, &["broker-1", "records"]);
     assert_eq!(
@@ -198,7 +198,7 @@ fn several_nodes_open_newest_copy_and_c_switches() {
     let other =
         LoadedState::open(&[cluster.into()], Some(&copies[3].path), &Default::default(), &TaskProgress::default());
     model.update(Action::Loaded(Box::new(Ok(other.unwrap()))));
-    assert!(browser(&model).ctx.moment.offset.0 < 235);
+    assert!(browser(&model).ctx.log_position.offset.0 < 235);
     line_with(&model, &["copy 4 of 4"]);
     keys(&mut model, "g");
     assert_eq!(press(&mut model, Key::Enter), Some(Effect::Load(vec![cluster.into()], Some(copies[0].path.clone()))));
@@ -244,14 +244,14 @@ fn state_has_color_and_symbol() {
 #[test]
 #[ignore = "slow"]
 fn random_keys_do_not_panic() {
-    let runner = ScriptRunner::open(&[DYNAMIC, DEMO, STATIC, DECOMMISSIONED, "sample-snapshots/every-record"]).unwrap();
+    let runner = FuzzDriver::open(&[DYNAMIC, DEMO, STATIC, DECOMMISSIONED, "sample-snapshots/every-record"]).unwrap();
     for mut seed in 0..4u64 {
         let random = std::iter::repeat_with(|| {
             seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(12345);
             seed.to_be_bytes()[0]
         });
         let script: Vec<u8> = random.take(1000).collect();
-        runner.play(&script, 4);
+        runner.run_script(&script, 4);
     }
 }
 

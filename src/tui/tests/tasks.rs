@@ -75,7 +75,7 @@ fn event_opens_its_moment_and_changes() {
     let has_invoices = |model: &Model| browser(model).ctx.state.image().topics().by_name("invoices").is_some();
     let mut model = after("2kD");
     line_with(&model, &["- topic invoices"]);
-    assert!(browser(&model).ctx.moment.is_end);
+    assert!(browser(&model).ctx.log_position.is_end);
     keys(&mut model, "<Esc>k<Enter>");
     assert_eq!((&*breadcrumbs(&model), has_invoices(&model)), ("overview", true));
     keys(&mut model, "<Esc>j<Enter>");

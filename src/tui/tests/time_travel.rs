@@ -5,7 +5,7 @@ use crate::base::problem::Severity;
 use crate::tui::app::{Content, Model};
 
 fn offset(model: &Model) -> i64 {
-    browser(model).time_travel.moment.offset.0
+    browser(model).time_travel.log_position.offset.0
 }
 
 #[test]
@@ -138,7 +138,7 @@ fn following_restarts_after_truncation() {
     truncate(&segment, 9000);
     keys(&mut model, "FF");
     let time = &browser(&model).time_travel;
-    assert_eq!((time.moment.offset.0, time.offset_range.0.0, time.offset_range.1.0), (98, 0, 98));
+    assert_eq!((time.log_position.offset.0, time.offset_range.0.0, time.offset_range.1.0), (98, 0, 98));
     let following = time.following.as_ref().unwrap();
     assert_eq!((following.start_offset.0, following.change_count), (98, 0));
     let message = model.message.unwrap();
@@ -181,7 +181,7 @@ fn selection_survives_travel() {
 fn time_bar_names_record_of_shown_change() {
     let mut model = open_tree(DYNAMIC, (120, 40));
     keys(&mut model, "KKK");
-    let here = &browser(&model).time_travel.moment;
+    let here = &browser(&model).time_travel.log_position;
     assert!(here.first_change.as_ref().unwrap().describe().starts_with("broker "), "{here:?}");
     assert_eq!(here.record_name, Some("BrokerRegistrationChangeRecord"));
 }

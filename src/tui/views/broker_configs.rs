@@ -35,8 +35,8 @@ pub(super) fn open() -> Box<dyn View> {
 
 fn load(ctx: &Context, all: bool, progress: &TaskProgress) -> Option<Listing> {
     let image = ctx.state.image();
-    let chains = ConfigLayerRenderer::new(ctx, progress)?;
-    let keys = chains.configs.compare_all();
+    let layer_renderer = ConfigLayerRenderer::new(ctx, progress)?;
+    let keys = layer_renderer.configs.compare_all();
     let differing = keys.iter().filter(|key| key.agreement <= ConfigAgreement::Overridden).count();
     // With nothing that differs, there is room for the rest.
     let all = all || differing == 0;
@@ -47,18 +47,19 @@ fn load(ctx: &Context, all: bool, progress: &TaskProgress) -> Option<Listing> {
         let groups: Vec<String> = key.displayed_groups().iter().map(ToString::to_string).collect();
         let (majority, others) = groups.split_at(groups.len().min(1));
         let row = ListRow::new(status, [&*key.key, &majority.concat(), &others.join(", "), &key.describe_effective()]);
-        rows.push(row.with_details(&*key.key, chains.comparison_page(key), None));
+        rows.push(row.with_details(&*key.key, layer_renderer.comparison_page(key), None));
     }
     if !all && keys.len() > differing {
         rows.push(ListRow::new(Status::Inactive, [format!("{} more: a", keys.len() - differing)]));
     }
     let brokers = image.cluster().brokers();
-    let unknown: Vec<i32> = brokers.keys().copied().filter(|id| !chains.configs.knows_static_configs(*id)).collect();
+    let unknown: Vec<i32> =
+        brokers.keys().copied().filter(|id| !layer_renderer.configs.knows_static_configs(*id)).collect();
     let verb = if differing == 1 { "differs" } else { "differ" };
     let counts = format!("{differing} of {} {verb}", counted(keys.len(), "key", "keys"));
     let summary = match unknown.len() {
         _ if keys.is_empty() => "unknown".to_owned(),
-        0 if brokers.keys().any(|id| chains.configs.reported_configs(*id).is_none()) => {
+        0 if brokers.keys().any(|id| layer_renderer.configs.reported_configs(*id).is_none()) => {
             format!("{counts}; from server.properties")
         }
         0 => counts,

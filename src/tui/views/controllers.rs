@@ -29,8 +29,8 @@ pub(super) fn describe_since(since: EventTime, ctx: &Context) -> String {
 fn describe_time(since: EventTime, before: &str, ctx: &Context) -> String {
     match (since.time.0 < 0, since.is_exact) {
         (true, _) => "unknown".to_owned(),
-        (false, true) => event_time(since.time, ctx.moment.time),
-        (false, false) => format!("{before} {}", event_time(since.time, ctx.moment.time)),
+        (false, true) => event_time(since.time, ctx.log_position.time),
+        (false, false) => format!("{before} {}", event_time(since.time, ctx.log_position.time)),
     }
 }
 
@@ -39,9 +39,9 @@ fn load(is_brief: bool, ctx: &Context, progress: &TaskProgress) -> Option<Listin
     if is_brief && ctx.health.is_none() {
         return Some(Listing::new(Vec::new(), "reading …").with_summary(""));
     }
-    let lives = ControllerLifecycle::all(ctx.state.image(), ctx.node_history(progress)?);
-    let rows = lives.iter().map(|life| {
-        let status = match life.state {
+    let lifecycles = ControllerLifecycle::all(ctx.state.image(), ctx.node_history(progress)?);
+    let rows = lifecycles.iter().map(|lifecycle| {
+        let status = match lifecycle.state {
             ControllerState::Leader => Status::Leader,
             ControllerState::Voter | ControllerState::Registered => Status::Good,
             ControllerState::NotAVoter => Status::Warning,
@@ -50,18 +50,22 @@ fn load(is_brief: bool, ctx: &Context, progress: &TaskProgress) -> Option<Listin
             ControllerState::Removed => Status::Inactive,
         };
         let before = if is_brief { "<" } else { "before" };
-        let since = life.since.map_or("-".to_owned(), |since| describe_time(since, before, ctx));
-        let mut cells = vec![life.id.to_string(), life.state.name().to_owned(), since];
+        let since = lifecycle.since.map_or("-".to_owned(), |since| describe_time(since, before, ctx));
+        let mut cells = vec![lifecycle.id.to_string(), lifecycle.state.name().to_owned(), since];
         if is_brief {
-            cells.extend(lag(life.id, ctx));
+            cells.extend(lag(lifecycle.id, ctx));
         } else {
             cells.extend([
-                life.release().map_or("-".to_owned(), |release| release.to_string()),
-                life.describe_blocked_upgrades().unwrap_or_default(),
+                lifecycle.release().map_or("-".to_owned(), |release| release.to_string()),
+                lifecycle.describe_blocked_upgrades().unwrap_or_default(),
             ]);
         }
-        let node = Node::Object(if life.range_form.is_some() { Id::Controller(life.id) } else { Id::Voter(life.id) });
-        let (title, details) = (format!("Controller {}", life.id), describe(life, &node, ctx));
+        let node = Node::Object(if lifecycle.range_form.is_some() {
+            Id::Controller(lifecycle.id)
+        } else {
+            Id::Voter(lifecycle.id)
+        });
+        let (title, details) = (format!("Controller {}", lifecycle.id), describe(lifecycle, &node, ctx));
         let row = ListRow::new(status, cells).with_details(title, details, Some((&node, ctx)));
         if is_brief { row.with_target(Target::Node(node)) } else { row }
     });
@@ -73,29 +77,29 @@ fn lag(id: i32, ctx: &Context) -> Option<String> {
     let copies = &ctx.input.copies;
     let (newest, own) = (copies.first()?, copies.iter().find(|copy| copy.node_id == Some(id))?);
     let records = newest.last_record.as_ref().ok()?.0.0.saturating_sub(own.last_record.as_ref().ok()?.0.0);
-    let is_behind = records > 0 && ctx.moment.is_end && own.cluster_id == newest.cluster_id;
+    let is_behind = records > 0 && ctx.log_position.is_end && own.cluster_id == newest.cluster_id;
     is_behind.then(|| format!("{} behind", Thousands(records.unsigned_abs())))
 }
 
-fn describe(life: &ControllerLifecycle, node: &Node, ctx: &Context) -> Page {
+fn describe(lifecycle: &ControllerLifecycle, node: &Node, ctx: &Context) -> Page {
     let mut page = Page::default();
     let steps: Vec<String> =
-        life.events.iter().map(|(event, since)| format!("{event} {}", describe_since(*since, ctx))).collect();
+        lifecycle.events.iter().map(|(event, since)| format!("{event} {}", describe_since(*since, ctx))).collect();
     if !steps.is_empty() {
         page.line(steps.join(" → "), Tone::Heading);
     }
     let object = ctx.tree().object(node);
     let field = |name| Some(object.as_ref()?.get(name).filter(|value| !value.is_empty())?.inline());
     let facts = [
-        ("upgrades", life.describe_blocked_upgrades()),
-        ("next", life.next_step().map(str::to_owned)),
-        ("records", lag(life.id, ctx)),
-        ("release", life.release().map(|release| release.to_string())),
+        ("upgrades", lifecycle.describe_blocked_upgrades()),
+        ("next", lifecycle.next_step().map(str::to_owned)),
+        ("records", lag(lifecycle.id, ctx)),
+        ("release", lifecycle.release().map(|release| release.to_string())),
         ("endpoints", field("endpoints")),
     ];
     let mut rows: Vec<render::Row> =
         facts.into_iter().filter_map(|(label, text)| Some(render::Row::new(label, text?))).collect();
-    let records = life.events.iter().filter(|(_, since)| since.is_exact);
+    let records = lifecycle.events.iter().filter(|(_, since)| since.is_exact);
     rows.extend(records.map(|(event, since)| {
         render::Row::new(event.name(), format!("offset {}", since.offset)).with_link(format!("@{}", since.offset))
     }));

@@ -9,12 +9,12 @@ use crate::diff::{Comparison, RiskLevel, Selection, SummaryRow, damage_problems}
 use crate::image::{Progress as _, State, StepSize, Timeline};
 use crate::render::{self, Page, Tone, action_mark, field_rows};
 use crate::tui::data::context::Context;
-use crate::tui::data::moment::{LogPosition, Mark};
+use crate::tui::data::moment::{LogPosition, MarkedState};
 use crate::tui::keys::Command;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
 use crate::tui::widgets::grid::Column;
-use crate::tui::widgets::pager::tone_style;
+use crate::tui::widgets::page_view::tone_style;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -43,14 +43,14 @@ type States = (Arc<State>, Arc<State>, String);
 impl DiffSource {
     /// None if canceled.
     fn read_states(&self, ctx: &Context, progress: &TaskProgress) -> Result<Option<States>, String> {
-        let current = Mark { state: ctx.state.clone(), moment: ctx.moment.clone() };
+        let current = MarkedState { state: ctx.state.clone(), log_position: ctx.log_position.clone() };
         let shared = ctx.input.timeline.as_ref();
         let timeline = || shared.and_then(|timeline| timeline.lock().ok()).ok_or("there is no log to go back in");
         let visit = |offset: Offset| {
             let mut timeline = timeline()?;
             let first = timeline.available_ranges().first().map_or(offset, |range| range.first);
             let point = timeline.state_at(offset.max(first), StepSize::Record, progress);
-            point.map(|point| point.map(Mark::from_point)).map_err(|error| error.to_string())
+            point.map(|point| point.map(MarkedState::from_point)).map_err(|error| error.to_string())
         };
         let (old, new) = match (self, &ctx.mark) {
             (Self::Path(path), _) => {
@@ -61,20 +61,24 @@ impl DiffSource {
             }
             (Self::Offsets(from, to), _) => (visit(*from)?, visit(*to)?),
             // Whichever was marked, time runs forward.
-            (Self::Mark, Some(mark)) if mark.moment.offset > current.moment.offset => {
+            (Self::Mark, Some(mark)) if mark.log_position.offset > current.log_position.offset => {
                 (Some(current), Some(mark.clone()))
             }
             (Self::Mark, Some(mark)) => (Some(mark.clone()), Some(current)),
             (Self::Mark, None) => {
-                let before = timeline()?.step(current.moment.offset, StepSize::Batch, false, progress);
-                (visit(before.unwrap_or(current.moment.offset))?, Some(current))
+                let before = timeline()?.step(current.log_position.offset, StepSize::Batch, false, progress);
+                (visit(before.unwrap_or(current.log_position.offset))?, Some(current))
             }
         };
-        let moment = |position: &LogPosition| {
-            position.time.map_or(format!("offset {}", position.offset), |time| event_time(time, ctx.moment.time))
+        let describe_position = |position: &LogPosition| {
+            position.time.map_or(format!("offset {}", position.offset), |time| event_time(time, ctx.log_position.time))
         };
         Ok(old.zip(new).map(|(old, new)| {
-            (old.state, new.state, format!("from {} to {}", moment(&old.moment), moment(&new.moment)))
+            (
+                old.state,
+                new.state,
+                format!("from {} to {}", describe_position(&old.log_position), describe_position(&new.log_position)),
+            )
         }))
     }
 
@@ -105,14 +109,14 @@ impl DiffSource {
     }
 
     fn command_line(&self, ctx: &Context) -> Vec<String> {
-        let position = ctx.moment.offset;
+        let position = ctx.log_position.offset;
         let (from, to) = match (self, &ctx.mark) {
             (Self::Path(path), _) => {
-                let to = if ctx.moment.is_end { Vec::new() } else { split_args(&format!("--to {position}")) };
+                let to = if ctx.log_position.is_end { Vec::new() } else { split_args(&format!("--to {position}")) };
                 return [vec!["diff".to_owned(), path.to_string_lossy().into_owned()], to].concat();
             }
             (Self::Offsets(from, to), _) => (*from, *to),
-            (Self::Mark, mark) => (mark.as_ref().map_or(position.plus(-1), |mark| mark.moment.offset), position),
+            (Self::Mark, mark) => (mark.as_ref().map_or(position.plus(-1), |mark| mark.log_position.offset), position),
         };
         split_args(&format!("diff --from {} --to {}", from.min(to), from.max(to)))
     }

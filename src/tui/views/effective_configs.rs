@@ -32,8 +32,13 @@ pub(crate) fn open(node: &Node, ctx: &Context) -> Option<Box<dyn View>> {
     Some(match *node {
         Node::Object(Id::Broker(id) | Id::StaticConfig(id, _)) | Node::BrokerStaticConfigs(id) => {
             ListView::open(&format!("Configs of broker {id}"), columns, &[], move |ctx, _, progress| {
-                let chains = ConfigLayerRenderer::new(ctx, progress)?;
-                let rows = chains.configs.keys(id).iter().map(|key| broker_row(id, key, &chains, ctx)).collect();
+                let layer_renderer = ConfigLayerRenderer::new(ctx, progress)?;
+                let rows = layer_renderer
+                    .configs
+                    .keys(id)
+                    .iter()
+                    .map(|key| broker_row(id, key, &layer_renderer, ctx))
+                    .collect();
                 Some(listing(rows, "effective-configs", &format!("broker = {id}")))
             })
         }
@@ -71,12 +76,12 @@ fn setting_row(key: &str, value: &str, setting: &Setting, kind: ConfigResourceTy
     ListRow::new(Status::Plain, [key, value, source])
 }
 
-fn broker_row(broker: i32, key: &str, chains: &ConfigLayerRenderer<'_>, ctx: &Context) -> ListRow {
+fn broker_row(broker: i32, key: &str, layer_renderer: &ConfigLayerRenderer<'_>, ctx: &Context) -> ListRow {
     let mut details = Page::default();
-    details.rows(chains.layer_rows(broker, key));
-    let setting = chains.configs.effective(broker, key);
+    details.rows(layer_renderer.layer_rows(broker, key));
+    let setting = layer_renderer.configs.effective(broker, key);
     let row = match &setting {
-        Some(setting) => setting_row(key, &chains.display_value(setting), setting, ConfigResourceType::BROKER),
+        Some(setting) => setting_row(key, &layer_renderer.display_value(setting), setting, ConfigResourceType::BROKER),
         None => ListRow::new(Status::Inactive, [key, "-", "not set"]),
     };
     let node = setting.and_then(|setting| setting_node(&setting, "", broker));

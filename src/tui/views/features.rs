@@ -6,7 +6,7 @@ use super::listing::{ListRow, ListView, Listing};
 use crate::image::Progress as _;
 use crate::kafka::levels;
 use crate::plan::upgrade::{VariantAnswer, preflight};
-use crate::predict::upgrade::{self, BlockingNode, KafkaVariant, Overrides, Request, UpgradeType};
+use crate::predict::upgrade::{self, BlockingNode, ClusterOverrides, KafkaVariant, Request, UpgradeType};
 use crate::query::tree::{Node, level_name};
 use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
@@ -40,7 +40,7 @@ fn load(ctx: &Context, progress: &TaskProgress) -> Option<Vec<ListRow>> {
         };
         let request = Request::for_release(known, UpgradeType::Upgrade);
         let (files, variants) = (&ctx.input.server_properties, [KafkaVariant::Stock, KafkaVariant::Patched]);
-        let result = preflight(tree.state(), &request, &Overrides::default(), &variants, files);
+        let result = preflight(tree.state(), &request, &ClusterOverrides::default(), &variants, files);
         let (status, verdict) = describe(&result.variants);
         let details = render::preflight(&result, false);
         let title = format!("upgrade to {release}");

@@ -258,7 +258,7 @@ impl View for ListView {
         &mut self.list
     }
 
-    fn has_rows(&self) -> bool {
+    fn is_loaded(&self) -> bool {
         !self.is_stale
     }
 
@@ -278,7 +278,7 @@ impl View for ListView {
         self.apply_filter(self.selected_first_cell());
     }
 
-    fn reveal(&mut self, target: &Target, ctx: &Context) {
+    fn select_target(&mut self, target: &Target, ctx: &Context) {
         if let Target::Node(node) = target {
             self.pending_selection = Some(ctx.tree().path(node));
         }

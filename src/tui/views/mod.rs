@@ -125,7 +125,9 @@ impl ViewId {
             Self::Tree | Self::Problems | Self::Files | Self::Changes => &[],
         };
         match self {
-            _ if ctx.has_timeline() => vec![timeline::open_latest_events(kinds), timeline::open_strip(usize::MAX)],
+            _ if ctx.has_timeline() => {
+                vec![timeline::open_latest_events(kinds), timeline::open_mini_timeline(usize::MAX)]
+            }
             Self::Nodes | Self::Controllers | Self::Copies => vec![features::open()],
             Self::Topics | Self::Partitions => vec![problems::open(false), overview::open_brokers()],
             _ => vec![overview::open_brokers(), overview::open_topics()],
@@ -292,7 +294,7 @@ pub(super) trait View {
     fn sort(&mut self, _column: usize) {}
 
     /// Whether the rows are up to date. Until then, keys that act on a row must wait.
-    fn has_rows(&self) -> bool {
+    fn is_loaded(&self) -> bool {
         true
     }
 
@@ -343,7 +345,7 @@ pub(super) trait View {
     }
 
     /// Selects a node, a record or an event, as soon as its row is there.
-    fn reveal(&mut self, _target: &Target, _ctx: &Context) {}
+    fn select_target(&mut self, _target: &Target, _ctx: &Context) {}
 }
 
 /// Splits a command that has no spaces inside its arguments.

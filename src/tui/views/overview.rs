@@ -34,7 +34,7 @@ pub(super) fn open() -> Vec<Box<dyn View>> {
         ListView::open("Cluster", untitled_columns(), &[], describe_cluster),
         timeline::open_latest_events(&[]),
         open_topics(),
-        timeline::open_strip(MAX_BROKER_LANES),
+        timeline::open_mini_timeline(MAX_BROKER_LANES),
     ]
 }
 
@@ -126,7 +126,7 @@ pub(crate) fn broker_state(broker: &Broker, ctx: &Context) -> (Status, String) {
         _ if ctx.is_cluster_stopped() => (Status::Inactive, "stopped".to_owned()),
         BrokerState::ShuttingDown => (Status::Warning, "shutting down".to_owned()),
         BrokerState::Fenced | BrokerState::Unregistered => {
-            let offset = ctx.moment.offset;
+            let offset = ctx.log_position.offset;
             // The history may reach back before the snapshot that the state is built on.
             let mut intervals = ctx.events.iter().flat_map(|events| events.intervals.iter().rev());
             let last_interval = intervals.find_map(|interval| match interval.kind {
@@ -145,7 +145,7 @@ pub(crate) fn broker_state(broker: &Broker, ctx: &Context) -> (Status, String) {
                     .origin(broker.fencing_record)
                     .map(|origin| (origin.time, origin.in_snapshot)),
             };
-            let since = since.filter(|(time, _)| time.0 >= 0).zip(ctx.moment.time);
+            let since = since.filter(|(time, _)| time.0 >= 0).zip(ctx.log_position.time);
             let since = since.map(|((time, is_bound), now)| (now.0.saturating_sub(time.0), is_bound));
             let state = match since {
                 Some((millis @ 1000.., is_bound)) => {
@@ -202,7 +202,7 @@ fn describe_cluster(ctx: &Context, _: bool, _: &TaskProgress) -> Option<Listing>
     let facts = [
         ("id", log.side_files().cluster_id().unwrap_or("unknown").to_owned(), ViewId::Files),
         ("version", format!("metadata.version {level}"), ViewId::Features),
-        ("files", format!("to offset {}, {bytes:#}", ctx.moment.offset), ViewId::Files),
+        ("files", format!("to offset {}, {bytes:#}", ctx.log_position.offset), ViewId::Files),
         ("copies", copies, ViewId::Copies),
     ];
     let row = |(label, text, view): (&str, String, _)| {

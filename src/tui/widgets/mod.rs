@@ -4,4 +4,4 @@ pub(crate) mod canvas;
 pub(crate) mod cursor;
 pub(crate) mod grid;
 pub(crate) mod matcher;
-pub(crate) mod pager;
+pub(crate) mod page_view;

@@ -157,7 +157,7 @@ fn dir_is_snapshot_plus_later_log() {
             .collect();
         let older = ("00000000000000000008-0000000001.checkpoint", "older than the snapshot that is used");
         assert_eq!(ignored, [older], "{}", case.context("checkpoint passed over"));
-        assert_eq!(case.log.apply_from(), Offset(16), "{}", case.context("segments 0 and 8 are history"));
+        assert_eq!(case.log.first_applied_offset(), Offset(16), "{}", case.context("segments 0 and 8 are history"));
         case.assert_children("/image/cluster/brokers", &["1", "2"], "brokers");
         assert_eq!(case.field("/image/cluster/brokers/1", "epoch"), 5, "{}", case.context("broker 1"));
         assert_eq!(case.field("/image/cluster/brokers/2", "epoch"), 12, "{}", case.context("broker 2"));

@@ -365,7 +365,7 @@ fn single_controller_advice_does_not_rely_on_others() {
 
 fn relies_on_others(answer: &Assessment) -> bool {
     answer.plan.steps.iter().any(|step| match &step.action {
-        Action::Inspect { .. } => true,
+        Action::AuditWithVoters { .. } => true,
         Action::Fix { fix, .. } => matches!(fix.when, Some(Fix::WHEN_QUORUM_HAS_LEADER | Fix::WHEN_NO_LEADER)),
         _ => step.only_if.as_ref().is_some_and(|condition| *condition != Condition::LossAccepted),
     })

@@ -89,7 +89,7 @@ fn healthy_restarts_raise_no_alarm() {
         let log = open(&case(node)).reopen(None, BaseSnapshot::Earliest).unwrap();
         // An idle batch has 72 bytes.
         for batch in log.batches().filter(|batch| {
-            !batch.in_snapshot() && batch.header.base_offset >= log.apply_from() && batch.bytes().len() > 72
+            !batch.in_snapshot() && batch.header.base_offset >= log.first_applied_offset() && batch.bytes().len() > 72
         }) {
             let offset = batch.header.last_offset();
             let then = Arc::new(log.reopen(Some(offset), BaseSnapshot::Newest).unwrap());
@@ -177,9 +177,11 @@ fn backup_reports_its_end_and_contents() {
 /// The migration is finished, and broker 2 was left in ZooKeeper mode. In the near miss it is still running.
 #[test]
 fn preflight_and_audit_agree_on_migration() {
-    use kraftlens::internal::predict::upgrade::{FeatureState, Overrides};
-    let left =
-        |name| FeatureState::from_image(State::read(open(&case(name))).image(), &Overrides::default()).left_behind;
+    use kraftlens::internal::predict::upgrade::{ClusterOverrides, FeatureState};
+    let left = |name| {
+        FeatureState::from_image(State::read(open(&case(name))).image(), &ClusterOverrides::default())
+            .zk_brokers_after_migration
+    };
     assert_eq!(left("migration/broker-left-in-zookeeper-mode"), [2]);
     assert_eq!(left("migration/skipped-steps/in-order"), [0; 0]);
 }
@@ -274,7 +276,7 @@ fn records_after_damage_prevent_start() {
     // By itself, this node must not rely on a leader that lacks its records.
     let alone = assess_changed(&case(EMPTY_AND_LAGGING).join("controller-1"), |node| damage(node, 2000));
     let condition = alone.plan.steps.last().and_then(|step| step.only_if.clone());
-    assert_eq!(condition, Some(Condition::LeaderHas { offset: Offset(899) }), "{}", describe(&alone));
+    assert_eq!(condition, Some(Condition::LeaderHasOffset { offset: Offset(899) }), "{}", describe(&alone));
 }
 
 /// The voters are 3001 and 3002. The log of 3003 ends 46 offsets before that of the broker.

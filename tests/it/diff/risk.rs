@@ -2,12 +2,12 @@
 
 use crate::support::builder::*;
 use kraftlens::internal::base::ids::Uuid;
-use kraftlens::internal::diff::{Change, Comparison, RiskCode as R, Selection};
+use kraftlens::internal::diff::{AssessedDifference, Comparison, RiskCode as R, Selection};
 use kraftlens::internal::image::State;
 use kraftlens::internal::record::{RecordBuilder, record};
 use std::collections::BTreeSet;
 
-fn compare(before: &State, after: &State, selection: &Selection) -> Vec<Change> {
+fn compare(before: &State, after: &State, selection: &Selection) -> Vec<AssessedDifference> {
     let mut all = Vec::new();
     let Ok(_) = Comparison::new(before, after, selection).run(&mut |change| {
         all.push(change);

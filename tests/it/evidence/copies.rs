@@ -70,7 +70,7 @@ fn offsets_at_risk(answer: &Assessment) -> Option<(i64, i64)> {
 fn requested_voters(answer: &Assessment) -> Option<Vec<i32>> {
     let mut steps = answer.plan.steps.iter().take_while(|step| !matches!(step.action, Action::Start { .. }));
     steps.find_map(|step| match &step.action {
-        Action::Inspect { voters } => Some(voters.iter().map(|id| id.0).collect()),
+        Action::AuditWithVoters { voters } => Some(voters.iter().map(|id| id.0).collect()),
         _ => None,
     })
 }
@@ -403,8 +403,8 @@ fn minority_leader_history_is_not_best() {
 fn records_distinguish_clusters() {
     for (name, dirs, relation) in [
         ("copies/old-cluster-beside-its-successor", &["old", "n1", "n2", "n3"][..], Relation::Replaced),
-        ("copies/unrelated-with-one-cluster-id", &["shop", "office"], Relation::Strangers),
-        ("copies/node-reformatted", &["january", "february", "march"], Relation::FormattedAgain),
+        ("copies/unrelated-with-one-cluster-id", &["shop", "office"], Relation::Unrelated),
+        ("copies/node-reformatted", &["january", "february", "march"], Relation::Reformatted),
     ] {
         let found = collect_case(name, dirs);
         let [collision] = found.collisions.as_slice() else { panic!("{name}: {:?}", found.collisions) };

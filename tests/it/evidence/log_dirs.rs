@@ -262,7 +262,7 @@ fn empty_replica_may_win_election() {
         (codes(&answer).join(", "), answer.diagnosis.disk_reports[0].missing[0].recovery.clone())
     };
     let [error, warning] = ["error", "warning"].map(|severity| format!("{severity} missing-replica"));
-    let raced = |cause| (error.clone(), ReplicaRecovery::Raced(vec![2], cause));
+    let raced = |cause| (error.clone(), ReplicaRecovery::DependsOnStartOrder(vec![2], cause));
     let later = (warning.clone(), ReplicaRecovery::Later(vec![2]));
     let last = (error.clone(), ReplicaRecovery::Lost);
     assert_eq!(expected_outcome(&both, Some(10)), raced(ElectionRisk::CleanShutdown));

@@ -65,7 +65,7 @@ fn earliest_snapshot_gives_same_state() {
             Log::open(&samples().join(sample), &options).unwrap()
         };
         let (newest, earliest) = (open(BaseSnapshot::Newest), open(BaseSnapshot::Earliest));
-        assert_eq!(earliest.apply_from(), Offset(0), "{sample}");
+        assert_eq!(earliest.first_applied_offset(), Offset(0), "{sample}");
         assert!(earliest.snapshot().is_none(), "{sample}");
         assert_eq!(lines(newest), lines(earliest), "{sample}");
     }
@@ -135,7 +135,7 @@ fn time_resolves_to_last_offset_not_after_it() {
     let dir = samples().join("kafka-4.4.0-dynamic/controller-3001");
     let until = |time| {
         let log = open(&dir, Some(Moment::Time(Timestamp(time))));
-        log.map(|log| log.until().unwrap())
+        log.map(|log| log.cutoff_offset().unwrap())
     };
     // From Kafka's reading of the segment: the batch of offset 12 was appended at 1796018686613, that of
     // 13 to 15 at 1796018686650.

@@ -114,7 +114,7 @@ fn moments_resolve_like_log_open() {
         let moment = Moment::Time(time(offset));
         let options = LogOptions { at: Some(moment), ..LogOptions::default() };
         let opened = Log::open(&path, &options).unwrap();
-        assert_eq!(Some(timeline.resolve(moment).unwrap()), opened.until());
+        assert_eq!(Some(timeline.resolve(moment).unwrap()), opened.cutoff_offset());
     }
     assert_eq!(timeline.resolve(Moment::Offset(Offset(9999))).unwrap(), end.offset);
     let early = timeline.resolve(Moment::Time(Timestamp(0))).unwrap_err();

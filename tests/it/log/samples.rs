@@ -99,7 +99,7 @@ fn node_dir_gives_state_and_identity() {
     let snapshot = log.snapshot().unwrap();
     let kind = FileKind::Snapshot { snapshot_end: Offset(9012), epoch: Epoch(2) };
     assert_eq!(snapshot.kind, kind);
-    assert_eq!(log.apply_from(), Offset(9012));
+    assert_eq!(log.first_applied_offset(), Offset(9012));
     assert_eq!(log.end(), Some(Offset(9017)));
     let bases: Vec<_> = log.segments().iter().map(|s| s.kind).collect();
     let base = |base| FileKind::Segment { base_offset: Offset(base) };

@@ -101,10 +101,10 @@ fn wiped_controller_gets_longest_broker_log() {
 #[test]
 fn loss_of_unreadable_records_endangers_new_messages() {
     let loss = |name| assess_dir(&case(name)).plan.loss;
-    assert!(loss("copies/all-lack-the-same-end/all-short").endangers_new_messages);
+    assert!(loss("copies/all-lack-the-same-end/all-short").may_reuse_ids_or_epochs);
     // These records only create a topic.
     let readable = loss("quorum/one-voter-grown-to-three/never-met");
-    assert!(!readable.offsets.is_empty() && !readable.endangers_new_messages);
+    assert!(!readable.offsets.is_empty() && !readable.may_reuse_ids_or_epochs);
 }
 
 /// Broker 1 has one record more than broker 0.
@@ -115,7 +115,7 @@ fn copying_a_log_asks_for_absent_brokers_first() {
         let steps = assess_paths(&nodes.iter().map(|node| root.join(node)).collect::<Vec<_>>()).plan.steps;
         let mut before_edits = steps.into_iter().take_while(|step| !matches!(step.action, Action::Edit { .. }));
         before_edits.find_map(|step| match step.action {
-            Action::InspectBrokers { brokers } => Some(brokers),
+            Action::AuditWithBrokers { brokers } => Some(brokers),
             _ => None,
         })
     };

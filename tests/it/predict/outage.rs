@@ -114,9 +114,9 @@ fn partitions_fall_under_min_isr_or_lose_their_leader() {
 #[test]
 fn offline_partition_can_lose_last_copy() {
     let state = small(&[partition_change(0).set("Isr", vec![3]).set("Leader", -1)]);
-    assert_eq!(impacts(&simulate(&state, &["3"])), [(0, Impact::LastCopy)]);
+    assert_eq!(impacts(&simulate(&state, &["3"])), [(0, Impact::LosesLastReplica)]);
     assert_eq!(impacts(&simulate(&state, &["1", "2"])), []);
-    assert_eq!(impacts(&simulate(&state, &["1", "2", "3"])), [(0, Impact::LastCopy)]);
+    assert_eq!(impacts(&simulate(&state, &["1", "2", "3"])), [(0, Impact::LosesLastReplica)]);
 }
 
 /// From the ELR a broker may lead only where the feature is on.

@@ -11,7 +11,7 @@ fn take_steps(plan: &RecoveryPlan, (id, dirs): &(i32, Vec<PathBuf>), undo: bool,
     let repair = NodeRepair::open(plan, *id, dirs).unwrap();
     let mut steps = if undo { repair.undo_steps() } else { repair.steps() };
     steps.retain(|step| *step != Step::Sync);
-    steps.iter().take(limit).for_each(|step| repair.take(step).unwrap());
+    steps.iter().take(limit).for_each(|step| repair.execute(step).unwrap());
     steps.len()
 }
 

@@ -28,7 +28,7 @@ impl DiffInput<'_> {
     /// Says so if the files end before the moment that `flag` asked for, so that the state there is unknown.
     fn describe_uncovered_end(&self, flag: &str, moment: Option<Moment>, max_lag_ms: i64) -> Option<String> {
         let log = self.state.image().log();
-        let end = match moment.filter(|_| !log.has_records_past_until())? {
+        let end = match moment.filter(|_| !log.has_records_past_cutoff())? {
             Moment::Time(time) => {
                 let end = log.batches().rev().find(|batch| batch.is_applicable())?.header.max_timestamp;
                 (time.0.saturating_sub(end.0) > max_lag_ms).then(|| Utc(end).to_string())

@@ -94,7 +94,7 @@ struct ChangeRisk<'a> {
 }
 
 impl<'a> Change<'a> {
-    pub(super) fn new(inputs: &DiffInputs<'_>, change: &'a diff::Change, reveal: bool) -> Self {
+    pub(super) fn new(inputs: &DiffInputs<'_>, change: &'a diff::AssessedDifference, reveal: bool) -> Self {
         let (difference, before, after) = (&change.difference, inputs.before.state.image(), inputs.after.state.image());
         let risk =
             |Risk { code, reason }: &'a Risk| ChangeRisk { level: code.level().name(), code: code.name(), reason };
@@ -128,7 +128,12 @@ struct CsvRow<'a> {
 }
 
 /// Writes a row for each field that has a value, or a single row if none has.
-pub(super) fn write_csv(change: &diff::Change, reveal: bool, csv: &CsvWriter, out: &mut dyn Write) -> io::Result<()> {
+pub(super) fn write_csv(
+    change: &diff::AssessedDifference,
+    reveal: bool,
+    csv: &CsvWriter,
+    out: &mut dyn Write,
+) -> io::Result<()> {
     let (difference, risk) = (&change.difference, change.worst_risk());
     let key = ObjectKey::new(&difference.id, difference.topic.as_deref());
     let value = |value: &Option<Value>| value.clone().map(|value| if reveal { value.revealed() } else { value });

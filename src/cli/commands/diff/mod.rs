@@ -12,7 +12,7 @@ use crate::cli::args::selection::SelectionArgs;
 use crate::cli::args::when::{When, parse_when};
 use crate::cli::outcome::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
-use crate::diff::{Change, Comparison, RiskLevel, Selection, SelectionTerm, Totals};
+use crate::diff::{AssessedDifference, Comparison, RiskLevel, Selection, SelectionTerm, Totals};
 use crate::render::formats::csv::CsvWriter;
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use clap::{ArgAction, Args, ValueEnum};
@@ -183,7 +183,7 @@ fn print(
     console: &mut Console<'_>,
 ) -> io::Result<Totals> {
     let reveal = global.reveal;
-    let for_each_change = |show: &mut dyn FnMut(Change) -> io::Result<()>| {
+    let for_each_change = |show: &mut dyn FnMut(AssessedDifference) -> io::Result<()>| {
         // The exit status needs the totals, even if nobody reads on.
         comparison
             .run(&mut |change| if global.is_output_discarded.load(Ordering::Relaxed) { Ok(()) } else { show(change) })

@@ -3,7 +3,7 @@
 use super::inputs::DiffInputs;
 use crate::base::text::shell_comment;
 use crate::cli::args::global::GlobalArgs;
-use crate::diff::{Action, Change, Comparison, Totals};
+use crate::diff::{Action, AssessedDifference, Comparison, Totals};
 use crate::plan::restore::{FILE_PLACEHOLDER, RestoreCommand, RestorePlanner, RestoreStep, RestoreSteps};
 use std::io::{self, Write};
 
@@ -53,7 +53,7 @@ pub(super) fn write_script(
     let mut restore = RestorePlanner::new(&inputs.before.state, &inputs.after.state, global.reveal);
     // What a damaged first state lacks, or has with another value, may be right as it is in the cluster.
     let only_creates = inputs.before.is_damaged();
-    let totals = comparison.run(&mut |Change { difference, .. }| {
+    let totals = comparison.run(&mut |AssessedDifference { difference, .. }| {
         if !only_creates || difference.action == Action::Removed {
             restore.add(&difference);
         }

@@ -3,7 +3,7 @@
 use super::{DiffArgs, DiffInputs};
 use crate::base::text::{PadRight, ShortUtc, Thousands, Utc, counted, display_width, escape, escape_sentence};
 use crate::cli::output::console::Console;
-use crate::diff::{Change, Risk, RiskLevel, SummaryRow, Totals};
+use crate::diff::{AssessedDifference, Risk, RiskLevel, SummaryRow, Totals};
 use crate::image::State;
 use crate::render::{Page, Row, Tone, action_mark, field_rows, wrap_text};
 use crate::source::RecordRef;
@@ -76,7 +76,7 @@ impl<'a> ChangeTable<'a> {
         paint.write_page(&self.details(change), self.screen_width, console.out)
     }
 
-    fn details(&self, Change { difference, .. }: &Change) -> Page {
+    fn details(&self, AssessedDifference { difference, .. }: &AssessedDifference) -> Page {
         let mut rows = Vec::new();
         // The message already has the only field of a config, quota or feature.
         if difference.kind().compared_fields().nth(1).is_some() {

@@ -105,13 +105,13 @@ fn build_page(args: &HistoryArgs, log: &Log, history: &ClusterHistory) -> Page {
     let (mut page, mut days) = (Page::default(), DayHeadings::default());
     if let (Some(_), Some((first, _)), None) = (log.snapshot(), history.range, args.bounds.from) {
         let when = ShortUtc(first.time);
-        let is_older = |batch: Batch<'_>| !batch.in_snapshot() && batch.header.base_offset < log.apply_from();
+        let is_older = |batch: Batch<'_>| !batch.in_snapshot() && batch.header.base_offset < log.first_applied_offset();
         let note = if log.batches().any(is_older) {
             format!(
                 "What happened before {when} is unknown: no snapshot has the earlier state. The records are still \
                  here: `kraftlens records {} --to {}`",
                 shell_quote(&log.path().to_string_lossy()),
-                log.apply_from().plus(-1)
+                log.first_applied_offset().plus(-1)
             )
         } else {
             format!("The log has no history before {when}.")

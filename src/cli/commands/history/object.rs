@@ -215,8 +215,8 @@ impl<'a> EventPrinter<'a> {
         let start = match log.snapshot().map(|file| file.kind) {
             Some(FileKind::Snapshot { snapshot_end: end, epoch }) => format!("with snapshot {end}-{epoch}"),
             Some(_) => "with a snapshot".to_owned(),
-            None if log.apply_from().0 == 0 => return Ok(()),
-            None => format!("at offset {}", log.apply_from()),
+            None if log.first_applied_offset().0 == 0 => return Ok(()),
+            None => format!("at offset {}", log.first_applied_offset()),
         };
         writeln!(out, "{}", self.paint.text(Tone::Dim, format!("The history begins {start}.")))
     }

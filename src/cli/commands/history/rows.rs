@@ -280,7 +280,8 @@ pub(super) fn begin_rows(
         epoch: file.kind.epoch(),
         time: file.last_contained_time,
     });
-    let head = DocumentHeader { path: log.path().to_string_lossy().into_owned(), snapshot, from: log.apply_from() };
+    let head =
+        DocumentHeader { path: log.path().to_string_lossy().into_owned(), snapshot, from: log.first_applied_offset() };
     RowWriter::begin(format, (&head, "events"), csv_header, out)
 }
 

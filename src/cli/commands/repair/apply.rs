@@ -64,7 +64,7 @@ pub(crate) fn run(args: &ApplyArgs, global: &GlobalArgs, console: &mut Console<'
             }
         }
         let progress = spinner("moving files");
-        steps.iter().try_for_each(|step| repair.take(step))?;
+        steps.iter().try_for_each(|step| repair.execute(step))?;
         drop(progress);
         writeln!(console.out)?;
     }

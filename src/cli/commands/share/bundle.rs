@@ -7,7 +7,7 @@ use crate::cli::args::node_config::read_all_server_properties;
 use crate::cli::outcome::{CommandResult, Failure, Outcome, usage};
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::ReplayProgress;
-use crate::export::bundle::{BundleError, BundleOptions, Contents, Packed, write_bundle};
+use crate::export::bundle::{BundleError, BundleOptions, BundleSummary, Contents, write_bundle};
 use crate::export::{OutputFile, OutputOptions};
 use crate::log::file_name;
 use crate::source::{Files, STDIN};
@@ -106,7 +106,7 @@ fn top_dir_name(args: &BundleArgs, contents: &Contents) -> String {
     }
 }
 
-fn describe(args: &BundleArgs, contents: &Contents, packed: &Packed, reveal: bool) -> Vec<String> {
+fn describe(args: &BundleArgs, contents: &Contents, packed: &BundleSummary, reveal: bool) -> Vec<String> {
     let nodes = match contents.nodes.iter().copied().collect::<Option<Vec<_>>>() {
         Some(ids) if ids.len() == 1 => format!("node {}", ids[0]),
         Some(ids) if !ids.is_empty() && ids.iter().sorted().dedup().count() == ids.len() => {

@@ -5,7 +5,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("broker-down", Severity::Warning, Check::State(check), {
     title: "Brokers that are down",
-    summary: Summary::Named("broker", "{is|are} down"),
+    summary: Summary::WithNames("broker", "{is|are} down"),
     meaning: "The controllers fenced the broker: it has stopped, or it cannot reach them. Partitions are offline when \
               all their complete replicas are on brokers that are down. The others continue with fewer copies, and \
               refuse producers with acks=all when fewer than min.insync.replicas are left.",
@@ -63,7 +63,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if all.offline > 0 && !is_expected && brokers.clone().all(|broker| broker.fenced && !broker.in_controlled_shutdown)
     {
         violations
-            .set_summary(Summary::Named("broker", "{is down|are down, and none of them by a controlled shutdown}"));
+            .set_summary(Summary::WithNames("broker", "{is down|are down, and none of them by a controlled shutdown}"));
     }
     // A snapshot in which all brokers are fenced could show either an outage or a start.
     let is_only_in_snapshot = |broker: &Broker| {
@@ -195,7 +195,7 @@ fn is_restarting(
 }
 
 /// Describes the effect of the broker's absence on partitions.
-fn describe_impact(placement: &Placement<'_>) -> String {
+fn describe_impact(placement: &BrokerPlacement<'_>) -> String {
     let offline = placement.first_offline.map(|name| match placement.offline {
         1 => format!("{name} is offline"),
         many => format!("{} partitions are offline, the first is {name}", Thousands(many)),

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("stale-broker", Severity::Warning, Check::State(check), {
     title: "Brokers that are registered but seem to be gone",
-    summary: Summary::Named("broker", "{is|are} registered but {seems|seem} to be gone"),
+    summary: Summary::WithNames("broker", "{is|are} registered but {seems|seem} to be gone"),
     meaning: "The broker has been down for a day or longer while the cluster kept running, and no partition depends \
               on it. Its registration stays, and still decides which upgrades are accepted.",
     advice: "If the broker will not come back, move its replicas elsewhere with kafka-reassign-partitions.sh, then \
@@ -43,12 +43,12 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 }
 
 /// Whether a broker has been down for a long time and no partition depends on it.
-pub(super) fn is_stale_broker(context: &Context<'_>, broker: &Broker, placement: &Placement<'_>) -> bool {
+pub(super) fn is_stale_broker(context: &Context<'_>, broker: &Broker, placement: &BrokerPlacement<'_>) -> bool {
     broker.fenced && !placement.is_in_isr_or_elr() && context.uptime_since(broker.fencing_record) >= MIN_DOWNTIME_MS
 }
 
 /// Describes the replicas still assigned to the broker.
-fn describe_replicas(placement: &Placement<'_>) -> String {
+fn describe_replicas(placement: &BrokerPlacement<'_>) -> String {
     match placement.first_partition {
         None => "safe to unregister: it has no replicas".to_owned(),
         Some(first) => match placement.replicas {

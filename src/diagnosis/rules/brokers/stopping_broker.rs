@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("stopping-broker", Severity::Info, Check::State(check), {
     title: "Brokers in controlled shutdown",
-    summary: Summary::Named("broker", "{is|are} in controlled shutdown"),
+    summary: Summary::WithNames("broker", "{is|are} in controlled shutdown"),
     meaning: "The broker asked to shut down, and the controller is moving its leaderships away. It is fenced when \
               that is done. A shutdown of ten minutes or more is reported as stuck-shutdown.",
     advice: "Nothing, if it is being restarted. Partitions that it still leads have no other replica in sync: they go \
@@ -19,7 +19,7 @@ pub(super) fn shutdown_ms(context: &Context<'_>, broker: &Broker) -> Option<i64>
 }
 
 /// Describes how many partitions the broker still leads.
-pub(super) fn describe_leaderships(placement: &Placement<'_>) -> String {
+pub(super) fn describe_leaderships(placement: &BrokerPlacement<'_>) -> String {
     match placement.leaderships {
         0 => "no longer leads any partition".to_owned(),
         1 => "still leads 1 partition".to_owned(),

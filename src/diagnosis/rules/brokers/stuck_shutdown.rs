@@ -3,7 +3,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("stuck-shutdown", Severity::Warning, Check::State(check), {
     title: "Brokers stuck in controlled shutdown",
-    summary: Summary::Named("broker", "{has|have} been in controlled shutdown for ten minutes or more"),
+    summary: Summary::WithNames("broker", "{has|have} been in controlled shutdown for ten minutes or more"),
     meaning: "A controlled shutdown takes seconds, or minutes if many leaders have to move. Then the broker stops and \
               is fenced. This one was never fenced: either it hangs but still sends heartbeats, or it stopped and \
               cannot register again.",

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("unregistered-broker", Severity::Error, CHECK, {
     title: "Replicas on brokers that are not registered",
-    summary: Summary::Named("broker", "{has|have} replicas, but {is|are} not registered"),
+    summary: Summary::WithNames("broker", "{has|have} replicas, but {is|are} not registered"),
     meaning: "The broker was unregistered, or never registered, but partitions still list it as a replica, a member \
               of the ISR, or even the leader. Kafka does not take an unregistered broker out of partitions.",
     advice: "Start the broker with its disk: it registers again. If it is gone, move its replicas to other brokers \
@@ -70,7 +70,7 @@ fn check(context: &Context<'_>, kept: &KeptChanges, violations: &mut Violations<
     violations.add_fix_when("if a disk is lost", action);
 }
 
-fn describe(placement: &Placement<'_>) -> String {
+fn describe(placement: &BrokerPlacement<'_>) -> String {
     let counts = [
         (placement.replicas, if placement.replicas == 1 { "replica" } else { "replicas" }),
         (placement.in_sync, "in sync"),

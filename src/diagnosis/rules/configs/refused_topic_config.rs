@@ -2,7 +2,9 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("refused-topic-config", Severity::Error, Check::State(check), {
     title: "Topic configs that keep brokers from starting",
-    summary: Summary::Counted("topic config(s) {has a value|have values} that {keeps|keep} every broker from starting"),
+    summary: Summary::WithCount(
+        "topic config(s) {has a value|have values} that {keeps|keep} every broker from starting",
+    ),
     meaning: "A broker reads the configs of all topics when it starts, even those it has no replicas of, and stops \
               with \"Error starting LogManager\" at an invalid value. Running brokers keep working until their next \
               restart. Checked against Kafka 4.4. A value that was valid when it was set can break an upgrade if the \

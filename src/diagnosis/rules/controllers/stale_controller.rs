@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("stale-controller", Severity::Warning, Check::State(check), {
     title: "Controllers that are registered but not voters",
-    summary: Summary::Named("controller", "{is|are} registered but not {a voter|voters}"),
+    summary: Summary::WithNames("controller", "{is|are} registered but not {a voter|voters}"),
     meaning: "It left the quorum, or has not been added yet. Controllers are never fenced, so its registration stays, \
               and its supported feature ranges can still block an upgrade.",
     advice: "If it will not come back, unregister it, which needs metadata.version 4.4-IV2. Below that level, stock \
@@ -38,7 +38,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if blocking == 0 {
         violations.set_severity(Severity::Info);
     } else if blocking == gone.len() {
-        violations.set_summary(Summary::Named(
+        violations.set_summary(Summary::WithNames(
             "controller",
             "{blocks|block} upgrades, although {it is not a voter|they are not voters}",
         ));

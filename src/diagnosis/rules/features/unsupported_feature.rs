@@ -4,7 +4,7 @@ use crate::predict::upgrade::RegisteredNode;
 
 pub(crate) const RULE: Rule = rule!("unsupported-feature", Severity::Warning, Check::State(check), {
     title: "Nodes that do not support a finalized feature",
-    summary: Summary::Named("node", "{does|do} not support a finalized feature"),
+    summary: Summary::WithNames("node", "{does|do} not support a finalized feature"),
     meaning: "A broker that registers must support every finalized level, so this one was down when the level was \
               raised: it cannot come back on its old release. A controller stops when it reads the level. Controllers \
               are not checked if they are decommissioned, or below metadata.version 3.7-IV0.",

@@ -3,7 +3,7 @@
 use super::acls::Acls;
 use super::brokers::BrokerIndex;
 use super::decommissions::{Decommission, DecommissionHistory};
-use super::placement::{PartitionImpact, Placement, Placements};
+use super::placement::{BrokerPlacement, BrokerPlacements, PartitionImpact};
 use crate::base::ids::{NodeId, Timestamp, Uuid};
 use crate::base::problem::{Command, Defect};
 use crate::base::text::Utc;
@@ -16,7 +16,7 @@ use crate::kafka::tools::AdminCommand;
 use crate::log::{Log, QuorumState, ServerProperties};
 use crate::model::Id;
 use crate::model::analysis::{BrokerConfigs, EffectiveConfigs, EventTime, MinIsr, UncleanElections, admin_endpoints};
-use crate::predict::upgrade::{FeatureState, Overrides};
+use crate::predict::upgrade::{ClusterOverrides, FeatureState};
 use crate::source::RecordRef;
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
@@ -27,7 +27,7 @@ pub struct Context<'a> {
     /// After a shutdown of the cluster, brokers and partitions are as they were before it.
     pub state: &'a State,
     /// The release and the static voters, if the operator gave them.
-    pub overrides: &'a Overrides,
+    pub overrides: &'a ClusterOverrides,
     /// The node's `server.properties`, if it was found or given.
     pub server_properties: Option<&'a ServerProperties>,
     /// The time that was given, or else when the last record was appended or the last broker stopped.
@@ -47,7 +47,7 @@ pub struct Context<'a> {
     /// Whether eligible leader replicas are enabled.
     pub elr_enabled: bool,
     /// Partition counts per broker. Empty during the partition pass.
-    pub placements: Placements<'a>,
+    pub placements: BrokerPlacements<'a>,
     /// Partitions affected by brokers that are down. Empty during the partition pass.
     pub down_broker_impact: PartitionImpact,
     /// Partitions affected by brokers that share an address. Empty during the partition pass.
@@ -68,7 +68,7 @@ pub struct Context<'a> {
 impl<'a> Context<'a> {
     pub(crate) fn new(
         state: &'a State,
-        overrides: &'a Overrides,
+        overrides: &'a ClusterOverrides,
         properties: Option<&'a ServerProperties>,
         now: Timestamp,
     ) -> Self {
@@ -86,7 +86,7 @@ impl<'a> Context<'a> {
             identity: identity.and_then(|identity| Some((identity.node_id?, identity.directory_id))),
             brokers: BrokerIndex::from_image(state.image()),
             elr_enabled: state.image().features().level(ELR_VERSION) > 0,
-            placements: Placements::default(),
+            placements: BrokerPlacements::default(),
             down_broker_impact: PartitionImpact::default(),
             shared_address_impact: PartitionImpact::default(),
             unexplained_offline: Vec::new(),
@@ -158,7 +158,7 @@ impl<'a> Context<'a> {
     }
 
     /// The counts of the partitions that reference a broker.
-    pub(crate) fn placement(&self, broker: i32) -> Placement<'a> {
+    pub(crate) fn placement(&self, broker: i32) -> BrokerPlacement<'a> {
         self.placements.get(&broker).copied().unwrap_or_default()
     }
 
@@ -194,7 +194,7 @@ impl<'a> Context<'a> {
 
     /// The node's quorum-state, unless an earlier state was requested: the file describes only the end of the log.
     pub(crate) fn quorum_state(&self) -> Option<&'a QuorumState> {
-        let is_at_end = !self.overrides.is_past_state && !self.log().has_records_past_until();
+        let is_at_end = !self.overrides.is_past_state && !self.log().has_records_past_cutoff();
         self.log().side_files().quorum_state.as_ref().filter(|_| is_at_end)
     }
 

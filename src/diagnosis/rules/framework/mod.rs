@@ -22,7 +22,7 @@ pub(crate) use fixes::{
     unregister_broker,
 };
 pub(crate) use partition::{MissingReplicaCause, PartitionContext};
-pub(crate) use placement::{PartitionImpact, PartitionName, Placement, Placements};
+pub(crate) use placement::{BrokerPlacement, BrokerPlacements, PartitionImpact, PartitionName};
 pub(crate) use rule::{Check, KeptChanges, Rule, rule};
 pub(crate) use violations::{AcceptedObjects, Summary, Violations};
 

@@ -16,7 +16,7 @@ impl fmt::Display for PartitionName<'_> {
 
 /// Counts of the partitions that reference a broker.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Placement<'a> {
+pub struct BrokerPlacement<'a> {
     /// Partitions with a replica on it.
     pub replicas: u64,
     /// Partitions that have it in the ISR.
@@ -41,9 +41,9 @@ pub struct Placement<'a> {
     pub first_to_truncate: Option<PartitionName<'a>>,
 }
 
-impl<'a> Placement<'a> {
+impl<'a> BrokerPlacement<'a> {
     /// Merges the counts from later partitions.
-    pub(crate) fn merge(&mut self, next: Placement<'a>) {
+    pub(crate) fn merge(&mut self, next: BrokerPlacement<'a>) {
         self.replicas += next.replicas;
         self.in_sync += next.in_sync;
         self.leaderships += next.leaderships;
@@ -64,7 +64,7 @@ impl<'a> Placement<'a> {
 }
 
 /// Counts for every broker that a partition references, registered or not.
-pub(crate) type Placements<'a> = BTreeMap<i32, Placement<'a>>;
+pub(crate) type BrokerPlacements<'a> = BTreeMap<i32, BrokerPlacement<'a>>;
 
 /// Partitions affected by brokers that are down or unreachable. Each counts once, however many brokers it lacks.
 #[derive(Clone, Copy, Debug, Default)]

@@ -16,16 +16,16 @@ use std::path::Path;
 #[derive(Clone, Copy, Debug)]
 pub enum Summary {
     /// The count, then the phrase: "ACL(s) {is|are} shadowed".
-    Counted(&'static str),
+    WithCount(&'static str),
     /// A few objects by name or many as a count of the noun, then the phrase. With "broker" and "{is|are} down", that is
     /// "brokers 1 and 2 are down" or "12 brokers are down".
-    Named(&'static str, &'static str),
+    WithNames(&'static str, &'static str),
 }
 
 impl Summary {
     /// The phrase in the singular or the plural.
     pub(crate) fn phrase(self, is_one: bool) -> String {
-        let (Self::Counted(template) | Self::Named(_, template)) = self;
+        let (Self::WithCount(template) | Self::WithNames(_, template)) = self;
         let (is_used, ending) = if is_one { ([true, true, false], "") } else { ([true, false, true], "s") };
         // The parts are, in turn, common text, a singular and a plural.
         let parts = template.split(['{', '|', '}']).zip(is_used.into_iter().cycle());
@@ -41,7 +41,7 @@ pub(crate) struct AcceptedObjects {
     pub(crate) objects: BTreeSet<String>,
     /// Set if there were too many objects to list: any objects are then accepted, up to this count.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) up_to: Option<u64>,
+    pub(crate) max_count: Option<u64>,
 }
 
 impl<T: Into<String>> From<T> for Fix {
@@ -277,8 +277,8 @@ impl<'a> Violations<'a> {
 
     /// Whether the count is within the limit of a baseline that could not list every object.
     fn is_within_baseline(&self) -> bool {
-        let up_to = self.baseline.and_then(|baseline| baseline.up_to);
-        up_to.is_some_and(|up_to| self.affected.count + self.baselined <= up_to)
+        let max_count = self.baseline.and_then(|baseline| baseline.max_count);
+        max_count.is_some_and(|max_count| self.affected.count + self.baselined <= max_count)
     }
 
     /// Builds the problem. Returns `None` if there are no violations or the baseline accepts them.
@@ -302,7 +302,7 @@ impl<'a> Violations<'a> {
     fn summary(&self) -> String {
         let (count, is_one) = (Thousands(self.affected.count), self.affected.count == 1);
         let (phrase, s) = (self.summary_template.phrase(is_one), if is_one { "" } else { "s" });
-        let Summary::Named(noun, _) = self.summary_template else { return format!("{count} {phrase}") };
+        let Summary::WithNames(noun, _) = self.summary_template else { return format!("{count} {phrase}") };
         // Brokers and controllers are only named if they are not mixed.
         let kind =
             self.first_ids.first().map(Id::kind).filter(|kind| self.first_ids.iter().all(|id| id.kind() == *kind));

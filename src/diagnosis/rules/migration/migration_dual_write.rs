@@ -4,7 +4,9 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("migration-dual-write", Severity::Info, Check::State(check), {
     title: "A migration from ZooKeeper that is still in dual-write mode",
-    summary: Summary::Counted("migration(s) from ZooKeeper {has|have} copied the metadata, but {is|are} not finalized"),
+    summary: Summary::WithCount(
+        "migration(s) from ZooKeeper {has|have} copied the metadata, but {is|are} not finalized",
+    ),
     meaning: "The metadata is here, and every change is written to ZooKeeper, too, so you can still roll back. Kafka \
               4.0 cannot finish a migration, and brokers in ZooKeeper mode cannot join it. In a log written by 3.4 \
               this state means that nothing was copied yet.",

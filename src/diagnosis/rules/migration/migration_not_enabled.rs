@@ -3,7 +3,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("migration-not-enabled", Severity::Error, Check::State(check), {
     title: "Brokers in ZooKeeper mode whose migration cannot start",
-    summary: Summary::Named("broker", "{expects|expect} a migration from ZooKeeper that cannot start"),
+    summary: Summary::WithNames("broker", "{expects|expect} a migration from ZooKeeper that cannot start"),
     meaning: "The controllers were first started without zookeeper.metadata.migration.enable, and Kafka never \
               migrates into such a cluster. Topics, configs and ACLs exist only in ZooKeeper. A broker that is \
               restarted in KRaft mode finds none of its partitions here, treats them all as strays, and renames or \

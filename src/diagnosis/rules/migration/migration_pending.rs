@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("migration-pending", Severity::Warning, CHECK, {
     title: "A migration from ZooKeeper that has not copied anything yet",
-    summary: Summary::Counted("migration(s) from ZooKeeper {is|are} not finished"),
+    summary: Summary::WithCount("migration(s) from ZooKeeper {is|are} not finished"),
     meaning: "The controllers wait until every one of them is ready and all brokers of the ZooKeeper cluster have \
               registered. Then the active one copies the metadata in one transaction. Until then, topics, configs and \
               ACLs exist only in ZooKeeper. Kafka 3.4 swapped the codes of this state and the next.",

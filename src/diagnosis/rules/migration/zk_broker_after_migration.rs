@@ -4,7 +4,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("zk-broker-after-migration", Severity::Error, Check::State(check), {
     title: "Brokers that a migration from ZooKeeper left behind",
-    summary: Summary::Named("broker", "{is|are} still in ZooKeeper mode, but the migration is over"),
+    summary: Summary::WithNames("broker", "{is|are} still in ZooKeeper mode, but the migration is over"),
     meaning: "The migration was finished before the broker had restarted in KRaft mode. It gets no more updates: it \
               serves stale metadata, and its replicas fall behind.",
     advice: "Restart the broker in KRaft mode: with process.roles=broker, and without \

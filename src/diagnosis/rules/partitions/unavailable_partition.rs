@@ -2,7 +2,10 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("unavailable-partition", Severity::Error, CHECK, {
     title: "Partitions whose leader is down",
-    summary: Summary::Named("partition", "{is|are} led by {a broker|brokers} that {is|are} fenced or not registered"),
+    summary: Summary::WithNames(
+        "partition",
+        "{is|are} led by {a broker|brokers} that {is|are} fenced or not registered",
+    ),
     meaning: "Clients are sent to a broker that does not answer. A running controller elects another leader as soon \
               as it fences a broker, so this is either transient, or no controller has been active since. \
               kafka-topics --unavailable-partitions counts these together with partitions without a leader; \

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("under-min-isr", Severity::Error, CHECK, {
     title: "Partitions with fewer in-sync replicas than min.insync.replicas",
-    summary: Summary::Named(
+    summary: Summary::WithNames(
         "partition",
         "{is|are} below min.insync.replicas and {refuses|refuse} writes with acks=all",
     ),

@@ -3,7 +3,7 @@ use std::net::IpAddr;
 
 pub(crate) const RULE: Rule = rule!("under-replicated-partition", Severity::Warning, CHECK, {
     title: "Partitions with replicas that are out of sync though their brokers are up",
-    summary: Summary::Named("partition", "{has|have} replicas that are out of sync"),
+    summary: Summary::WithNames("partition", "{has|have} replicas that are out of sync"),
     meaning: "They have fewer complete copies than they should, so the next failure is more dangerous. Replicas that \
               a reassignment adds do not count, nor do those on brokers that are down: see broker-down.",
     advice: "Check the server logs of the lagging broker and of the leader: the disk or the network does not keep up, \

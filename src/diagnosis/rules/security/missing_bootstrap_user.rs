@@ -3,7 +3,7 @@ use crate::image::State;
 
 pub(crate) const RULE: Rule = rule!("missing-bootstrap-user", Severity::Warning, CHECK, {
     title: "SCRAM users that formatting asked for, but that do not exist",
-    summary: Summary::Counted("SCRAM user(s) that formatting asked for {does|do} not exist"),
+    summary: Summary::WithCount("SCRAM user(s) that formatting asked for {does|do} not exist"),
     meaning: "Only the first leader of a cluster writes its bootstrap.checkpoint to the log. A user given to \
               --add-scram on another node, or at a later time, is silently ignored. If the beginning of the log is gone, \
               the user may also have been deleted, and this is only a note.",
@@ -25,7 +25,7 @@ fn check(context: &Context<'_>, kept: &KeptChanges, violations: &mut Violations<
         return;
     }
     let Some(bootstrap) = context.log().open_bootstrap().map(|log| State::read(Arc::new(log))) else { return };
-    if context.log().apply_from().0 > 0 {
+    if context.log().first_applied_offset().0 > 0 {
         violations.set_severity(Severity::Info);
     }
     for (key @ (mechanism, user), _) in bootstrap.image().scram().iter() {

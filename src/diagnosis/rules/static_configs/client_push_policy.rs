@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("client-push-policy", Severity::Warning, Check::State(check), {
     title: "Brokers with a different client config policy",
-    summary: Summary::Named("broker", "{has|have} a different client config policy than the others"),
+    summary: Summary::WithNames("broker", "{has|have} a different client config policy than the others"),
     meaning: "Clients can push their configs to brokers that set client.configs.policy.class.name (a draft). If \
               brokers differ in this setting, the result depends on which broker a client connects to.",
     advice: "Set client.configs.policy.class.name to the same value on every broker.",

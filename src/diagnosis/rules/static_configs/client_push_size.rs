@@ -3,7 +3,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("client-push-size", Severity::Warning, Check::State(check), {
     title: "Brokers with a different size limit for client configs",
-    summary: Summary::Named("broker", "{has|have} a different size limit for client configs"),
+    summary: Summary::WithNames("broker", "{has|have} a different size limit for client configs"),
     meaning: "A client whose configs exceed client.configs.max.bytes (a draft) gets CONFIG_TOO_LARGE from some \
               brokers but not from others. Only brokers with a client config policy are compared.",
     advice: "Set client.configs.max.bytes to the same value on every broker.",

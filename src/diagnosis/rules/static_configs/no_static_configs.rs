@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("no-static-configs", Severity::Info, Check::State(check), {
     title: "Brokers that do not report their configuration files while others do",
-    summary: Summary::Named("broker", "{does|do} not report {its|their} configuration file(s) while others do"),
+    summary: Summary::WithNames("broker", "{does|do} not report {its|their} configuration file(s) while others do"),
     meaning: "They registered below version 5 of RegisterBrokerRecord (a draft), because their software does not \
               know it or because they have not registered since metadata.version allowed it. Only their files say \
               what they run with.",

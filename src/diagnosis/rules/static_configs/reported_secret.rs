@@ -3,7 +3,7 @@ use crate::kafka::secrets::is_secret_static_config;
 
 pub(crate) const RULE: Rule = rule!("reported-secret", Severity::Warning, Check::State(check), {
     title: "Secrets among the static configs that brokers report",
-    summary: Summary::Counted("secret(s) {is|are} among the static configs that brokers report"),
+    summary: Summary::WithCount("secret(s) {is|are} among the static configs that brokers report"),
     meaning: "A broker must report a sensitive config without its value. This one did not, so the secret is in the \
               metadata log and the snapshots of every node, and in their backups. Secrets in a file given with \
               --server-properties are no problem.",

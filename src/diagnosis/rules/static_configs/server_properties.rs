@@ -5,7 +5,7 @@ use std::path::Path;
 
 pub(crate) const RULE: Rule = rule!("server-properties", Severity::Error, Check::State(check), {
     title: "A server.properties that keeps the node out of its quorum",
-    summary: Summary::Counted("setting(s) of the node {does|do} not fit the quorum"),
+    summary: Summary::WithCount("setting(s) of the node {does|do} not fit the quorum"),
     meaning: "With this server.properties the node does not start, or does not find or join the other voters. Nothing \
               is lost or damaged. Reported only when the file is given.",
     advice: "Correct the file and start the node again. Do not format anything, and do not delete quorum-state.",

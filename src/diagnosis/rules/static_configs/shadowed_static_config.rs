@@ -4,7 +4,7 @@ use std::cell::LazyCell;
 
 pub(crate) const RULE: Rule = rule!("shadowed-static-config", Severity::Info, Check::State(check), {
     title: "Static configs that a dynamic config overrides",
-    summary: Summary::Counted("static config(s) {is|are} overridden by {a dynamic config|dynamic configs}"),
+    summary: Summary::WithCount("static config(s) {is|are} overridden by {a dynamic config|dynamic configs}"),
     meaning: "A dynamic config overrides server.properties, even after a restart, so editing the file has no effect. \
               Reported when the file's value is neither Kafka's default nor what most other brokers use.",
     advice: "Keep one of the two. To make the file apply again, delete the dynamic config with kafka-configs.sh.",

@@ -6,7 +6,7 @@ use std::cmp::Reverse;
 
 pub(crate) const RULE: Rule = rule!("static-config-drift", Severity::Warning, Check::State(check), {
     title: "Brokers whose configuration files differ from the others",
-    summary: Summary::Counted("static config(s) {differs|differ} from most other brokers"),
+    summary: Summary::WithCount("static config(s) {differs|differ} from most other brokers"),
     meaning: "Each broker reports its configuration file when it registers (RegisterBrokerRecord version 5, a draft). \
               Only brokers on the same release are compared. Per-node configs (node.id, listeners, log.dirs, ...) and \
               dynamically overridden ones are ignored, and secrets are not compared.",

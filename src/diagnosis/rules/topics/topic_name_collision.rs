@@ -3,7 +3,7 @@ use std::collections::HashMap;
 
 pub(crate) const RULE: Rule = rule!("topic-name-collision", Severity::Warning, Check::State(check), {
     title: "Topics whose names collide in metrics",
-    summary: Summary::Named(
+    summary: Summary::WithNames(
         "topic",
         "{has a name that collides with another topic's|have names that collide with other topics}",
     ),

@@ -21,9 +21,9 @@ impl RecordFormatter for CsvFormatter {
     fn record(&self, context: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
         let value = RecordLine { context, reveal: self.reveal, paint: Paint::new(false), value_only: true }.to_string();
         let cells = [
-            context.offset.to_string(),
+            context.log_offset.to_string(),
             context.batch.header.epoch.to_string(),
-            if context.time.0 < 0 { String::new() } else { Rfc3339(context.time).to_string() },
+            if context.log_time.0 < 0 { String::new() } else { Rfc3339(context.log_time).to_string() },
             context.batch.is_applicable().to_string(),
             record_type_label(context),
             escape(&context.subject().notation()).into_owned(),

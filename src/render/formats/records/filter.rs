@@ -26,13 +26,13 @@ impl RecordFilter {
 
     pub(crate) fn matches(&self, context: &RecordContext<'_, '_>) -> bool {
         let is_early = match self.from {
-            Some(Moment::Offset(from)) => context.offset < from,
-            Some(Moment::Time(from)) => context.time < from,
+            Some(Moment::Offset(from)) => context.log_offset < from,
+            Some(Moment::Time(from)) => context.log_time < from,
             None => false,
         };
         let is_late = match self.to {
-            Some(Moment::Offset(to)) => context.offset > to,
-            Some(Moment::Time(to)) => context.time > to,
+            Some(Moment::Offset(to)) => context.log_offset > to,
+            Some(Moment::Time(to)) => context.log_time > to,
             None => false,
         };
         !is_early

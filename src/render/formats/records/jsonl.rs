@@ -134,7 +134,7 @@ fn control_name(parsed: &ParsedControlRecord<'_>) -> Option<&'static str> {
 
 impl RecordJson<'_, '_, '_> {
     fn write(&self, file: &str, cache: &mut LineCache, out: &mut String) {
-        let RecordContext { batch, record, content, transaction, offset, .. } = self.context;
+        let RecordContext { batch, record, content, transaction, log_offset, .. } = self.context;
         let position = if batch.is_decompressed() { batch.position() } else { record.reference.position() };
         let value = record.value.unwrap_or_default();
         let frame = Frame::parse(value).ok();
@@ -150,7 +150,7 @@ impl RecordJson<'_, '_, '_> {
                 RecordContent::Control(_) => false,
             };
         out.add("{\"kind\":\"record\",\"file\":").add(file).add(",\"position\":").number(position.0);
-        out.add(",\"offset\":").number(offset.0).add(",\"offsetInFile\":").number(record.offset.0);
+        out.add(",\"offset\":").number(log_offset.0).add(",\"offsetInFile\":").number(record.offset.0);
         let cache_key = frame.filter(|_| !is_control).map(|frame| (record.timestamp, frame.api_key, frame.version));
         out.push_str(cache.common_keys_json.get_or_write(cache_key, |out| self.write_common_keys(frame, out)));
         match content.record() {
@@ -207,14 +207,14 @@ impl RecordJson<'_, '_, '_> {
 
     /// Writes the keys from `epoch` to `version`.
     fn write_common_keys(&self, frame: Option<Frame<'_>>, out: &mut String) {
-        let RecordContext { batch, record, content, time, .. } = self.context;
+        let RecordContext { batch, record, content, log_time, .. } = self.context;
         let (key, is_control) = (frame.map(|frame| frame.api_key), batch.header.is_control());
         let epoch = match batch.file.kind.epoch() {
             Some(epoch) if batch.in_snapshot() => epoch,
             _ => batch.header.epoch,
         };
         out.add(",\"epoch\":").number(epoch.0).add(",\"time\":");
-        add_time(out, *time);
+        add_time(out, *log_time);
         out.add(",\"timestamp\":").number(record.timestamp.0);
         add_bool(out, ",\"inSnapshot\":", batch.in_snapshot());
         add_bool(out, ",\"control\":", is_control);
@@ -241,7 +241,7 @@ impl RecordJson<'_, '_, '_> {
     }
 
     /// Whether to redact bytes outside any known field.
-    fn hides_bytes(&self) -> bool {
+    fn redacts_unparsed_bytes(&self) -> bool {
         !self.reveal && redaction::redacts_unparsed_bytes(self.context.batch, self.context.record)
     }
 
@@ -281,7 +281,7 @@ impl RecordJson<'_, '_, '_> {
         let fault = match content {
             Ok(_) => None,
             Err(ParseError::TrailingBytes(_, _, left)) => {
-                add_bytes(out.add(",\"leftover\":"), left, self.hides_bytes());
+                add_bytes(out.add(",\"leftover\":"), left, self.redacts_unparsed_bytes());
                 Some(format!("{} bytes left over", left.len()))
             }
             Err(ParseError::Frame(fault)) => Some(fault.to_string()),
@@ -303,7 +303,7 @@ impl RecordJson<'_, '_, '_> {
                 JsonWriter { is_lossless: true, redact: hide }.fields(&record.data, out.add(",\"data\":"));
                 write_absent_fields(record.data.layout(), record.data.version(), record.data.known_tag_mask(), out);
                 if !matches!(content, Ok(parsed) if parsed.unknown_tags == 0) {
-                    write_unknown_tags(&record.data, self.hides_bytes(), out);
+                    write_unknown_tags(&record.data, self.redacts_unparsed_bytes(), out);
                 }
             }
             Err(_) => self.write_raw_value(out),
@@ -315,7 +315,7 @@ impl RecordJson<'_, '_, '_> {
         let Some(decoded) = record.dynamic() else {
             return;
         };
-        let hides_bytes = self.hides_bytes();
+        let redacts_unparsed_bytes = self.redacts_unparsed_bytes();
         let fault = match record {
             DecodedRecord::AssumedCompatible(..) => {
                 Some(format!("unknown version, read with the layout of version {}", decoded.frame.version))
@@ -323,7 +323,7 @@ impl RecordJson<'_, '_, '_> {
             DecodedRecord::Incompatible(_, fault) => Some(format!("not applied: {fault}")),
             DecodedRecord::TrailingBytes(_) => {
                 let left = decoded.leftover;
-                add_bytes(out.add(",\"leftover\":"), left, hides_bytes);
+                add_bytes(out.add(",\"leftover\":"), left, redacts_unparsed_bytes);
                 Some(format!("{} bytes left over", left.len()))
             }
             _ => None,
@@ -334,14 +334,14 @@ impl RecordJson<'_, '_, '_> {
         if hidden {
             add_redacted(out.add(",\"data\":"));
         } else {
-            write_fields(out, &decoded.data, (!self.reveal).then_some(should_redact_field), hides_bytes);
+            write_fields(out, &decoded.data, (!self.reveal).then_some(should_redact_field), redacts_unparsed_bytes);
         }
     }
 
     fn write_control(&self, out: &mut String, parsed: &ParsedControlRecord<'_>, value: &[u8]) {
-        let hides_bytes = self.hides_bytes();
+        let redacts_unparsed_bytes = self.redacts_unparsed_bytes();
         if !parsed.leftover.is_empty() {
-            add_bytes(out.add(",\"leftover\":"), parsed.leftover, hides_bytes);
+            add_bytes(out.add(",\"leftover\":"), parsed.leftover, redacts_unparsed_bytes);
         }
         match parsed.record {
             ControlRecord::Abort { coordinator_epoch } | ControlRecord::Commit { coordinator_epoch } => {
@@ -352,7 +352,12 @@ impl RecordJson<'_, '_, '_> {
                 let key = self.context.record.key.unwrap_or_default();
                 match dynamic::decode_control(Schemas::builtin(), key, value) {
                     Ok(Some(control)) => {
-                        write_fields(out, &control.data, (!self.reveal).then_some(should_redact_field), hides_bytes);
+                        write_fields(
+                            out,
+                            &control.data,
+                            (!self.reveal).then_some(should_redact_field),
+                            redacts_unparsed_bytes,
+                        );
                     }
                     _ => self.write_raw_value(out),
                 }
@@ -364,7 +369,7 @@ impl RecordJson<'_, '_, '_> {
     fn write_raw_value(&self, out: &mut String) {
         out.push_str(",\"value\":");
         match self.context.record.value {
-            Some(value) => add_bytes(out, value, self.hides_bytes()),
+            Some(value) => add_bytes(out, value, self.redacts_unparsed_bytes()),
             None => out.push_str("null"),
         }
     }
@@ -373,10 +378,10 @@ impl RecordJson<'_, '_, '_> {
 /// Exact JSON without redaction.
 const UNREDACTED: JsonWriter = JsonWriter { is_lossless: true, redact: None };
 
-fn write_fields(out: &mut String, data: &Struct<'_>, hide: Option<RedactFn>, hides_bytes: bool) {
+fn write_fields(out: &mut String, data: &Struct<'_>, hide: Option<RedactFn>, redacts_unparsed_bytes: bool) {
     JsonWriter { is_lossless: true, redact: hide }.fields(data, out.add(",\"data\":"));
     write_absent_fields(data.layout(), data.version(), data.known_tag_mask(), out);
-    write_unknown_tags(data, hides_bytes, out);
+    write_unknown_tags(data, redacts_unparsed_bytes, out);
 }
 
 /// Writes the absent fields: omitted tagged fields with their defaults, and fields not in this version.
@@ -398,11 +403,11 @@ fn write_absent_fields(layout: &schema::Struct, version: i16, tags: u32, out: &m
     out.push_str(if separator == ",\"" { "]" } else { "" });
 }
 
-fn write_unknown_tags(data: &Struct<'_>, hides_bytes: bool, out: &mut String) {
+fn write_unknown_tags(data: &Struct<'_>, redacts_unparsed_bytes: bool, out: &mut String) {
     let mut separator = ",\"unknownTags\":[";
     unknown_tags::for_each_unknown_tag(data, &mut |path, tag, bytes| {
         out.add(separator).add("{\"in\":\"").add(&path.to_string()).add("\",\"tag\":").number(tag);
-        add_bytes(out.add(",\"bytes\":"), bytes, hides_bytes);
+        add_bytes(out.add(",\"bytes\":"), bytes, redacts_unparsed_bytes);
         out.push('}');
         separator = ",";
     });

@@ -334,7 +334,7 @@ impl<'l> FormatContext<'_, 'l> {
                     chunk.defects.push(defect);
                 }
             }
-            let (offset, time) = match snapshot_end {
+            let (log_offset, log_time) = match snapshot_end {
                 Some((end, time)) => (end, time.unwrap_or(record.timestamp)),
                 None => (record.offset, record.timestamp),
             };
@@ -344,8 +344,8 @@ impl<'l> FormatContext<'_, 'l> {
                 content: &content,
                 names: self.names,
                 transaction: transaction.and_then(|n| self.transactions.get(n)),
-                offset,
-                time,
+                log_offset,
+                log_time,
             };
             if self.filter.matches(&context) {
                 chunk.add(&context, formatter);

@@ -144,10 +144,10 @@ impl RecordsView {
             let record = row.record_ref.and_then(|record_ref| log.record(record_ref));
             let offset = record.map(|record| record.offset);
             let in_log = log.batch(row.position.batch).is_some_and(|b| !b.in_snapshot());
-            let style = match offset.filter(|_| in_log && !ctx.moment.is_end) {
-                Some(offset) if offset == ctx.moment.offset => theme::CHANGED,
+            let style = match offset.filter(|_| in_log && !ctx.log_position.is_end) {
+                Some(offset) if offset == ctx.log_position.offset => theme::CHANGED,
                 // It is not written yet.
-                Some(offset) if offset > ctx.moment.offset => theme::DIM,
+                Some(offset) if offset > ctx.log_position.offset => theme::DIM,
                 _ => theme::TEXT,
             };
             let dimmed = [true, true, false, false, false, true];
@@ -283,7 +283,7 @@ impl View for RecordsView {
         &mut self.list
     }
 
-    fn has_rows(&self) -> bool {
+    fn is_loaded(&self) -> bool {
         !self.rows.is_empty() || self.task.is_none()
     }
 
@@ -325,7 +325,7 @@ impl View for RecordsView {
         }
     }
 
-    fn reveal(&mut self, target: &Target, ctx: &Context) {
+    fn select_target(&mut self, target: &Target, ctx: &Context) {
         let Target::Record(record_ref) = *target else { return };
         let log = log(ctx);
         let noop = log.batch_of_record(record_ref).zip(log.record(record_ref));
@@ -340,9 +340,9 @@ impl View for RecordsView {
         (self.pre_filter_position, self.names, self.names_task) = Default::default();
         let log = log(ctx);
         (self.filter.secrets, self.batch_count) = (ctx.secrets, log.batch_count());
-        let here = Some(ctx.moment.offset);
+        let here = Some(ctx.log_position.offset);
         let has_moved = std::mem::replace(&mut self.opened_at, here) != here;
-        let wanted = if has_moved { here.filter(|_| !ctx.moment.is_end) } else { self.selected_offset };
+        let wanted = if has_moved { here.filter(|_| !ctx.log_position.is_end) } else { self.selected_offset };
         let record_ref = wanted.and_then(|offset| record_at(log, offset));
         let position = record_ref.and_then(|record_ref| RecordPosition::find(log, record_ref));
         // A snapshot has no offsets: the same place in it.

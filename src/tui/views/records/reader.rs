@@ -204,14 +204,14 @@ pub(super) fn is_noop(batch: &Batch<'_>, record: &Record<'_>) -> bool {
 /// The texts of a record, escaped: offset, time, type, subject, value and epoch.
 pub(super) fn cells(record: &RecordContext<'_, '_>, secrets: Secrets) -> [String; 6] {
     let in_snapshot = record.batch.in_snapshot();
-    let offset = match (in_snapshot, record.offset.0) {
+    let offset = match (in_snapshot, record.log_offset.0) {
         (false, offset) => offset.to_string(),
         // What a snapshot holds was set at its last offset or before.
-        (true, 0..) => format!("≤{}", record.offset),
+        (true, 0..) => format!("≤{}", record.log_offset),
         (true, _) => "-".to_owned(),
     };
-    let time = match record.time.0 {
-        0.. => ShortUtc(record.time).to_string(),
+    let time = match record.log_time.0 {
+        0.. => ShortUtc(record.log_time).to_string(),
         _ => "-".to_owned(),
     };
     let type_name = record_type_label(record);

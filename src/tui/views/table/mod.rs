@@ -317,7 +317,7 @@ impl View for TableView {
         self.needs_query = true;
     }
 
-    fn has_rows(&self) -> bool {
+    fn is_loaded(&self) -> bool {
         self.result.is_some() && self.task.is_none()
     }
 
@@ -375,7 +375,7 @@ impl View for TableView {
         }
     }
 
-    fn reveal(&mut self, target: &Target, ctx: &Context) {
+    fn select_target(&mut self, target: &Target, ctx: &Context) {
         if let Target::Node(node) = target {
             self.saved_selection = Some(SavedSelection { path: ctx.tree().path(node), index: 0 });
         }

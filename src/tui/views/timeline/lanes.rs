@@ -173,10 +173,10 @@ pub(super) fn draw(log: &EventLog, window: Window, cursor: Option<i64>, canvas: 
             Lane::Cursor => {
                 let time = cursor.unwrap_or_default();
                 let (column, clock) = (window.column(time), format!("{:#}", ShortUtc(Timestamp(time))));
-                let mut pen = canvas.line(line);
+                let mut writer = canvas.line(line);
                 let fits_right = column + clock.len() + 2 <= window.columns;
-                pen.skip((LABEL_WIDTH + column).saturating_sub(if fits_right { 0 } else { clock.len() + 1 }));
-                pen.write(&if fits_right { format!("▲ {clock}") } else { format!("{clock} ▲") }, theme::ACCENT);
+                writer.skip((LABEL_WIDTH + column).saturating_sub(if fits_right { 0 } else { clock.len() + 1 }));
+                writer.write(&if fits_right { format!("▲ {clock}") } else { format!("{clock} ▲") }, theme::ACCENT);
             }
         }
     }
@@ -235,11 +235,11 @@ fn broker_lanes(
 }
 
 fn draw_cells(name: &str, cells: &[Cell], line: usize, canvas: &mut Canvas<'_>) {
-    let mut pen = canvas.line(line);
-    pen.write_cell(&format!(" {name}"), LABEL_WIDTH, theme::TEXT);
+    let mut writer = canvas.line(line);
+    writer.write_cell(&format!(" {name}"), LABEL_WIDTH, theme::TEXT);
     for run in cells.chunk_by(|a, b| a == b) {
         let (glyph, style) = run[0].glyph();
-        pen.write(&glyph.repeat(run.len()), style);
+        writer.write(&glyph.repeat(run.len()), style);
     }
 }
 
@@ -267,9 +267,9 @@ fn draw_leaders(
         // The id is drawn on the line, and hides neither a gap nor the next leader.
         let (id, first) = (id.to_string(), columns.clone().find(|column| cells.get(*column) == Some(&Cell::Up)));
         if let Some(first) = first.filter(|first| first + id.len() < *columns.end()) {
-            let mut pen = canvas.line(line);
-            pen.skip(LABEL_WIDTH + first);
-            pen.write(&id, theme::TITLE);
+            let mut writer = canvas.line(line);
+            writer.skip(LABEL_WIDTH + first);
+            writer.write(&id, theme::TITLE);
         }
     }
 }
@@ -289,9 +289,9 @@ fn draw_counts(name: &str, counts: &[u64], style: Style, unknown: &[Cell], line:
     for (column, _) in
         unknown.iter().zip(counts).enumerate().filter(|(_, (cell, count))| **cell == Cell::Unknown && **count == 0)
     {
-        let mut pen = canvas.line(line);
-        pen.skip(LABEL_WIDTH + column);
-        pen.write("?", theme::DIM);
+        let mut writer = canvas.line(line);
+        writer.skip(LABEL_WIDTH + column);
+        writer.write("?", theme::DIM);
     }
 }
 
@@ -319,10 +319,10 @@ fn draw_axis(window: Window, line: usize, canvas: &mut Canvas<'_>) {
             11..19
         };
         let label = format!("╷{}", ShortUtc(Timestamp(time)).to_string().get(part).unwrap_or_default());
-        let mut pen = canvas.line(line);
-        pen.skip(LABEL_WIDTH + window.column(time));
-        if label.chars().count() <= pen.remaining() {
-            pen.write(&label, theme::DIM);
+        let mut writer = canvas.line(line);
+        writer.skip(LABEL_WIDTH + window.column(time));
+        if label.chars().count() <= writer.remaining() {
+            writer.write(&label, theme::DIM);
         }
     }
 }

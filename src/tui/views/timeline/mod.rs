@@ -3,7 +3,7 @@
 mod lanes;
 mod panels;
 
-pub(super) use panels::{open_latest_events, open_strip};
+pub(super) use panels::{open_latest_events, open_mini_timeline};
 
 use super::records::{is_at_offset, record_at};
 use super::{CustomDetails, Response, Selection, Target, View, round_duration, split_args};
@@ -167,7 +167,7 @@ impl TimelineView {
             Span::raw(escape(text).into_owned()),
         ]);
         // At the moment being shown it has not happened yet.
-        let style = if row.start.offset > ctx.moment.offset { theme::DIM } else { theme::TEXT };
+        let style = if row.start.offset > ctx.log_position.offset { theme::DIM } else { theme::TEXT };
         Some(GridRow {
             status: row.status,
             style,
@@ -286,7 +286,7 @@ impl View for TimelineView {
             // Indexes mean nothing in another history. The last event stays the last while the log is followed.
             let selected = self.row(self.list.cursor()).filter(|_| self.list.cursor() + 1 < self.listed_rows.len());
             self.pending_offset =
-                self.pending_offset.or(selected.map(|row| row.start.offset)).or(Some(ctx.moment.offset));
+                self.pending_offset.or(selected.map(|row| row.start.offset)).or(Some(ctx.log_position.offset));
             (self.log, self.fold_toggled, self.details, self.listed_rows) =
                 (ctx.events.clone(), HashSet::new(), None, Vec::new());
             self.top_level_count = self.log.as_ref().map_or(0, |log| log.top_level().count());
@@ -323,10 +323,10 @@ impl View for TimelineView {
         if let (Some(log), Some(window), 1..) = (&self.log, self.window(), upper) {
             let lanes = Rect { height: upper - 1, ..area };
             lanes::draw(log, window, self.cursor_time(), &mut Canvas { buffer: canvas.buffer, area: lanes, focus });
-            let mut pen = canvas.line(usize::from(upper - 1));
+            let mut writer = canvas.line(usize::from(upper - 1));
             let legend = " ━ up  · stopped  × down  ? unknown ─";
-            pen.write_right(if pen.remaining() > 60 { legend } else { "" }, theme::DIM);
-            pen.write(&"─".repeat(pen.remaining()), theme::DIM);
+            writer.write_right(if writer.remaining() > 60 { legend } else { "" }, theme::DIM);
+            writer.write(&"─".repeat(writer.remaining()), theme::DIM);
         }
         let area = Rect { y: area.y + upper, height: area.height - upper, ..area };
         let mut lower = Canvas { buffer: canvas.buffer, area, focus };
@@ -345,7 +345,7 @@ impl View for TimelineView {
         &mut self.list
     }
 
-    fn has_rows(&self) -> bool {
+    fn is_loaded(&self) -> bool {
         self.log.is_some()
     }
 
@@ -359,7 +359,7 @@ impl View for TimelineView {
         self.list_rows();
     }
 
-    fn reveal(&mut self, target: &Target, _: &Context) {
+    fn select_target(&mut self, target: &Target, _: &Context) {
         if let Target::TimelineEvent(offset) = target {
             self.set_filter("");
             self.pending_offset = Some(*offset);

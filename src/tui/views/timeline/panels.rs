@@ -20,8 +20,9 @@ pub(crate) fn open_latest_events(kinds: &'static [Kind]) -> Box<dyn View> {
     ListView::open(title, vec![Column::number(""), Column::text("")], &[], move |ctx, _, _| {
         let events = ctx.events.iter().flat_map(|log| log.top_level().rev());
         let events = events.filter(|event| kinds.is_empty() || event.kind.is_some_and(|kind| kinds.contains(&kind)));
-        let rows = events.filter(|event| event.start.offset <= ctx.moment.offset).take(MAX_EVENTS).map(|event| {
-            let row = ListRow::new(event.status, [&event_time(event.start.time, ctx.moment.time), &event.folded_text]);
+        let rows = events.filter(|event| event.start.offset <= ctx.log_position.offset).take(MAX_EVENTS).map(|event| {
+            let row =
+                ListRow::new(event.status, [&event_time(event.start.time, ctx.log_position.time), &event.folded_text]);
             row.styled(0, theme::DIM).with_target(Target::TimelineEvent(event.start.offset))
         });
         // Without rows or a message the panel is hidden.
@@ -38,7 +39,7 @@ struct TimelineStrip {
     list: ListCursor,
 }
 
-pub(crate) fn open_strip(max_broker_lanes: usize) -> Box<dyn View> {
+pub(crate) fn open_mini_timeline(max_broker_lanes: usize) -> Box<dyn View> {
     Box::new(TimelineStrip { max_broker_lanes, ..TimelineStrip::default() })
 }
 
@@ -62,7 +63,7 @@ impl View for TimelineStrip {
 
     fn handle(&mut self, command: Command, ctx: &Context, _: usize) -> Response {
         if command == Command::Open {
-            Response::Go(Target::TimelineEvent(ctx.moment.offset))
+            Response::Go(Target::TimelineEvent(ctx.log_position.offset))
         } else {
             Response::Handled
         }
@@ -85,14 +86,14 @@ impl View for TimelineStrip {
             None => ctx.has_timeline().then(|| ctx.state.image().cluster().brokers().len()),
         };
         self.height = brokers.map_or(0, |brokers| {
-            NON_BROKER_LINES - usize::from(ctx.moment.is_end) + brokers.clamp(1, self.max_broker_lanes)
+            NON_BROKER_LINES - usize::from(ctx.log_position.is_end) + brokers.clamp(1, self.max_broker_lanes)
         });
     }
 
     fn draw(&self, ctx: &Context, canvas: &mut Canvas<'_>) {
         match ctx.events.as_ref().and_then(|log| Some((log, log.range?))) {
             Some((log, range)) => {
-                let cursor = ctx.moment.time.filter(|_| !ctx.moment.is_end).map(|time| time.0);
+                let cursor = ctx.log_position.time.filter(|_| !ctx.log_position.is_end).map(|time| time.0);
                 lanes::draw(log, Window::new(range, 0, 0, self.width), cursor, canvas);
             }
             None => Grid::draw_empty(empty_message(ctx), canvas),

@@ -78,33 +78,33 @@ impl TreeView {
         was_open
     }
 
-    fn draw_row(&self, row: &TreeRow, ctx: &Context, mut pen: LineWriter<'_>) {
+    fn draw_row(&self, row: &TreeRow, ctx: &Context, mut writer: LineWriter<'_>) {
         let style = if ctx.changed_nodes.contains(&row.node) { theme::CHANGED } else { theme::TEXT };
-        pen.skip(arrow_column(row));
+        writer.skip(arrow_column(row));
         let arrow = match row.depth {
             0 => "",
             _ if row.is_open => "▾ ",
             _ if row.node.is_directory() => "▸ ",
             _ => "  ",
         };
-        pen.write(arrow, style);
+        writer.write(arrow, style);
         let name = if row.name.is_empty() { "\"\"" } else { &row.name };
         let matched = self.query.filter.find(name).unwrap_or(0..0);
-        pen.write(&escape(&name[..matched.start]), style);
-        pen.write(&escape(&name[matched.clone()]), theme::MATCH);
-        pen.write(&escape(&name[matched.end..]), style);
+        writer.write(&escape(&name[..matched.start]), style);
+        writer.write(&escape(&name[matched.clone()]), theme::MATCH);
+        writer.write(&escape(&name[matched.end..]), style);
         if self.is_stale {
             return;
         }
         let annotation = ctx.tree().annotation(&row.node);
         let status = ctx.status(&annotation);
-        pen.skip(2);
+        writer.skip(2);
         if status != Status::Plain {
-            pen.write(&format!("{} ", status.symbol()), status.symbol_style());
+            writer.write(&format!("{} ", status.symbol()), status.symbol_style());
         }
         // A config value can have megabytes.
         let text = truncate_end(&annotation.text, 1000);
-        pen.write(&escape(&text), if status == Status::Plain { theme::DIM } else { status.row_style() });
+        writer.write(&escape(&text), if status == Status::Plain { theme::DIM } else { status.row_style() });
     }
 }
 
@@ -171,7 +171,7 @@ impl View for TreeView {
     }
 
     fn click(&mut self, (column, line): (usize, usize), double: bool, ctx: &Context) -> Response {
-        if !self.has_rows() || !self.list.select_screen_line(line) {
+        if !self.is_loaded() || !self.list.select_screen_line(line) {
             return Response::Handled;
         }
         // On the arrow, the first of two clicks has done it already.
@@ -210,7 +210,7 @@ impl View for TreeView {
         &mut self.list
     }
 
-    fn has_rows(&self) -> bool {
+    fn is_loaded(&self) -> bool {
         self.pending_selection.is_none()
     }
 
@@ -253,7 +253,7 @@ impl View for TreeView {
         format!("{} found", self.listed.match_count)
     }
 
-    fn reveal(&mut self, target: &Target, ctx: &Context) {
+    fn select_target(&mut self, target: &Target, ctx: &Context) {
         if let Target::Node(node) = target {
             self.set_filter("");
             self.query.open_dirs.extend(ancestors(&ctx.tree(), node).skip(1));

@@ -5,7 +5,7 @@ use super::{Example, audit_records, reported_objects};
 use crate::support::builder::*;
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::diagnosis::audit::AuditOptions;
-use kraftlens::internal::predict::upgrade::{Overrides, VoterSource};
+use kraftlens::internal::predict::upgrade::{ClusterOverrides, VoterSource};
 use kraftlens::internal::record::{Fields, RecordBuilder, fields, record};
 
 const MARK: &str = "__decommissioned_controller";
@@ -113,7 +113,10 @@ pub(super) fn examples() -> Vec<Example> {
 #[test]
 fn static_voters_are_compared_with_log() {
     let parameters = |ids: &[i32]| AuditOptions {
-        overrides: Overrides { voters: Some((ids.to_vec(), VoterSource::CommandLine)), ..Overrides::default() },
+        overrides: ClusterOverrides {
+            voters: Some((ids.to_vec(), VoterSource::CommandLine)),
+            ..ClusterOverrides::default()
+        },
         ..AuditOptions::default()
     };
     let kraft = |level: i16| record("KRaftVersionRecord", 0).set("KRaftVersion", level);

@@ -48,8 +48,8 @@ fn real_snapshots_match_their_logs() {
         for end in &ends {
             let open = |base| Arc::new(log.reopen(Some(end.plus(-1)), base).unwrap());
             let (earliest, newest) = (open(BaseSnapshot::Earliest), open(BaseSnapshot::Newest));
-            assert_eq!(newest.apply_from(), *end, "{node}");
-            compared += usize::from(earliest.apply_from() < *end);
+            assert_eq!(newest.first_applied_offset(), *end, "{node}");
+            compared += usize::from(earliest.first_applied_offset() < *end);
             let problems = check_snapshot(&State::read(earliest), &State::read(newest));
             assert!(problems.is_empty(), "{node}: {problems:?}");
         }

@@ -12,7 +12,7 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::{Paragraph, Widget as _};
 
 #[derive(Debug, Default)]
-pub(crate) struct Pager {
+pub(crate) struct PageView {
     page: Page,
     width: usize,
     /// The page at that width. A line with a very long word may still be too wide.
@@ -22,7 +22,7 @@ pub(crate) struct Pager {
     pub(crate) list: ListCursor,
 }
 
-impl Pager {
+impl PageView {
     pub(crate) fn new(page: Page) -> Self {
         Self { page, ..Self::default() }
     }
