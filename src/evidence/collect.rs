@@ -52,7 +52,7 @@ pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOpt
     }
     let manifests = std::mem::take(&mut collector.discovery.manifests);
     let (manifests, mut nodes) = (collector.deduplicate(manifests), collector.load_nodes());
-    manifests.iter().for_each(|manifest| collector.check_bundle(manifest, &mut nodes));
+    collector.check_bundles(manifests, &mut nodes);
     if let [node] = nodes.as_mut_slice() {
         collector.add_empty_disks(node, paths);
     }
@@ -146,8 +146,9 @@ impl Collector<'_> {
         let mut log_dirs = found.log_dirs;
         log_dirs.extend(logs.iter().filter_map(|path| self.parent_log_dir(path)));
         let mut dirs: Vec<LogDir> = Vec::new();
-        for path in self.deduplicate(log_dirs) {
-            match LogDir::read(&path, self.options) {
+        let read = self.deduplicate(log_dirs).into_par_iter().map(|path| LogDir::read(&path, self.options));
+        for result in read.collect::<Vec<_>>() {
+            match result {
                 Ok(dir) => dirs.push(dir),
                 Err(error) => self.evidence.unreadable.push(error),
             }
@@ -185,15 +186,19 @@ impl Collector<'_> {
     }
 
     /// What was changed in a bundle could contradict any conclusion, and is the first problem of its nodes.
-    fn check_bundle(&mut self, manifest: &Path, nodes: &mut [Node]) {
-        let manifest =
-            &if manifest == Path::new(BUNDLE_MANIFEST) { Path::new(".").join(manifest) } else { manifest.into() };
-        let (files, root) = (self.storage_for(manifest), manifest.parent().unwrap_or(manifest));
-        let Err(message) = Manifest::check(&files, manifest) else { return };
-        let defect = Defect::new(Code::BadArchive, Location::file(&**manifest), message.clone());
-        let own = nodes.iter_mut().filter(|node| files.canonical(node.path()).starts_with(files.canonical(root)));
-        own.for_each(|node| node.bundle_defect = Some(defect.clone()));
-        self.evidence.unreadable.push(Error::io(io::Error::other(message), root));
+    fn check_bundles(&mut self, manifests: Vec<PathBuf>, nodes: &mut [Node]) {
+        let check = |manifest: PathBuf| {
+            let manifest =
+                if manifest == Path::new(BUNDLE_MANIFEST) { Path::new(".").join(manifest) } else { manifest };
+            Some((Manifest::check(&self.storage_for(&manifest), &manifest).err()?, manifest))
+        };
+        for (message, manifest) in manifests.into_par_iter().filter_map(check).collect::<Vec<_>>() {
+            let (files, root) = (self.storage_for(&manifest), manifest.parent().unwrap_or(&manifest));
+            let defect = Defect::new(Code::BadArchive, Location::file(&*manifest), message.clone());
+            let own = nodes.iter_mut().filter(|node| files.canonical(node.path()).starts_with(files.canonical(root)));
+            own.for_each(|node| node.bundle_defect = Some(defect.clone()));
+            self.evidence.unreadable.push(Error::io(io::Error::other(message), root));
+        }
     }
 
     /// Adds given paths that look like empty log directories, if the broker has registered more disks than are here.

@@ -13,6 +13,7 @@ use crate::evidence::log_dirs::{
 use crate::evidence::{Cluster, Node};
 use crate::image::Image;
 use crate::predict::replicas::DiskReport;
+use rayon::prelude::*;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -23,7 +24,8 @@ pub(super) fn check_log_dirs(cluster: &Cluster) -> Vec<(DiskReport, Problems)> {
     let diverged =
         cluster.node_indexes().map(|node| (!cluster.agrees_with_best(node)).then(|| load(&cluster.nodes[node])));
     let diverged: Vec<_> = diverged.collect();
-    let nodes = cluster.nodes.iter().zip(&diverged).map(|(node, own)| {
+    // The checks of each broker go through all partitions of the cluster.
+    let nodes = cluster.nodes.par_iter().zip(&diverged).map(|(node, own)| {
         let metadata = Some(own.as_ref().unwrap_or(&best)).filter(|metadata| metadata_applies_to(metadata, node));
         (node, metadata, DiskReport::new(node, metadata.map(|metadata| metadata.state.image())))
     });
@@ -31,7 +33,7 @@ pub(super) fn check_log_dirs(cluster: &Cluster) -> Vec<(DiskReport, Problems)> {
     let running = nodes.iter_mut().enumerate().filter(|(index, _)| current.contains(index));
     let mut reports: Vec<_> = running.filter_map(|(_, (node, _, report))| Some((node.id()?.0, report))).collect();
     DiskReport::mark_lost_on_all_brokers(&mut reports, best.state.image());
-    let checked = nodes.into_iter().map(|(node, metadata, report)| {
+    let checked = nodes.into_par_iter().map(|(node, metadata, report)| {
         let mut problems = check_node(cluster, node, metadata, &report);
         problems.extend(metadata.and_then(|metadata| check_deleted_topics(node, metadata)).into_iter().collect());
         (report, problems)
