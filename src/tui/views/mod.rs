@@ -128,7 +128,7 @@ impl ViewId {
             _ if ctx.has_timeline() => {
                 vec![timeline::open_latest_events(kinds), timeline::open_mini_timeline(usize::MAX)]
             }
-            Self::Nodes | Self::Controllers | Self::Copies => vec![features::open()],
+            Self::Nodes | Self::Controllers | Self::Copies => vec![features::open(), overview::open_topics()],
             Self::Topics | Self::Partitions => vec![problems::open(false), overview::open_brokers()],
             _ => vec![overview::open_brokers(), overview::open_topics()],
         }
