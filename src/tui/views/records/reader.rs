@@ -155,7 +155,7 @@ pub(super) fn read(
             match record {
                 Ok(record) => filter
                     .accepts(log, names, &batch, &record)
-                    .then(|| RecordRow { position, record_ref: Some(record.reference) }),
+                    .then_some(RecordRow { position, record_ref: Some(record.reference) }),
                 // It has no text that could match.
                 Err(_) => filter.matcher.is_empty().then_some(RecordRow { position, record_ref: None }),
             }
