@@ -58,6 +58,12 @@ impl Replica<'_> {
         self.log.end_offset > self.log.start_offset
     }
 
+    /// Where its log began, if its oldest segments were removed by something other than Kafka.
+    // Kafka: UnifiedLog.maybeIncrementLogStartOffset cuts the list of epochs along with the log.
+    pub(super) fn lost_start(&self) -> Option<Offset> {
+        self.log.epochs.first().map(|(_, start)| *start).filter(|start| *start < self.log.start_offset)
+    }
+
     /// How far its log got. Of two replicas, the greater one has all that was acknowledged.
     pub(super) fn last_epoch_and_end(&self) -> (Option<Epoch>, Offset) {
         // After retention has removed every batch, only the list of epochs shows who wrote the last one.

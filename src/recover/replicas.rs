@@ -99,6 +99,9 @@ impl ReplicaPlacer<'_, '_, '_> {
                 self.notes.add(NoteCode::DivergedMessages, subject, detail);
                 self.nodes.set_aside(replica);
                 loses_messages = true;
+            } else if is_wanted && differs_by_lost_segments(replica, leader) {
+                self.notes.add(NoteCode::IncompleteReplica, replica.path().display(), "");
+                self.nodes.set_aside(replica);
             } else if is_wanted && used.iter().all(|other| other.broker() != replica.broker()) {
                 if *replica.dir.name != *plain_name {
                     self.notes.add(NoteCode::RestoredDirectory, replica.path().display(), "");
@@ -179,6 +182,10 @@ impl ReplicaPlacer<'_, '_, '_> {
             self.notes.add(NoteCode::NoReplica, subject, "");
             return true;
         };
+        if let Some(start) = leader.lost_start() {
+            let detail = format!("offsets {start} to {}", leader.log.start_offset.plus(-1));
+            self.notes.add(NoteCode::MissingSegments, subject, detail);
+        }
         let recorded = |own: &Replica<'_>| {
             own.disk.dir.checkpointed_offsets.get(&(own.dir.topic().to_owned(), own.dir.partition)).copied()
         };
@@ -202,7 +209,7 @@ impl ReplicaPlacer<'_, '_, '_> {
                 format!("the new leader is {}, whose log ends at offset {}", leader.broker(), leader.log.end_offset);
             self.notes.add(NoteCode::LastReplica, subject, detail);
         }
-        may_be_short
+        may_be_short || leader.lost_start().is_some()
     }
 
     /// The first offset of a replica's messages that the leader does not have.
@@ -243,4 +250,13 @@ impl ReplicaPlacer<'_, '_, '_> {
         let from = common_end.max(own.start_offset).max(other.start_offset);
         (!std::ptr::eq(own, other) && from < own.end_offset).then_some(from)
     }
+}
+
+/// A follower never fetches what is before its own start, and would hide it once it leads. And it deletes what is
+/// before its leader's start.
+fn differs_by_lost_segments(replica: &Replica<'_>, leader: &Replica<'_>) -> bool {
+    let starts_later = |one: &Replica<'_>, other: &Replica<'_>| {
+        one.lost_start().is_some() && one.log.start_offset > other.log.start_offset
+    };
+    starts_later(replica, leader) || starts_later(leader, replica)
 }

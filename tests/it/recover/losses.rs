@@ -225,6 +225,37 @@ fn logs_that_end_before_the_high_watermark_are_announced() {
     assert_eq!(subjects(&drill.recover(&none()), NoteCode::ShortLog), ["partition:orders-1"]);
 }
 
+// Checked with Kafka 4.4.0: left in the ISR, such a replica was elected, and its oldest messages could not be read.
+#[test]
+fn replica_without_its_oldest_segment_is_copied_again() {
+    let drill = Drill::healthy();
+    // Removes the first batch, and returns the offset of the next.
+    let remove_start = |broker: i32| {
+        let dir = drill.path(&format!("broker-{broker}/data/orders-1"));
+        let bytes = fs::read(dir.join(writer::segment_name(Offset(0)))).unwrap();
+        let rest = &bytes[12 + u32::from_be_bytes(bytes[8..12].try_into().unwrap()) as usize..];
+        let start = Offset(i64::from_be_bytes(rest[..8].try_into().unwrap()));
+        fs::remove_file(dir.join(writer::segment_name(Offset(0)))).unwrap();
+        fs::write(dir.join(writer::segment_name(start)), rest).unwrap();
+        start
+    };
+    let start = remove_start(4);
+    let recovery = drill.recover(&none());
+    assert_eq!((subjects(&recovery, NoteCode::IncompleteReplica).len(), recovery.has_losses()), (1, false));
+    let (replicas, isr) = assignment(&repaired(&recovery), "orders", 1);
+    assert!(replicas.contains(&4) && !isr.contains(&4), "{replicas:?} {isr:?}");
+
+    // Retention cuts the list of epochs too.
+    let epochs = "broker-4/data/orders-1/leader-epoch-checkpoint";
+    let original = fs::read_to_string(drill.path(epochs)).unwrap();
+    drill.edit(epochs, |text| text.replacen(" 0\n", &format!(" {start}\n"), 1));
+    assert!(assignment(&repaired(&drill.recover(&none())), "orders", 1).1.contains(&4));
+
+    drill.edit(epochs, |_| original);
+    (5..=6).for_each(|broker| _ = remove_start(broker));
+    assert_eq!(subjects(&drill.recover(&none()), NoteCode::MissingSegments), ["partition:orders-1"]);
+}
+
 #[test]
 fn second_plan_names_what_the_first_has_set_aside() {
     let drill = Drill::new("topic-deleted");
