@@ -12,7 +12,9 @@ use super::{DiskPlan, RecoveryPlan};
 use crate::base::bytes::crc32c;
 use crate::evidence::log_dirs::LogDir;
 use crate::kafka::levels;
-use crate::log::{BACKUP_DIR_PREFIX, LogOptions, METADATA_DIR, ServerProperties};
+use crate::log::{
+    BACKUP_DIR_PREFIX, BUNDLE_MANIFEST, BUNDLED_PARTITIONS_DIR, Log, LogOptions, METADATA_DIR, ServerProperties,
+};
 use itertools::Itertools as _;
 use rustix::fs::{FlockOperation, fcntl_lock};
 use std::collections::BTreeMap;
@@ -102,6 +104,16 @@ fn copy_owner(file: &File, dir: &Path, template: &Path, mask: u32) -> io::Result
             .or_else(|error| if is_known { Err(error) } else { Ok(()) })?;
     }
     file.set_permissions(Permissions::from_mode(wanted.mode() & mask))
+}
+
+/// An unpacked bundle has the checksums of its node, so the plan would seem applied while the node is untouched.
+fn check_not_bundled(dir: &Path) -> Result<(), Refusal> {
+    let absolute = dir.canonicalize().unwrap_or_default();
+    let mut signs =
+        absolute.ancestors().map(|parent| parent.join(BUNDLE_MANIFEST)).chain([dir.join(BUNDLED_PARTITIONS_DIR)]);
+    let Some(sign) = signs.find(|path| exists(path)) else { return Ok(()) };
+    let message = format!("{} is in an unpacked bundle, as {} shows", dir.display(), sign.display());
+    Err(Reason::Changed.refuse(message, "run this on the node itself, on the directories that log.dirs names"))
 }
 
 fn read_checksums(dir: &Path) -> Result<BTreeMap<String, u32>, Refusal> {
@@ -257,6 +269,11 @@ impl<'a> NodeRepair<'a> {
         // Kafka: LogManager.loadLogs skips every directory of the metadata topic, but must be able to parse its name.
         // It knows -stray since 3.7.
         let suffix = if plan.metadata_version >= levels::CONTROLLER_REGISTRATION { "stray" } else { "future" };
+        let is_intact = |log: Log| log.snapshot().is_some() && !log.defects().has_damage_errors();
+        if !plan.open_snapshot().is_ok_and(is_intact) {
+            return Err(Reason::BadPlan.refuse("the snapshot in the plan is damaged", "run `kraftlens recover` again"));
+        }
+        dirs.iter().try_for_each(|dir| check_not_bundled(dir))?;
         let id = plan.id();
         let mut unmatched_disks: Vec<_> = plan.disks.iter().enumerate().filter(|(_, disk)| disk.node == node).collect();
         let distinct =

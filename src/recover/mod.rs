@@ -141,7 +141,10 @@ impl Recovery {
 /// When no safe repair is possible with these files and options.
 pub fn recover(evidence: &Evidence, backups: &Evidence, options: &RecoverOptions) -> Result<Recovery, Refusal> {
     if let Some(error) = evidence.unreadable.iter().chain(&backups.unreadable).next() {
-        return Err(Reason::Unreadable.refuse(error, "a repair has to see every file: make it readable"));
+        return Err(Reason::Unreadable.refuse(
+            error,
+            "a repair has to see every file: check the path and its permissions, or pack the bundle again",
+        ));
     }
     let mut notes = Notes::default();
     let disks = disk::read_disks(evidence)?;

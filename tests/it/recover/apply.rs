@@ -111,6 +111,24 @@ fn wrong_directories_are_refused() {
 }
 
 #[test]
+fn unpacked_bundle_and_damaged_snapshot_are_refused() {
+    let (drill, temp) = (Drill::healthy(), tempfile::tempdir().unwrap());
+    let plan = drill.recover(&none()).plan;
+    let packed = flate2::read::GzDecoder::new(fs::File::open(bundle(&drill, temp.path())).unwrap());
+    tar::Archive::new(packed).unpack(temp.path()).unwrap();
+    for (id, dirs) in drill.nodes() {
+        let unpacked = temp.path().join("all").join(dirs[0].strip_prefix(drill.root()).unwrap());
+        assert!(unpacked.join("meta.properties").exists());
+        assert_eq!(NodeRepair::open(&plan, id, &[unpacked]).unwrap_err().reason, Reason::Changed);
+    }
+    let (id, dirs) = &drill.nodes()[0];
+    for snapshot in [b"junk", &plan.snapshot[..plan.snapshot.len() / 2]] {
+        let damaged = RecoveryPlan { snapshot: snapshot.to_vec(), ..plan.clone() };
+        assert_eq!(NodeRepair::open(&damaged, *id, dirs).unwrap_err().reason, Reason::BadPlan);
+    }
+}
+
+#[test]
 fn undo_is_refused_once_kafka_has_started() {
     let drill = Drill::healthy();
     let plan = drill.recover(&none()).plan;
