@@ -22,8 +22,8 @@ use std::path::{Path, PathBuf};
 /// Write one HTML page for a colleague, a vendor or an auditor
 ///
 /// The page has the verdict and the plan, a timeline with the length of each outage, the nodes, differing configs,
-/// every change of access, what could not be known, and the inputs. It loads no other file, and has no
-/// secrets, even with --reveal.
+/// every change of access, what could not be known, and the inputs. It loads no other file. Secrets are
+/// masked as in a terminal, even with --reveal; SECURITY.md says which values count as secrets.
 ///
 /// --from and --to limit the timeline and the changes. The verdict is always about the end of the log.
 #[derive(Debug, Args)]
