@@ -7,7 +7,7 @@ use crate::kafka::{codes, secrets};
 use crate::model::{Column, FieldType as T, Value, ValueFormat, ValueSink, ValueWriter};
 use crate::record::Array;
 use bytes::Bytes;
-use parquet::basic::Compression;
+use parquet::basic::{Compression, Encoding, Type};
 use parquet::column::writer::{ColumnCloseResult, ColumnWriter, get_column_writer};
 use parquet::data_type::ByteArray;
 use parquet::errors::{ParquetError, Result};
@@ -15,17 +15,16 @@ use parquet::file::properties::{EnabledStatistics, WriterProperties, WriterPrope
 use parquet::file::writer::{SerializedFileWriter, SerializedPageWriter, TrackedWrite};
 use parquet::schema::parser::parse_message_type;
 use parquet::schema::types::SchemaDescriptor;
-use rayon::prelude::*;
-use std::collections::HashMap;
+use std::collections::{HashMap, VecDeque};
 use std::io::{self, Write};
 use std::ops::Range;
-use std::sync::Arc;
+use std::sync::{Arc, mpsc};
 
 const ROWS_PER_GROUP: usize = 1 << 16;
 /// How many rows are buffered before they are encoded. They should fit into the CPU's cache.
 const ROWS_PER_BATCH: usize = 1 << 10;
-/// How many row groups are encoded before they are written. It limits the memory on machines with many cores.
-const PARALLEL_GROUPS: usize = 8;
+/// How many row groups may wait to be written. It limits the memory on machines with many cores.
+const MAX_PENDING_GROUPS: usize = 8;
 /// The end of the year 9999. Spark and DuckDB fail on times near `i64::MAX`, which a token's expiry can be.
 const MAX_TIME: i64 = 253_402_300_799_999;
 
@@ -45,25 +44,45 @@ pub(crate) fn write_parquet(
 fn write_groups(table: &ExportTable<'_>, reveal: bool, out: impl Write + Send, progress: &dyn Progress) -> Result<()> {
     let fields: String = table.columns.iter().map(schema_text).collect();
     let schema = Arc::new(parse_message_type(&format!("message kraftlens {{ {fields} }}"))?);
-    // Engines skip files by the names of their directories; within one file, statistics would save little.
-    let properties = WriterProperties::builder().set_statistics_enabled(EnabledStatistics::None);
-    let properties = Arc::new(properties.set_compression(Compression::SNAPPY).build());
-    let mut file = SerializedFileWriter::new(out, Arc::clone(&schema), Arc::clone(&properties))?;
     let schema = SchemaDescriptor::new(schema);
+    let properties = Arc::new(writer_properties(&schema));
+    let mut file = SerializedFileWriter::new(out, schema.root_schema_ptr(), Arc::clone(&properties))?;
     let starts = (0..table.row_count).step_by(ROWS_PER_GROUP);
-    let groups: Vec<_> = starts.map(|start| start..table.row_count.min(start + ROWS_PER_GROUP)).collect();
-    for groups in groups.chunks(PARALLEL_GROUPS) {
-        let encode = |rows: &Range<usize>| encode_group(table, rows.clone(), reveal, &schema, &properties);
-        for chunks in groups.par_iter().with_max_len(1).map(encode).collect::<Result<Vec<_>>>()? {
+    let groups = starts.map(|start| start..table.row_count.min(start + ROWS_PER_GROUP));
+    let encode = &|rows| encode_group(table, rows, reveal, &schema, &properties);
+    // The pool encodes ahead, while this thread writes the groups in order.
+    rayon::in_place_scope_fifo(|scope| {
+        let mut started = groups.map(|rows| {
+            let ((sender, receiver), row_count) = (mpsc::channel(), rows.len());
+            scope.spawn_fifo(move |_| drop(sender.send(encode(rows))));
+            (receiver, row_count)
+        });
+        let mut pending: VecDeque<_> = started.by_ref().take(MAX_PENDING_GROUPS).collect();
+        while let Some((receiver, row_count)) = pending.pop_front() {
+            let chunks = receiver.recv().map_err(io::Error::other)??;
+            pending.extend(started.next());
             let mut group = file.next_row_group()?;
             chunks.into_iter().try_for_each(|(pages, summary)| group.append_column(&pages, summary))?;
             group.close()?;
+            if !progress.advance(row_count) {
+                return Err(ParquetError::from(io::Error::other("stopped")));
+            }
         }
-        if !progress.advance(groups.iter().map(Range::len).sum()) {
-            return Err(io::Error::other("stopped").into());
-        }
-    }
+        Ok(())
+    })?;
     file.close().map(drop)
+}
+
+fn writer_properties(schema: &SchemaDescriptor) -> WriterProperties {
+    // Engines skip files by the names of their directories; within one file, statistics would save little.
+    let mut builder = WriterProperties::builder().set_statistics_enabled(EnabledStatistics::None);
+    // Ids and epochs are small, so their differences pack as well as a dictionary does, and faster.
+    for leaf in schema.columns().iter().filter(|leaf| leaf.physical_type() == Type::INT64) {
+        builder = builder
+            .set_column_dictionary_enabled(leaf.path().clone(), false)
+            .set_column_encoding(leaf.path().clone(), Encoding::DELTA_BINARY_PACKED);
+    }
+    builder.set_compression(Compression::SNAPPY).build()
 }
 
 /// A column in Parquet's schema notation. [`ColumnBuffer`] relies on the order of the leaves, and on their levels.
