@@ -59,6 +59,8 @@ fn write_groups(table: &ExportTable<'_>, reveal: bool, out: impl Write + Send, p
         });
         let mut pending: VecDeque<_> = started.by_ref().take(MAX_PENDING_GROUPS).collect();
         while let Some((receiver, row_count)) = pending.pop_front() {
+            // If this thread belongs to the pool, no other may be there to do the work.
+            while rayon::yield_now() == Some(rayon::Yield::Executed) {}
             let chunks = receiver.recv().map_err(io::Error::other)??;
             pending.extend(started.next());
             let mut group = file.next_row_group()?;
