@@ -9,7 +9,7 @@ pub(crate) use self::parquet::write_parquet;
 use crate::base::ids::Offset;
 use crate::evidence::IncompleteState;
 use crate::log::Origin;
-use crate::model::{Column, DerivedState, Field, FieldType as T, Kind, ValueSink};
+use crate::model::{Column, DerivedState, Field, FieldType as T, Kind, Object, ValueSink};
 use crate::plan::Assessment;
 use crate::query::table::{RowIndex, Table};
 use std::path::PathBuf;
@@ -22,9 +22,30 @@ pub(crate) trait CellWriter {
     /// The cell to write next. Exactly one value must be written to it.
     fn write_cell(&mut self, write: &dyn Fn(&mut dyn ValueSink));
 
-    /// Like [`Self::write_cell`], for a value that is the same as in the previous row.
-    fn repeat_cell(&mut self, write: &dyn Fn(&mut dyn ValueSink)) {
-        self.write_cell(write);
+    /// Writes the cells of an object.
+    fn write_object(&mut self, row: &ObjectRow<'_, '_>) {
+        row.fields.iter().for_each(|field| self.write_cell(&|sink| row.write(field, sink)));
+    }
+}
+
+/// An object as a row, and what it has in common with the previous one.
+pub(crate) struct ObjectRow<'r, 'a> {
+    object: &'r Object<'a>,
+    derived: &'r DerivedState<'a>,
+    fields: &'r [&'r Field],
+    same_topic: bool,
+    same_snapshot: bool,
+}
+
+impl ObjectRow<'_, '_> {
+    #[inline(always)]
+    fn write(&self, field: &Field, sink: &mut dyn ValueSink) {
+        field.write(self.object, Some(self.derived), sink);
+    }
+
+    /// Whether the previous row has the same value.
+    fn repeats(&self, field: &Field) -> bool {
+        (field.same_per_topic && self.same_topic) || (field.same_per_snapshot && self.same_snapshot)
     }
 }
 
@@ -103,14 +124,7 @@ fn write_objects(table: &Table<'_>, fields: &[&Field], out: &mut dyn CellWriter)
             origin = object.origin().cloned();
         }
         let same_snapshot = same_snapshot && !table.derived().has_full_replay();
-        for field in fields {
-            let write = |sink: &mut dyn ValueSink| field.write(object, Some(table.derived()), sink);
-            if (field.same_per_topic && same_topic) || (field.same_per_snapshot && same_snapshot) {
-                out.repeat_cell(&write);
-            } else {
-                out.write_cell(&write);
-            }
-        }
+        out.write_object(&ObjectRow { object, derived: table.derived(), fields, same_topic, same_snapshot });
     }
 }
 

@@ -1,6 +1,6 @@
 //! Writes a table as Parquet. Row groups are encoded in parallel, and only their compressed pages are kept in memory.
 
-use super::{CellWriter, ExportTable};
+use super::{CellWriter, ExportTable, ObjectRow};
 use crate::base::ids::Uuid;
 use crate::image::Progress;
 use crate::kafka::{codes, secrets};
@@ -154,23 +154,16 @@ impl CellWriter for Batch {
     }
 
     fn write_cell(&mut self, write: &dyn Fn(&mut dyn ValueSink)) {
-        let column = &mut self.columns[self.next_column];
+        self.columns[self.next_column].write(write);
         self.next_column += 1;
-        if column.kind != T::Fields {
-            return write(column);
-        }
-        let mut json = String::new();
-        write(&mut ValueWriter::new(&mut json, ValueFormat::Json, column.reveal));
-        if json == "null" { column.null() } else { column.text(&json) }
     }
 
-    fn repeat_cell(&mut self, write: &dyn Fn(&mut dyn ValueSink)) {
-        match self.columns[self.next_column].leaves.as_mut_slice() {
-            [leaf] if !leaf.is_repeated && !leaf.definitions.is_empty() => {
-                leaf.repeat_last();
-                self.next_column += 1;
+    fn write_object(&mut self, row: &ObjectRow<'_, '_>) {
+        for (field, column) in row.fields.iter().zip(&mut self.columns) {
+            match column.leaves.as_mut_slice() {
+                [leaf] if row.repeats(field) && !leaf.is_repeated && !leaf.definitions.is_empty() => leaf.repeat_last(),
+                _ => column.write(|sink| row.write(field, sink)),
             }
-            _ => self.write_cell(write),
         }
     }
 }
@@ -251,6 +244,18 @@ struct ColumnBuffer {
     reveal: bool,
     leaves: Vec<Leaf>,
     texts: TextCache,
+}
+
+impl ColumnBuffer {
+    #[inline(always)]
+    fn write(&mut self, write: impl Fn(&mut dyn ValueSink)) {
+        if self.kind != T::Fields {
+            return write(self);
+        }
+        let mut json = String::new();
+        write(&mut ValueWriter::new(&mut json, ValueFormat::Json, self.reveal));
+        if json == "null" { self.null() } else { self.text(&json) }
+    }
 }
 
 impl ValueSink for ColumnBuffer {
