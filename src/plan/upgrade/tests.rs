@@ -144,7 +144,6 @@ impl Random {
 
 /// The request passes with all actions, and fails if any one is omitted.
 #[test]
-#[ignore = "slow"]
 fn remedy_is_sufficient_and_minimal() {
     let mut random = Random(7);
     let (mut cured, mut stuck) = (0, 0);

@@ -53,7 +53,6 @@ fn leaves(tree: &Tree<'_>, directory: &Node, all: &mut Vec<(Id, String, String)>
 }
 
 #[test]
-#[ignore = "slow"]
 fn leaf_paths_select_their_objects() {
     let mut kinds = HashSet::new();
     for directory in directories() {

@@ -242,7 +242,6 @@ fn state_has_color_and_symbol() {
 
 /// Numbers that are the same in each run (the constants of Knuth's MMIX).
 #[test]
-#[ignore = "slow"]
 fn random_keys_do_not_panic() {
     let runner = FuzzDriver::open(&[DYNAMIC, DEMO, STATIC, DECOMMISSIONED, "sample-snapshots/every-record"]).unwrap();
     for mut seed in 0..4u64 {

@@ -144,7 +144,6 @@ fn type_of(value: &Value) -> &'static str {
 }
 
 #[test]
-#[ignore = "slow"]
 fn histories_fit_their_schema() {
     let schema = Schema::read("history.json");
     let mut events = 0;
@@ -196,7 +195,6 @@ fn answers_fit_their_schemas() {
 }
 
 #[test]
-#[ignore = "slow"]
 fn diagnoses_of_all_cases_fit_their_schema() {
     let schema = Schema::read("audit.json");
     let clusters = ["kafka-3.3.2-static", "kafka-3.9.2-static", "kafka-4.4.0-dynamic"].map(|name| samples().join(name));

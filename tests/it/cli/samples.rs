@@ -32,7 +32,6 @@ fn command_lines(path: &str) -> Vec<Vec<&str>> {
 }
 
 #[test]
-#[ignore = "slow"]
 fn every_command_answers_and_changes_nothing() {
     let before = file_states(&samples());
     for sample in crate::support::small_trees() {

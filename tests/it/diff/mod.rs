@@ -18,7 +18,6 @@ use kraftlens::internal::record::record;
 use std::collections::BTreeSet;
 
 #[test]
-#[ignore = "slow"]
 fn sample_diffs_match_kafka_trees() {
     let all: Vec<(String, State, TreeNodes)> = trees()
         .iter()

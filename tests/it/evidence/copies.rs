@@ -437,7 +437,6 @@ fn node_in_two_histories_is_a_clone() {
 
 /// All copies below each case, as they are found and in reverse: the same clusters, problems and plans.
 #[test]
-#[ignore = "slow"]
 fn answer_is_independent_of_path_order() {
     let mut compared = 0;
     for case in all_cases() {

@@ -188,7 +188,6 @@ fn rows_equal_kafka_tree() {
 }
 
 #[test]
-#[ignore = "slow"]
 fn parquet_and_jsonl_have_the_rows_of_list() {
     let (secrets, hostile) = (write_secret_cluster(), write_hostile_cluster());
     let mut filled = Vec::new();

@@ -105,7 +105,6 @@ fn check(scenario: Scenario) -> Result<(), String> {
 }
 
 #[test]
-#[ignore = "slow"]
 fn every_plan_resolves_its_faults_and_loses_only_what_it_announces() {
     let check = |scenario: Scenario| Some(format!("{}: {}", scenario.name(), check(scenario).err()?));
     let failures: Vec<String> = Scenario::all().into_iter().filter_map(check).collect();

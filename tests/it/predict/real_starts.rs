@@ -113,7 +113,6 @@ fn nodes_come_up_as_predicted() {
 }
 
 #[test]
-#[ignore = "slow"]
 fn diagnosis_agrees_with_kafka() {
     let mut wrong = Vec::new();
     for (start, answer) in ASSESSED.iter() {

@@ -54,7 +54,6 @@ impl Random {
 }
 
 #[test]
-#[ignore = "slow"]
 fn every_target_passes_on_seeds_and_mutations() {
     let seeds = corpus::Seeds::from_samples(&samples()).unwrap();
     let mut random = Random(0x9e37_79b9_7f4a_7c15);

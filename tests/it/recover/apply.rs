@@ -28,7 +28,6 @@ fn saved_plan(drill: &Drill, options: &RecoverOptions) -> PathBuf {
 }
 
 #[test]
-#[ignore = "slow"]
 fn every_interruption_can_be_finished_or_undone() {
     let (recreated, disks) = (Drill::new("recreated-and-majority-lost"), Drill::new("several-disks"));
     // This directory gets both a new file and a new name.

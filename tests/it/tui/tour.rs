@@ -7,7 +7,6 @@ const SAMPLE: &str = "sample-snapshots/kafka-4.4.0-dynamic/controller-3001";
 
 /// The level is the one that Kafka's own tree of the same directory has.
 #[test]
-#[ignore = "slow"]
 fn every_sample_opens() {
     let samples = trees();
     assert!(samples.len() > 15);

@@ -205,7 +205,6 @@ fn no_1_mib_file_takes_64_mib() {
 /// The worst files only, with the commands that read all: the whole takes minutes.
 #[cfg(not(feature = "exhaustive"))]
 #[test]
-#[ignore = "slow"]
 fn the_worst_files_of_a_mebibyte_do_not_take_64_mebibytes() {
     let worst = |file: &files::HostileFile| WORST.contains(&file.name.as_str());
     let files: Vec<_> = all(65_000).into_iter().filter(worst).collect();

@@ -23,7 +23,6 @@ fn healthy_cluster_fits_fifteen_lines() {
 
 /// Every case and sample as a whole, and every directory directly in it.
 #[test]
-#[ignore = "slow"]
 fn every_case_and_sample_fits_fifteen_lines() {
     let cases = [all_cases(), subdirs(&samples())].concat();
     let parts = cases.iter().flat_map(|case| subdirs(case)).filter(|path| !path.ends_with("__cluster_metadata-0"));

@@ -73,7 +73,6 @@ fn states() -> Vec<PathBuf> {
 }
 
 #[test]
-#[ignore = "slow"]
 fn archives_give_same_output_as_dirs() {
     const COMMANDS: &[&[&str]] = &[
         &["info", "--format", "json"],

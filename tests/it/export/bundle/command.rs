@@ -188,7 +188,6 @@ fn files_may_vanish_while_a_node_is_packed() {
 
 /// Thousands of equal lines are what a decompression bomb looks like too.
 #[test]
-#[ignore = "slow"]
 fn bundle_of_many_partitions_fits_the_memory_budget() {
     let temp = tempfile::tempdir().unwrap();
     let data = node(temp.path());

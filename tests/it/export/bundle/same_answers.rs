@@ -40,7 +40,6 @@ fn plans(answers: &[Assessment]) -> String {
 }
 
 #[test]
-#[ignore = "slow"]
 fn every_case_and_sample_keeps_its_problems_and_its_plan() {
     let samples = subdirs(&samples()).into_iter().filter(|path| !path.ends_with("kafka-4.3.1-dynamic"));
     let inputs: Vec<_> = all_cases().into_iter().chain(samples).collect();
