@@ -3,7 +3,8 @@
 pub(crate) mod spec;
 
 use crate::base::ids::Timestamp;
-use jiff::tz::TimeZone;
+use chrono::NaiveTime;
+use chrono::format::{Parsed, StrftimeItems};
 use serde::{Serialize, Serializer};
 use std::fmt;
 
@@ -21,7 +22,7 @@ struct CivilTime {
 impl CivilTime {
     /// The proleptic Gregorian date. Years are counted from a March in cycles of 400 years (146,097
     /// days), so that the leap day ends each year.
-    // Not using jiff: its years end at 9999, Java's do not.
+    // Not using chrono: Java's years go much further.
     fn from_timestamp(timestamp: Timestamp) -> Self {
         const CYCLE: i64 = 146_097;
         // Days from 0000-03-01 to 1970-01-01.
@@ -160,23 +161,20 @@ pub(crate) struct ParseTimeError(String);
 /// # Errors
 /// When the text has another form, or names a date that does not exist.
 pub(crate) fn parse_time(text: &str) -> Result<Timestamp, ParseTimeError> {
-    let parse = |text: &str| {
-        let parse_as_utc = || TimeZone::UTC.to_timestamp(text.parse()?);
-        let time = text.parse::<jiff::Timestamp>();
-        time.or_else(|_| parse_as_utc()).ok()
+    // Java adds the name of the zone after its offset, and log4j has a comma before the milliseconds.
+    let (bare, zone_name) = text.strip_suffix(']').and_then(|text| text.rsplit_once('[')).unwrap_or((text, "UTC"));
+    let bare = bare.to_ascii_uppercase().replacen(' ', "T", 1).replacen(',', ".", 1);
+    let parse = |clock: &str, offset: &str| {
+        let mut parsed = Parsed::new();
+        chrono::format::parse(&mut parsed, &bare, StrftimeItems::new(&format!("%Y-%m-%d{clock}{offset}"))).ok()?;
+        let time = if clock.is_empty() { NaiveTime::MIN } else { parsed.to_naive_time().ok()? };
+        let offset = parsed.offset().or((zone_name == "UTC").then_some(0))?;
+        Some(parsed.to_naive_date().ok()?.and_time(time).and_utc().timestamp_millis() - i64::from(offset) * 1000)
     };
-    // jiff's range stops short of the end of 9999 to allow for zones, so parse as 9998, which has as many days.
-    let year = 365 * DAY_MS;
-    let last = text.strip_prefix("9999-").map(|rest| format!("9998-{rest}"));
-    let (time, shift) = match &last {
-        Some(before) => (parse(before), year),
-        None => (parse(text), 0),
-    };
-    let time = time.ok_or_else(|| ParseTimeError(text.into()))?;
-    let millis = time.as_millisecond() + shift;
-    // jiff truncates toward zero, so floor sub-millisecond fractions before 1970.
-    let rounds_up = time.subsec_nanosecond() % 1_000_000 < 0;
-    Ok(Timestamp(millis.saturating_sub(i64::from(rounds_up))))
+    let with_clock = |clock| parse(clock, "").or_else(|| parse(clock, "%#z"));
+    let millis = parse("", "").or_else(|| ["T%H:%M:%S%.f", "T%H:%M"].into_iter().find_map(with_clock));
+    // chrono would take 26-01-02 for the year 26.
+    millis.filter(|_| text.find('-') == Some(4)).map(Timestamp).ok_or_else(|| ParseTimeError(text.into()))
 }
 
 #[cfg(test)]
@@ -196,13 +194,12 @@ mod tests {
     }
 
     #[test]
-    fn rfc3339_matches_jiff() {
+    fn rfc3339_matches_chrono() {
         let step = 86_399_997 * 31;
         // 0000-01-01T00:00:00Z to the last millisecond of 9999.
         for ms in (-62_167_219_200_000i64..253_402_300_800_000).step_by(step) {
-            let jiff = jiff::Timestamp::from_millisecond(ms).unwrap();
-            let digits = if ms % 1000 == 0 { 0 } else { 3 };
-            let text = format!("{jiff:.digits$}");
+            let time = chrono::DateTime::from_timestamp_millis(ms).unwrap();
+            let text = time.to_rfc3339_opts(chrono::SecondsFormat::AutoSi, true);
             assert_eq!(Rfc3339(Timestamp(ms)).to_string(), text);
             assert_eq!(parse_time(&text), Ok(Timestamp(ms)));
         }
@@ -235,12 +232,16 @@ mod tests {
             ("2026-01-01", "2026-01-01T00:00:00Z"),
             ("2026-01-01T14:00:05.25", "2026-01-01T14:00:05.250Z"),
             ("2026-01-01 14:00", "2026-01-01T14:00:00Z"),
+            ("2026-01-01 14:00:05,250", "2026-01-01T14:00:05.250Z"),
+            ("2026-01-01t14:00-0130", "2026-01-01T15:30:00Z"),
+            ("2026-01-01T14:00+01:00[Europe/Berlin]", "2026-01-01T13:00:00Z"),
             ("9999-12-31T23:59:59Z", "9999-12-31T23:59:59Z"),
         ] {
             assert_eq!(parse_time(text).map(|t| Rfc3339(t).to_string()), Ok(full.to_owned()));
         }
-        for bad in ["", "yesterday", "2026-13-01", "14:00", "2026-02-30T00:00:00Z", "1767225600000"] {
+        for bad in ["", "yesterday", "2026-13-01", "14:00", "2026-02-30T00:00:00Z", "1767225600000", "26-01-02"] {
             assert!(parse_time(bad).is_err(), "{bad}");
         }
+        assert!(parse_time("2026-01-01T14:00[Europe/Berlin]").is_err());
     }
 }

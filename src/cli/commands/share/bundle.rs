@@ -67,7 +67,7 @@ pub(crate) fn run(args: &BundleArgs, global: &GlobalArgs, console: &mut Console<
     let output = OutputOptions { replace: args.force, has_secrets: global.reveal };
     let file = (!is_stream).then(|| OutputFile::create(&args.out, output)).transpose()?;
 
-    let time = Timestamp(jiff::Timestamp::now().as_millisecond());
+    let time = Timestamp(chrono::Utc::now().timestamp_millis());
     let options =
         BundleOptions { reveal: global.reveal, name: top_dir_name(args, &contents), time, log: global.log_options() };
     let progress = ReplayProgress::new("packing", &global.interrupted);
