@@ -36,6 +36,7 @@ pub(crate) use objects::quorum::{EpochLeader, QuorumKind};
 pub use objects::quorum::{Quorum, Voter, VoterSet};
 pub(crate) use objects::quotas::{Quota, QuotaEntity, Quotas};
 pub(crate) use objects::record_map::RecordMap;
+pub(crate) use objects::static_configs::StaticConfigs;
 pub use objects::topics::{Topic, Topics};
 pub(crate) use records::RecordResolver;
 pub(crate) use replay::observer::EventFilter;

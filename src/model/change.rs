@@ -126,6 +126,6 @@ pub(crate) fn for_each_change<'a>(
 
 /// The keys of the static configs that a broker reported.
 fn static_config_keys(broker: Option<&Broker>, records: RecordResolver<'_>) -> BTreeSet<Arc<str>> {
-    let configs = broker.and_then(|b| records.broker(b.registration)).and_then(|r| r.static_configs.present());
-    configs.into_iter().flat_map(|all| all.iter().map(|config| config.name.to_str().into())).collect()
+    let configs = broker.and_then(|broker| records.static_configs(broker));
+    configs.iter().flat_map(|all| all.iter()).map(|(key, _)| key.into()).collect()
 }

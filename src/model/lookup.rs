@@ -147,9 +147,8 @@ pub(crate) fn ids_in_image(image: &Image, kind: Kind) -> Vec<Id> {
 
 /// The static configs that a broker reported, sorted by key.
 pub(crate) fn static_config_ids(image: &Image, broker: i32) -> Vec<Id> {
-    let record = image.cluster().brokers().get(&broker).and_then(|broker| image.records().broker(broker.registration));
-    let configs = record.and_then(|record| record.static_configs.present()).into_iter().flat_map(|all| all.iter());
-    configs.map(|config| Id::StaticConfig(broker, config.name.to_str().into())).sorted().dedup().collect()
+    let configs = image.cluster().brokers().get(&broker).and_then(|broker| image.records().static_configs(broker));
+    configs.iter().flat_map(|all| all.iter()).map(|(key, _)| Id::StaticConfig(broker, key.into())).collect()
 }
 
 pub(super) fn effective_config_ids(image: &Image, configs: &BrokerConfigs<'_>) -> Vec<Id> {

@@ -1,6 +1,7 @@
 //! Brokers and controllers. Follows `ClusterDelta`, `BrokerRegistration` and `ControllerRegistration`, and also tracks
 //! decommissioned controllers.
 
+use super::static_configs::StaticConfigIndex;
 use crate::base::ids::Uuid;
 use crate::base::problem::Code;
 use crate::image::change::Change;
@@ -13,7 +14,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// A broker's registration. Fields not stored here are read from the record on demand.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct Broker {
     /// `node.id`.
     pub id: i32,
@@ -36,6 +37,7 @@ pub struct Broker {
     /// The record that named its log directories.
     pub(crate) log_dirs_record: RecordRef,
     cordoned_dirs_record: RecordRef,
+    pub(super) static_configs: StaticConfigIndex,
 }
 
 /// A broker's registration state.
@@ -193,6 +195,7 @@ impl Cluster {
             shutdown_record: shutdown.map_or(handle, |old| old.shutdown_record),
             log_dirs_record: handle,
             cordoned_dirs_record: handle,
+            static_configs: StaticConfigIndex::default(),
         };
         Ok((self.put(broker), conflict))
     }

@@ -9,5 +9,6 @@ pub(crate) mod partition_counts;
 pub(crate) mod quorum;
 pub(crate) mod quotas;
 pub(crate) mod record_map;
+pub(crate) mod static_configs;
 pub(crate) mod topics;
 pub(crate) mod transaction;

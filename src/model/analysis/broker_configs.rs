@@ -20,11 +20,11 @@ use std::sync::Arc;
 #[derive(Clone, Debug)]
 pub(crate) struct BrokerConfigs<'a> {
     image: &'a Image,
-    brokers: BTreeMap<i32, StaticConfigs<'a>>,
+    brokers: BTreeMap<i32, StaticSources<'a>>,
 }
 
 #[derive(Clone, Debug)]
-struct StaticConfigs<'a> {
+struct StaticSources<'a> {
     /// `None` if the registration has no such list, which is not the same as an empty one.
     reported: Option<BTreeMap<Arc<str>, Setting>>,
     file: Option<&'a ServerProperties>,
@@ -92,18 +92,12 @@ impl<'a> BrokerConfigs<'a> {
     /// Each of `files` belongs to the broker that its `node.id` names; other files are ignored.
     pub(crate) fn new(image: &'a Image, files: &'a [ServerProperties]) -> Self {
         let brokers = image.cluster().brokers().values().map(|broker| {
-            let record = image.records().broker(broker.registration);
-            let reported = record.and_then(|record| record.static_configs.present()).map(|configs| {
-                let mut settings = BTreeMap::new();
-                for config in configs.iter() {
-                    let key = config.name.to_str();
-                    let setting = || Setting::from_registration(&key, config.value, Some(broker.registration));
-                    settings.entry(Arc::from(&*key)).or_insert_with(setting);
-                }
-                settings
-            });
+            let setting = |key: &str, value| Setting::from_registration(key, value, Some(broker.registration));
+            let reported = image.records().static_configs(broker);
+            let reported =
+                reported.map(|all| all.iter().map(|(key, value)| ((*key).into(), setting(&key, value))).collect());
             let file = files.iter().find(|file| file.node_id() == Some(broker.id));
-            (broker.id, StaticConfigs { reported, file })
+            (broker.id, StaticSources { reported, file })
         });
         Self { image, brokers: brokers.collect() }
     }

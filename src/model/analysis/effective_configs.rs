@@ -1,12 +1,12 @@
 //! Effective configs: resolves a key through all its sources, highest precedence first.
 
 use crate::base::text::named;
-use crate::image::{Image, Resource, Topic};
+use crate::image::{Image, Resource, StaticConfigs, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Scope};
 use crate::kafka::secrets::is_masked_value;
 use crate::log::ServerProperties;
-use crate::record::{Array, BrokerStaticConfig, Text};
+use crate::record::Text;
 use crate::source::RecordRef;
 use itertools::Itertools;
 use serde::Serialize;
@@ -153,8 +153,7 @@ impl<'a> EffectiveConfigs<'a> {
             return in_file.map(|(key, value)| Setting::new(ConfigSource::File, key, Some(value), None));
         };
         let settings = keys.iter().filter_map(|&(key, factor)| {
-            let value = reported.iter().find(|config| config.name == *key)?.value;
-            let value = value.map(|value| scale(&value.to_str(), factor));
+            let value = reported.get(key)?.map(|value| scale(&value.to_str(), factor));
             Some(Setting::new(ConfigSource::BrokerStatic, key, value, Some(record)))
         });
         // A node whose log.retention.ms is null uses log.retention.minutes.
@@ -162,9 +161,9 @@ impl<'a> EffectiveConfigs<'a> {
     }
 
     /// A broker's registration and its static configs, if it reported them.
-    fn reported_configs(&self, broker: i32) -> Option<(RecordRef, Array<'a, BrokerStaticConfig<'a>>)> {
-        let record = self.image.cluster().brokers().get(&broker)?.registration;
-        Some((record, self.image.records().broker(record)?.static_configs.present()?))
+    fn reported_configs(&self, broker: i32) -> Option<(RecordRef, StaticConfigs<'a>)> {
+        let broker = self.image.cluster().brokers().get(&broker)?;
+        Some((broker.registration, self.image.records().static_configs(broker)?))
     }
 }
 

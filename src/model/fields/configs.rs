@@ -7,7 +7,7 @@ use crate::kafka::configs::{self, Config};
 use crate::kafka::secrets;
 use crate::model::analysis::{ConfigAgreement, ConfigLayer, ConfigSource, KeyComparison, Setting, ValueGroup};
 use crate::model::{DerivedState, Id, Object, ObjectData, ValueSink, entity_name};
-use crate::record::{MetadataRecord, Text};
+use crate::record::MetadataRecord;
 use std::borrow::Cow;
 
 const NAME: Field = Field::text("name", "its key").default_column().identity().read(|o, to| match o.id() {
@@ -181,10 +181,8 @@ fn value<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, bool)> {
             Some((value, must_hide(secret)))
         }
         Id::StaticConfig(_, key) => {
-            let all = object.broker()?.registration.static_configs.present()?;
-            let is_key =
-                |name: &Text<'_>| name.bytes() == key.as_bytes() || (!name.is_valid_utf8() && name.to_str() == **key);
-            let value = all.iter().find(|config| is_key(&config.name))?.value?.to_str();
+            let ObjectData::Broker(broker) = object.data() else { return None };
+            let value = object.records().static_configs(broker)?.get(key)??.to_str();
             let secret = secrets::is_secret_static_config(key, &value);
             Some((value, must_hide(secret)))
         }
