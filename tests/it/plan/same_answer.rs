@@ -51,7 +51,8 @@ fn differences(input: &Path) -> Vec<&'static str> {
         conclusions(&run_json(&[command].into_iter().chain(paths).collect::<Vec<_>>()))
     };
     let as_one_dir = [dir.clone()];
-    let expected = ask("audit", &as_one_dir);
+    let document = run_json(&["audit", dir.to_str().unwrap()]);
+    let expected = conclusions(&document);
     let from_stdin = run_with_stdin(&["audit", "-o", "json", "-"], fs::File::open(&tar).unwrap()).out;
     let mut answers = vec![
         ("tar", ask("audit", &[tar])),
@@ -65,7 +66,6 @@ fn differences(input: &Path) -> Vec<&'static str> {
         paths.sort_by(|a, b| b.cmp(a));
         answers.push(("separate paths", ask("audit", &paths)));
     }
-    let document = run_json(&["audit", dir.to_str().unwrap()]);
     if items(&document["clusters"]).flat_map(|cluster| items(&cluster["nodes"])).count() > 1 {
         selections.push(("compare", ask("compare", &as_one_dir)));
     }
