@@ -12,6 +12,7 @@ use crc32c::crc32c_append;
 use rayon::prelude::*;
 use std::collections::BTreeMap;
 use std::fmt::Display;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 pub(super) const META_PROPERTIES: &str = "meta.properties";
@@ -58,10 +59,10 @@ impl Replica<'_> {
         self.log.end_offset > self.log.start_offset
     }
 
-    /// Where its log began, if its oldest segments were removed by something other than Kafka.
-    // Kafka: UnifiedLog.maybeIncrementLogStartOffset cuts the list of epochs along with the log.
-    pub(super) fn lost_start(&self) -> Option<Offset> {
-        self.log.epochs.first().map(|(_, start)| *start).filter(|start| *start < self.log.start_offset)
+    /// The offsets before its first segment, if something other than Kafka removed them.
+    // Checked with Kafka 4.4.0: retention and DeleteRecords cut the list of epochs along with the log.
+    pub(super) fn lost_start(&self) -> Option<Range<Offset>> {
+        self.log.epochs.first().map(|(_, start)| *start..self.log.start_offset).filter(|lost| !lost.is_empty())
     }
 
     /// How far its log got. Of two replicas, the greater one has all that was acknowledged.
@@ -174,10 +175,8 @@ pub(super) fn checksums(
     let partitions = dir.partitions.iter().zip(summaries);
     let mut sums: BTreeMap<String, u32> = partitions
         .map(|(dir, log)| {
-            (
-                dir.name.to_string(),
-                checksum(&(dir.valid_topic_id(), log.start_offset, log.end_offset, log.last_epoch, log.newest_segment)),
-            )
+            let ends = (dir.valid_topic_id(), log.start_offset, log.end_offset, log.last_epoch, log.newest_segment);
+            (dir.name.to_string(), log.gaps.iter().map(checksum).fold(checksum(&ends), u32::wrapping_add))
         })
         .collect();
     if let Ok((bytes, _)) = files.head(&dir.path.join(META_PROPERTIES), 1 << 20) {

@@ -117,8 +117,11 @@ impl Recovery {
     /// A way without this repair that loses nothing, according to the diagnosis of the same files.
     pub fn alternative(&self, evidence: &Evidence) -> Option<Alternative> {
         let [cluster] = evidence.clusters.as_slice() else { return None };
-        let is_requested = |note: &Note| matches!(note.code, NoteCode::DroppedConfig | NoteCode::LostNode);
-        if self.has_losses() || self.notes.iter().any(is_requested) {
+        // The diagnosis knows neither the operator's wishes nor the segments of partitions.
+        let needs_repair = |note: &Note| {
+            matches!(note.code, NoteCode::DroppedConfig | NoteCode::LostNode | NoteCode::IncompleteReplica)
+        };
+        if self.has_losses() || self.notes.iter().any(needs_repair) {
             return None;
         }
         let assessment = assess(cluster.clone(), &DiagnoseOptions::default(), &())?;

@@ -44,7 +44,7 @@ macro_rules! note_codes {
 note_codes! {
     Lost NoReplica "No disk has these partitions. They come back empty.";
     Lost ShortLog "The brokers once had these messages, but all logs now end before them.";
-    Lost MissingSegments "The oldest segments of the new leader were removed, and not by Kafka's retention.";
+    Lost MissingSegments "The log of the new leader lacks these messages, and neither retention nor compaction explains that.";
     Lost LastReplica "No replica that was in sync has its messages. Any newer than these are lost.";
     Lost UnknownReplicas "These nodes are lost or empty, and the metadata is too old to show what only they had.";
     Lost DivergedMessages "These replicas have messages that the new leader lacks. Their directories are set aside.";
@@ -75,7 +75,7 @@ note_codes! {
     Changed Identity "These log directories get a new identity in meta.properties.";
     Changed Replicas "These partitions get other replicas, or stop their reassignment.";
     Changed ReplicaBehind "These replicas are behind or empty, and copy from the new leader.";
-    Changed IncompleteReplica "These replicas or their leaders lack their oldest segments. They are set aside, and copy from the leader.";
+    Changed IncompleteReplica "These replicas or their leaders lack segments. They are set aside, and copy from the leader.";
     Changed RestoredDirectory "These directories are put back in use.";
     Changed EpochList "The leader-epoch-checkpoint of these directories contradicts their log, and is replaced.";
     Changed UnusedDirectory "These directories are not needed, and are set aside.";

@@ -10,6 +10,7 @@ use crate::evidence::log_dirs::DirSuffix;
 use crate::image::PartitionView;
 use itertools::Itertools as _;
 use std::cmp::Reverse;
+use std::ops::Range;
 
 /// The brokers of one partition.
 #[derive(Clone, Debug, Default)]
@@ -43,14 +44,16 @@ pub(super) struct ReplicaPlacer<'a, 'b, 'c> {
     pub notes: &'a mut Notes,
     /// Whether the metadata proves nothing about where replicas belong.
     pub is_outdated: bool,
+    /// Whether some copy of the metadata has the topic, and so its configs.
+    pub is_known: bool,
 }
 
 impl ReplicaPlacer<'_, '_, '_> {
-    pub(super) fn place(&mut self, topic: &mut TopicDefinition, dirs: &TopicDirs<'_>, is_known: bool) {
+    pub(super) fn place(&mut self, topic: &mut TopicDefinition, dirs: &TopicDirs<'_>) {
         let last = topic.partitions.keys().chain(dirs.keys()).max().copied().unwrap_or(0);
         for number in 0..=last {
             let subject = format!("partition:{}-{number}", topic.name);
-            if is_known && !topic.partitions.contains_key(&number) {
+            if self.is_known && !topic.partitions.contains_key(&number) {
                 self.notes.add(NoteCode::AdoptedPartition, &subject, "");
             }
             let assignment =
@@ -77,6 +80,7 @@ impl ReplicaPlacer<'_, '_, '_> {
                 Reverse(own.last_epoch_and_end()),
                 own.dir.suffix.is_some(),
                 own.log.start_offset,
+                gaps(topic, own).iter().map(|gap| gap.end.0.abs_diff(gap.start.0)).fold(0, u64::saturating_add),
                 own.epoch_missing_from_checkpoint(),
                 rank(own),
             )
@@ -99,7 +103,7 @@ impl ReplicaPlacer<'_, '_, '_> {
                 self.notes.add(NoteCode::DivergedMessages, subject, detail);
                 self.nodes.set_aside(replica);
                 loses_messages = true;
-            } else if is_wanted && differs_by_lost_segments(replica, leader) {
+            } else if is_wanted && differs_by_lost_segments(topic, replica, leader) {
                 self.notes.add(NoteCode::IncompleteReplica, replica.path().display(), "");
                 self.nodes.set_aside(replica);
             } else if is_wanted && used.iter().all(|other| other.broker() != replica.broker()) {
@@ -126,7 +130,7 @@ impl ReplicaPlacer<'_, '_, '_> {
                 .collect(),
             None => replicas.clone(),
         };
-        loses_messages |= self.note_missing_messages(&old, &used, subject);
+        loses_messages |= self.note_missing_messages(topic, &old, &used, subject);
         if loses_messages && topic.name == GROUP_OFFSETS {
             self.notes.add(NoteCode::GroupOffsets, subject, "it loses messages");
         }
@@ -177,14 +181,23 @@ impl ReplicaPlacer<'_, '_, '_> {
     }
 
     /// Announces messages that no disk has. Returns whether there may be any.
-    fn note_missing_messages(&mut self, old: &Assignment, used: &[Replica<'_>], subject: &str) -> bool {
+    fn note_missing_messages(
+        &mut self,
+        topic: &TopicDefinition,
+        old: &Assignment,
+        used: &[Replica<'_>],
+        subject: &str,
+    ) -> bool {
         let Some(leader) = used.first() else {
             self.notes.add(NoteCode::NoReplica, subject, "");
             return true;
         };
-        if let Some(start) = leader.lost_start() {
-            let detail = format!("offsets {start} to {}", leader.log.start_offset.plus(-1));
-            self.notes.add(NoteCode::MissingSegments, subject, detail);
+        // A topic that only the disks know may have been compacted.
+        let gaps = gaps(topic, leader).iter().rev().filter(|_| self.is_known).cloned();
+        let missing: Vec<_> = leader.lost_start().into_iter().chain(gaps).collect();
+        if !missing.is_empty() {
+            let ranges = missing.iter().map(|range| format!("{} to {}", range.start, range.end.plus(-1))).join(", ");
+            self.notes.add(NoteCode::MissingSegments, subject, format!("offsets {ranges}"));
         }
         let recorded = |own: &Replica<'_>| {
             own.disk.dir.checkpointed_offsets.get(&(own.dir.topic().to_owned(), own.dir.partition)).copied()
@@ -209,7 +222,7 @@ impl ReplicaPlacer<'_, '_, '_> {
                 format!("the new leader is {}, whose log ends at offset {}", leader.broker(), leader.log.end_offset);
             self.notes.add(NoteCode::LastReplica, subject, detail);
         }
-        may_be_short || leader.lost_start().is_some()
+        may_be_short || !missing.is_empty()
     }
 
     /// The first offset of a replica's messages that the leader does not have.
@@ -252,11 +265,21 @@ impl ReplicaPlacer<'_, '_, '_> {
     }
 }
 
-/// A follower never fetches what is before its own start, and would hide it once it leads. And it deletes what is
+/// The gaps between a replica's segments, unless compaction explains them.
+fn gaps<'a>(topic: &TopicDefinition, replica: &Replica<'a>) -> &'a [Range<Offset>] {
+    if topic.may_be_compacted() { &[] } else { &replica.log.gaps }
+}
+
+/// A follower only fetches what is after its own end, and would hide what it lacks once it leads. And it deletes what is
 /// before its leader's start.
-fn differs_by_lost_segments(replica: &Replica<'_>, leader: &Replica<'_>) -> bool {
+// Checked with Kafka 4.4.0: a leader without a middle segment serves the rest, and nothing reports the gap.
+fn differs_by_lost_segments(topic: &TopicDefinition, replica: &Replica<'_>, leader: &Replica<'_>) -> bool {
     let starts_later = |one: &Replica<'_>, other: &Replica<'_>| {
         one.lost_start().is_some() && one.log.start_offset > other.log.start_offset
     };
-    starts_later(replica, leader) || starts_later(leader, replica)
+    let leader_lacks = |gap: &Range<Offset>| {
+        let covers = |own: &Range<Offset>| own.start <= gap.start && gap.end <= own.end;
+        gap.end <= leader.log.start_offset || leader.log.gaps.iter().any(covers)
+    };
+    starts_later(replica, leader) || starts_later(leader, replica) || !gaps(topic, replica).iter().all(leader_lacks)
 }

@@ -157,9 +157,8 @@ pub(super) fn reconcile_with_disks(
     let allows_unclean = may_elect_unclean(copies.image(), nodes);
     let mut topics = Vec::new();
     for CandidateTopic { mut topic, origin, dirs } in wanted {
-        let mut placer =
-            ReplicaPlacer { copies, nodes, notes, is_outdated: is_outdated || origin != TopicOrigin::Source };
-        placer.place(&mut topic, dirs, origin != TopicOrigin::Disks);
+        let (is_outdated, is_known) = (is_outdated || origin != TopicOrigin::Source, origin != TopicOrigin::Disks);
+        ReplicaPlacer { copies, nodes, notes, is_outdated, is_known }.place(&mut topic, dirs);
         let old_retention = RETENTION.map(|key| (key, topic.configs.get(key).cloned()));
         for key in options.drop_configs.iter().filter(|key| topic.configs.remove(*key).is_some()) {
             notes.add(NoteCode::DroppedConfig, format!("config:TOPIC:{}/{key}", topic.name), "");

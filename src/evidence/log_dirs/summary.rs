@@ -1,5 +1,5 @@
-//! Where the log of a partition begins and ends. The cost does not grow with the number of messages: the offset index
-//! leads to the last few batches.
+//! Where the log of a partition begins and ends, and what it lacks in between. The cost does not grow with the number of
+//! messages: the offset index of each segment leads to its last few batches.
 
 use crate::base::bytes::{Cursor, crc32c};
 use crate::base::ids::{Epoch, Offset};
@@ -7,9 +7,10 @@ use crate::log::{BatchHeader, HEADER_SIZE, LeaderEpochs, LogOptions, SideFileErr
 use crate::source::{FileReader, Files};
 use serde::{Deserialize, Serialize};
 use std::io;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-/// How many bytes of a segment have their CRC checked. Any other batch counts if it is complete and in sequence.
+/// How many bytes at the end of a log have their CRC checked. Any other batch counts if it is complete and in sequence.
 const MAX_CRC_CHECKED_BYTES: u64 = 24 << 10;
 /// More than a million producers.
 const MAX_PRODUCER_SNAPSHOT_BYTES: u64 = 64 << 20;
@@ -30,6 +31,10 @@ pub struct PartitionSummary {
     pub max_producer_id: Option<i64>,
     /// The base offset of the newest segment and its size in bytes; `None` if there is no segment.
     pub newest_segment: Option<(Offset, u64)>,
+    /// The offsets between the end of a segment and the base offset of the next, newest first. Compaction leaves such
+    /// gaps too.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub gaps: Vec<Range<Offset>>,
 }
 
 impl PartitionSummary {
@@ -57,14 +62,17 @@ impl PartitionSummary {
         let segments = newest_first(&paths, "log");
         let mut summary =
             Self { start_offset: segments.last().map_or(Offset(0), |(base, _)| *base), ..Self::default() };
+        let mut next_base = None;
         for (base, path) in segments {
-            let segment = files.reader(path)?;
+            let (segment, index) = (files.reader(path)?, files.reader(&path.with_extension("index")).ok());
             summary.newest_segment.get_or_insert((base, segment.size()));
-            summary.end_offset = summary.end_offset.max(base);
-            let index = files.reader(&path.with_extension("index")).ok();
-            summary.read_segment_end(&segment, base, index.as_ref())?;
-            if summary.last_epoch.is_some() {
-                break;
+            let is_older = summary.last_epoch.is_some();
+            let end =
+                SegmentEnd::read(&segment, base, index.as_ref(), if is_older { 0 } else { MAX_CRC_CHECKED_BYTES })?;
+            summary.gaps.extend(next_base.replace(base).map(|next| end.offset..next).filter(|gap| !gap.is_empty()));
+            if !is_older {
+                summary.end_offset = summary.end_offset.max(end.offset);
+                (summary.last_epoch, summary.max_producer_id) = (end.epoch, end.max_producer_id);
             }
         }
         for (_, path) in newest_first(&paths, "snapshot") {
@@ -80,49 +88,61 @@ impl PartitionSummary {
         };
         Ok(summary)
     }
+}
 
+/// What the last batches of a segment show.
+struct SegmentEnd {
+    /// After the last valid batch.
+    offset: Offset,
+    /// Of that batch, if there is one.
+    epoch: Option<Epoch>,
+    max_producer_id: Option<i64>,
+}
+
+impl SegmentEnd {
     /// Reads from the last index entry on. After a crash that may point at lost data, so earlier ones are tried too.
-    fn read_segment_end(&mut self, segment: &FileReader, base: Offset, index: Option<&FileReader>) -> io::Result<()> {
+    fn read(segment: &FileReader, base: Offset, index: Option<&FileReader>, crc_bytes: u64) -> io::Result<Self> {
         let position = |entry: u64| {
             let bytes = index?.read_at(entry * 8 + 4, 4).ok()?;
             Cursor::new(&bytes).u32().ok().map(u64::from).filter(|position| (1..segment.size()).contains(position))
         };
-        // The index of an active segment is padded with zeros. No entry points at a batch twice.
-        let (mut used, mut end) = (0, index.map_or(0, |index| (index.size() / 8).min(segment.size() / 8)));
+        // Only the index of an active segment is padded with zeros. No entry points at a batch twice.
+        let mut end = index.map_or(0, |index| (index.size() / 8).min(segment.size() / 8));
+        let mut used = if end.checked_sub(1).and_then(position).is_some() { end } else { 0 };
         while used < end {
             let middle = used.midpoint(end);
             if position(middle).is_some() { used = middle + 1 } else { end = middle }
         }
+        let mut found = Self { offset: base, epoch: None, max_producer_id: None };
         let earlier = (0..u64::BITS).map_while(|step| used.checked_sub(1 << step)).filter_map(position);
         for start in earlier.chain([0]) {
-            self.read_batches(segment, base, start)?;
-            if self.last_epoch.is_some() {
+            found.read_batches(segment, start, crc_bytes)?;
+            if found.epoch.is_some() {
                 break;
             }
         }
-        Ok(())
+        Ok(found)
     }
 
     /// Follows the batch headers from `position` up to the first invalid one.
     // Kafka: LogSegment.recover.
-    fn read_batches(&mut self, segment: &FileReader, mut next: Offset, mut position: u64) -> io::Result<()> {
-        let mut unchecked = MAX_CRC_CHECKED_BYTES;
+    fn read_batches(&mut self, segment: &FileReader, mut position: u64, mut crc_bytes: u64) -> io::Result<()> {
         while let Ok(header) = BatchHeader::parse_any_magic(&segment.read_at(position, HEADER_SIZE as u64)?) {
             let length = u64::from(header.length);
             let min_length = if header.magic == 2 { HEADER_SIZE as u64 } else { 26 };
             let fits = length >= min_length && position + length <= segment.size();
-            if !fits || !(0..=2).contains(&header.magic) || header.base_offset < next || header.last_offset_delta < 0 {
+            let is_in_sequence = header.base_offset >= self.offset && header.last_offset_delta >= 0;
+            if !fits || !(0..=2).contains(&header.magic) || !is_in_sequence {
                 break;
             }
-            if let Some(left) = unchecked.checked_sub(length) {
-                unchecked = left;
+            if let Some(left) = crc_bytes.checked_sub(length) {
+                crc_bytes = left;
                 if header.compute_crc(&segment.read_at(position, length)?) != header.crc {
                     break;
                 }
             }
-            (position, next) = (position + length, header.next_offset());
-            self.end_offset = self.end_offset.max(next);
-            self.last_epoch = Some(header.epoch);
+            position += length;
+            (self.offset, self.epoch) = (header.next_offset(), Some(header.epoch));
             self.max_producer_id = self.max_producer_id.max(Some(header.producer_id).filter(|id| *id >= 0));
         }
         Ok(())

@@ -50,8 +50,22 @@ fn empty_active_segment_takes_the_epoch_of_the_one_before() {
         epochs: vec![(Epoch(4), Offset(40)), (Epoch(7), Offset(42))],
         max_producer_id: Some(1041),
         newest_segment: Some((Offset(42), 0)),
+        gaps: Vec::new(),
     };
     assert_eq!(read(dir.path()), expected);
+}
+
+#[test]
+fn deleted_emptied_and_cut_segments_leave_gaps() {
+    let dir = tempfile::tempdir().unwrap();
+    let paths = [0, 10, 20, 30, 40, 50, 60].map(|base| write_segment(dir.path(), base..base + 10));
+    assert_eq!(read(dir.path()).gaps, []);
+    fs::remove_file(&paths[1]).unwrap();
+    fs::write(&paths[3], "").unwrap();
+    fs::write(&paths[5], &fs::read(&paths[5]).unwrap()[..BATCH_BYTES * 4 + 100]).unwrap();
+    let summary = read(dir.path());
+    assert_eq!(summary.gaps, [Offset(54)..Offset(60), Offset(30)..Offset(40), Offset(10)..Offset(20)]);
+    assert_eq!((summary.start_offset, summary.end_offset), (Offset(0), Offset(70)));
 }
 
 #[test]

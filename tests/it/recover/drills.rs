@@ -1,9 +1,9 @@
 //! The plans are still those that real Kafka has judged, and they announced all that it found missing.
 
-use super::{Drill, contents};
+use super::{Drill, contents, none, subjects};
 use crate::cli::{arg, items, kraftlens};
 use crate::support::{project, subdirs};
-use kraftlens::internal::recover::RecoveryPlan;
+use kraftlens::internal::recover::{NoteCode, RecoveryPlan};
 use kraftlens::{DiagnoseOptions, Safety, Scope, assess};
 use serde_json::Value;
 use std::fs;
@@ -71,6 +71,15 @@ fn plans_are_those_that_kafka_has_judged() {
     let rows = rows();
     assert!(rows.len() >= 22);
     rows.par_iter().filter(|row| row["restarted"] == false).for_each(check_row);
+}
+
+#[test]
+fn lost_segments_are_noticed_but_retention_and_deleted_records_are_not() {
+    let recovery = Drill::new("segments-lost").recover(&none());
+    let dirs = subjects(&recovery, NoteCode::IncompleteReplica);
+    let damaged = ["broker-4/data/journal-0", "broker-5/data/journal-1", "broker-6/data/journal-2"];
+    assert!(dirs.len() == 3 && dirs.iter().zip(damaged).all(|(dir, name)| dir.ends_with(name)), "{dirs:?}");
+    assert!(!recovery.has_losses());
 }
 
 #[test]

@@ -225,20 +225,56 @@ fn logs_that_end_before_the_high_watermark_are_announced() {
     assert_eq!(subjects(&drill.recover(&none()), NoteCode::ShortLog), ["partition:orders-1"]);
 }
 
+/// Makes one batch of a log's only segment disappear, as if it had been a segment of its own. Returns its offsets.
+fn remove_batch(drill: &Drill, dir: &str, number: usize) -> std::ops::Range<Offset> {
+    let path = |base| drill.path(dir).join(writer::segment_name(base));
+    let bytes = fs::read(path(Offset(0))).unwrap();
+    let next =
+        |start: usize| start + 12 + u32::from_be_bytes(bytes[start + 8..start + 12].try_into().unwrap()) as usize;
+    let offset = |start: usize| Offset(i64::from_be_bytes(bytes[start..start + 8].try_into().unwrap()));
+    let start = (0..number).fold(0, |start, _| next(start));
+    fs::remove_file(path(Offset(0))).unwrap();
+    if start > 0 {
+        fs::write(path(Offset(0)), &bytes[..start]).unwrap();
+    }
+    fs::write(path(offset(next(start))), &bytes[next(start)..]).unwrap();
+    offset(start)..offset(next(start))
+}
+
+#[test]
+fn replica_without_a_middle_segment_is_copied_again() {
+    let drill = Drill::healthy();
+    let remove = |broker: i32, partition: &str| remove_batch(&drill, &format!("broker-{broker}/data/{partition}"), 2);
+    // Compaction leaves such gaps.
+    remove(4, "customers-0");
+    assert_eq!(assignment(&repaired(&drill.recover(&none())), "customers", 0).1.len(), 3);
+
+    let (replicas, _) = assignment(&repaired(&drill.recover(&none())), "orders", 1);
+    let gap = remove(replicas[0], "orders-1");
+    let recovery = drill.recover(&none());
+    assert_eq!((subjects(&recovery, NoteCode::IncompleteReplica).len(), recovery.has_losses()), (1, false));
+    assert_eq!(assignment(&repaired(&recovery), "orders", 1), (replicas.clone(), replicas[1..].to_vec()));
+
+    replicas[1..].iter().for_each(|broker| _ = remove(*broker, "orders-1"));
+    let recovery = drill.recover(&none());
+    let lost = recovery.notes.iter().find(|note| note.code == NoteCode::MissingSegments).unwrap();
+    assert!(lost.items[0].detail.ends_with(&format!("{} to {}", gap.start, gap.end.0 - 1)), "{lost:?}");
+    assert_eq!(subjects(&recovery, NoteCode::IncompleteReplica), [""; 0]);
+}
+
+#[test]
+fn plan_by_hand_is_not_offered_if_an_incomplete_replica_could_lead() {
+    let drill = Drill::new("old-backup");
+    assert!(drill.recover(&none()).alternative(&drill.evidence()).is_some());
+    remove_batch(&drill, "broker-4/data/orders-1", 2);
+    assert_eq!(drill.recover(&none()).alternative(&drill.evidence()), None);
+}
+
 // Checked with Kafka 4.4.0: left in the ISR, such a replica was elected, and its oldest messages could not be read.
 #[test]
 fn replica_without_its_oldest_segment_is_copied_again() {
     let drill = Drill::healthy();
-    // Removes the first batch, and returns the offset of the next.
-    let remove_start = |broker: i32| {
-        let dir = drill.path(&format!("broker-{broker}/data/orders-1"));
-        let bytes = fs::read(dir.join(writer::segment_name(Offset(0)))).unwrap();
-        let rest = &bytes[12 + u32::from_be_bytes(bytes[8..12].try_into().unwrap()) as usize..];
-        let start = Offset(i64::from_be_bytes(rest[..8].try_into().unwrap()));
-        fs::remove_file(dir.join(writer::segment_name(Offset(0)))).unwrap();
-        fs::write(dir.join(writer::segment_name(start)), rest).unwrap();
-        start
-    };
+    let remove_start = |broker: i32| remove_batch(&drill, &format!("broker-{broker}/data/orders-1"), 0).end;
     let start = remove_start(4);
     let recovery = drill.recover(&none());
     assert_eq!((subjects(&recovery, NoteCode::IncompleteReplica).len(), recovery.has_losses()), (1, false));

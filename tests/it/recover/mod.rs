@@ -15,6 +15,7 @@ use kraftlens::internal::recover::{NoteCode, Reason, RecoverOptions, Recovery, R
 use kraftlens::{Log, Offset};
 use std::collections::BTreeMap;
 use std::fs;
+use std::io::Read as _;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
@@ -26,14 +27,21 @@ struct Drill(tempfile::TempDir);
 
 impl Drill {
     fn new(name: &str) -> Self {
-        static ARCHIVE: LazyLock<Vec<u8>> = LazyLock::new(|| {
-            zstd::decode_all(fs::File::open(project().join("tests/drills/clusters.tar.zst")).unwrap()).unwrap()
+        /// Each file with its bytes, and each directory with none.
+        static ENTRIES: LazyLock<Vec<(PathBuf, Option<Vec<u8>>)>> = LazyLock::new(|| {
+            let file = fs::File::open(project().join("tests/drills/clusters.tar.zst")).unwrap();
+            let mut archive = tar::Archive::new(zstd::Decoder::new(file).unwrap());
+            let entries = archive.entries().unwrap().map(Result::unwrap).map(|mut entry| {
+                let mut bytes = Vec::new();
+                entry.read_to_end(&mut bytes).unwrap();
+                (entry.path().unwrap().into_owned(), entry.header().entry_type().is_file().then_some(bytes))
+            });
+            entries.collect()
         });
-        let temp = tempfile::tempdir().unwrap();
-        for entry in tar::Archive::new(ARCHIVE.as_slice()).entries().unwrap() {
-            let mut entry = entry.unwrap();
-            if let Ok(path) = entry.path().unwrap().into_owned().strip_prefix(name) {
-                entry.unpack(temp.path().join(path)).unwrap();
+        let (temp, prefix) = (tempfile::tempdir().unwrap(), format!("{name}/"));
+        for (path, bytes) in &*ENTRIES {
+            if let Some(path) = path.to_str().unwrap().strip_prefix(&prefix).map(|path| temp.path().join(path)) {
+                bytes.as_ref().map_or_else(|| fs::create_dir_all(&path), |bytes| fs::write(&path, bytes)).unwrap();
             }
         }
         assert!(!subdirs(temp.path()).is_empty(), "there is no drill {name}");
