@@ -11,11 +11,11 @@ use crate::record::ParsedRecord;
 use std::collections::BTreeSet;
 
 /// The log that a pass reads, and everything that it reports to.
-pub(crate) struct ReplayContext<'a, O> {
+pub(crate) struct ReplayContext<'a> {
     pub(super) log: &'a Log,
     pub(super) batch: Option<Batch<'a>>,
-    pub(crate) result: ReplayResult,
-    pub(crate) observer: O,
+    pub(super) result: &'a mut ReplayResult,
+    pub(super) observer: &'a mut dyn Observer,
 }
 
 /// The results accumulated during a pass.
@@ -60,12 +60,7 @@ impl ReplayResult {
     }
 }
 
-impl<'a, O: Observer> ReplayContext<'a, O> {
-    /// Resumes from `result`.
-    pub(crate) fn new(log: &'a Log, result: ReplayResult, observer: O) -> Self {
-        Self { log, batch: None, result, observer }
-    }
-
+impl ReplayContext<'_> {
     /// Reports a record that cannot be applied, or is applied with a warning.
     pub(crate) fn report_conflict(&mut self, conflict: Conflict) {
         let history_start = self.result.history_start.filter(|_| conflict.may_be_missing_history());

@@ -1,8 +1,8 @@
 //! Reads the items of a log in order: counts each record, checks it and hands it to the [`Replay`].
 
 use super::context::ReplayContext;
-use super::observer::{EventFilter, Observer};
-use super::parallel::{RecordRun, ReplayItem, RunRecords};
+use super::observer::EventFilter;
+use super::parallel::{self, RecordRun, ReplayItem, RunRecords};
 use super::tally::{Tally, TypeTally};
 use super::transactions::Replay;
 use crate::base::error::Location;
@@ -17,8 +17,21 @@ use crate::record::{
     self, ControlRecord, FeatureLevelRecord, Frame, MetadataRecord, PartitionChangeRecord, PartitionRecord,
 };
 use crate::source::RecordRef;
+use std::ops::Range;
 
-impl<'a, O: Observer> ReplayContext<'a, O> {
+impl<'a> ReplayContext<'a> {
+    pub(super) fn read_batches(&mut self, batches: Range<usize>, replay: &mut Replay) {
+        let (log, events) = (self.log, self.observer.event_filter());
+        let mut consume = |item| self.read_item(item, replay);
+        match events {
+            // Decoding ahead costs memory, while this observer itself may need very little.
+            EventFilter::All => parallel::read_sequential(log, batches, false, &mut consume),
+            EventFilter::SkipNewPartitions => parallel::read(log, batches, false, &mut consume),
+            EventFilter::SkipRoutineChanges => parallel::read(log, batches, true, &mut consume),
+        }
+        replay.flush_deferred(self);
+    }
+
     fn tally(&mut self, batch: &Batch<'_>) -> &mut Tally {
         if batch.in_snapshot() { &mut self.result.snapshot_tally } else { &mut self.result.log_tally }
     }
@@ -32,7 +45,7 @@ impl<'a, O: Observer> ReplayContext<'a, O> {
         }
     }
 
-    pub(crate) fn read_item(&mut self, item: ReplayItem<'a>, replay: &mut Replay) {
+    fn read_item(&mut self, item: ReplayItem<'a>, replay: &mut Replay) {
         if let ReplayItem::Batch(batch) = item {
             self.tally(&batch).add_batch();
             self.observer.batch(&batch);

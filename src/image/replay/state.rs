@@ -2,7 +2,6 @@
 
 use super::context::{ReplayContext, ReplayResult};
 use super::observer::{ChangeCallback, EventFilter, NoObserver, Observer, SequentialObserver};
-use super::parallel;
 use super::tally::Tally;
 use super::transactions::Replay;
 use super::unapplied::UnappliedRecords;
@@ -46,7 +45,7 @@ impl State {
     }
 
     fn read_with(log: Arc<Log>, observer: impl Observer, filter: fn(&ParsedRecord<'_>) -> bool) -> Self {
-        let mut pass = ReplayPass::with_filter(&log, observer, filter);
+        let mut pass = PausedPass::new(&log, filter).resume(&log, observer);
         pass.read_all();
         pass.finish()
     }
@@ -106,7 +105,8 @@ impl State {
 /// One pass over a log.
 pub(crate) struct ReplayPass<'a, O> {
     log: &'a Log,
-    context: ReplayContext<'a, O>,
+    result: ReplayResult,
+    observer: O,
     replay: Replay,
 }
 
@@ -130,7 +130,7 @@ impl PausedPass {
     /// Resumes on the same log, or on a longer version of it.
     pub(crate) fn resume<O: Observer>(mut self, log: &Arc<Log>, observer: O) -> ReplayPass<'_, O> {
         self.replay.switch_log(Arc::clone(log));
-        ReplayPass { log, context: ReplayContext::new(log, self.result, observer), replay: self.replay }
+        ReplayPass { log, result: self.result, observer, replay: self.replay }
     }
 
     pub(crate) fn replay(&self) -> &Replay {
@@ -141,11 +141,7 @@ impl PausedPass {
 impl<'a, O: Observer> ReplayPass<'a, O> {
     /// Creates a pass positioned before the first record.
     pub(crate) fn new(log: &'a Arc<Log>, observer: O) -> Self {
-        Self::with_filter(log, observer, |_| true)
-    }
-
-    fn with_filter(log: &'a Arc<Log>, observer: O, filter: fn(&ParsedRecord<'_>) -> bool) -> Self {
-        PausedPass::new(log, filter).resume(log, observer)
+        PausedPass::new(log, |_| true).resume(log, observer)
     }
 
     /// Reads all of the log.
@@ -162,7 +158,7 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
         let mut index = batches.start;
         while index < end {
             // Only bulk reading gains from large chunks.
-            let is_single = self.context.observer.event_filter() == EventFilter::All;
+            let is_single = self.observer.event_filter() == EventFilter::All;
             let chunk = next_chunk(log, index, if is_single { index + 1 } else { end });
             index = chunk.end;
             self.read_batches(chunk.clone());
@@ -175,20 +171,13 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
 
     /// Reads batches that directly follow the last one read.
     pub(crate) fn read_batches(&mut self, batches: Range<usize>) {
-        let (context, replay) = (&mut self.context, &mut self.replay);
-        let events = context.observer.event_filter();
-        let mut consume = |item| context.read_item(item, replay);
-        match events {
-            // Decoding ahead costs memory, while this observer itself may need very little.
-            EventFilter::All => parallel::read_sequential(self.log, batches, false, &mut consume),
-            EventFilter::SkipNewPartitions => parallel::read(self.log, batches, false, &mut consume),
-            EventFilter::SkipRoutineChanges => parallel::read(self.log, batches, true, &mut consume),
-        }
-        replay.flush_deferred(context);
+        let mut context =
+            ReplayContext { log: self.log, batch: None, result: &mut self.result, observer: &mut self.observer };
+        context.read_batches(batches, &mut self.replay);
     }
 
     pub(crate) fn observer(&mut self) -> &mut O {
-        &mut self.context.observer
+        &mut self.observer
     }
 
     /// The image built so far, and the pending records of any open transaction.
@@ -198,14 +187,13 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
 
     /// Stops, to continue later.
     pub(crate) fn pause(self) -> (PausedPass, O) {
-        let paused = PausedPass { result: self.context.result, replay: self.replay };
-        (paused, self.context.observer)
+        (PausedPass { result: self.result, replay: self.replay }, self.observer)
     }
 
     /// Returns the state after also reading the batches from index `from_batch` on, filtered by `filter`.
     pub(crate) fn finish_filtered(&self, from_batch: usize, filter: fn(&ParsedRecord<'_>) -> bool) -> State {
         let log = Arc::clone(self.replay.image().log());
-        let mut result = self.context.result.clone();
+        let mut result = self.result.clone();
         result.filter = filter;
         let mut pass = PausedPass { result, replay: self.replay.clone() }.resume(&log, SequentialObserver);
         pass.read_batches(from_batch..log.batch_count());
@@ -220,8 +208,8 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
     /// Returns the resulting state and the observer.
     pub(crate) fn finish_with_observer(self) -> (State, O) {
         let (image, transactions) = self.replay.finish();
-        let is_level_certain = self.context.result.is_level_certain();
-        let ReplayResult { defects: mut replayed, snapshot_tally, log_tally, mut unapplied, .. } = self.context.result;
+        let is_level_certain = self.result.is_level_certain();
+        let ReplayResult { defects: mut replayed, snapshot_tally, log_tally, mut unapplied, .. } = self.result;
         let open = transactions.last().filter(|transaction| transaction.end == TransactionEnd::Open);
         final_state::check(&image, open, is_level_certain, &mut replayed);
         let mut defects = self.log.defects().clone();
@@ -243,7 +231,7 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
             log_tally,
             unapplied,
         };
-        (state, self.context.observer)
+        (state, self.observer)
     }
 }
 

@@ -4,7 +4,6 @@
 //! (`MetadataBatchLoader`) differ in one case, which is reported.
 
 use super::context::ReplayContext;
-use super::observer::Observer;
 use crate::base::ids::{Epoch, Uuid};
 use crate::base::problem::Code;
 use crate::image::conflict::Conflict;
@@ -94,7 +93,7 @@ impl Replay {
         &mut self,
         handle: RecordRef,
         record: &MetadataRecord<'_>,
-        context: &mut ReplayContext<'_, impl Observer>,
+        context: &mut ReplayContext<'_>,
     ) {
         if let R::BeginTransaction(_) | R::EndTransaction(_) | R::AbortTransaction(_) = record {
             self.flush_deferred(context);
@@ -148,11 +147,7 @@ impl Replay {
     }
 
     /// Queues partition changes so that [`Self::flush_deferred`] can apply them grouped by topic.
-    pub(crate) fn defer_changes(
-        &mut self,
-        changes: Vec<(Uuid, i32, RecordRef)>,
-        context: &mut ReplayContext<'_, impl Observer>,
-    ) {
+    pub(crate) fn defer_changes(&mut self, changes: Vec<(Uuid, i32, RecordRef)>, context: &mut ReplayContext<'_>) {
         /// The queue limit, in entries of 24 bytes.
         const MAX_DEFERRED: usize = 1 << 17;
         if let Some((.., first)) = changes.first() {
@@ -171,7 +166,7 @@ impl Replay {
 
     /// Applies the deferred changes. Call this before accessing topics or reporting a defect, so that the deferral is
     /// not observable.
-    pub(crate) fn flush_deferred(&mut self, context: &mut ReplayContext<'_, impl Observer>) {
+    pub(crate) fn flush_deferred(&mut self, context: &mut ReplayContext<'_>) {
         if self.deferred.is_empty() {
             return;
         }
@@ -191,7 +186,7 @@ impl Replay {
         topic: Uuid,
         partitions: Vec<Partition>,
         counts: PartitionCounts,
-        context: &mut ReplayContext<'_, impl Observer>,
+        context: &mut ReplayContext<'_>,
     ) -> Vec<Partition> {
         self.flush_deferred(context);
         if self.open_transaction.is_some() || self.aborted_in_batch.is_some() {
@@ -208,7 +203,7 @@ impl Replay {
         in_snapshot: bool,
         topic: Uuid,
         partition: Partition,
-        context: &mut ReplayContext<'_, impl Observer>,
+        context: &mut ReplayContext<'_>,
     ) {
         let handle = partition.creation_record();
         if !in_snapshot {
@@ -229,7 +224,7 @@ impl Replay {
         &mut self,
         handle: RecordRef,
         record: &MetadataRecord<'_>,
-        context: &mut ReplayContext<'_, impl Observer>,
+        context: &mut ReplayContext<'_>,
     ) {
         match record {
             R::BeginTransaction(_) | R::EndTransaction(_) | R::AbortTransaction(_) => {
@@ -247,7 +242,7 @@ impl Replay {
         handle: RecordRef,
         epoch: Epoch,
         record: &ControlRecord<'_>,
-        context: &mut ReplayContext<'_, impl Observer>,
+        context: &mut ReplayContext<'_>,
     ) {
         self.flush_deferred(context);
         let quorum = &mut self.image.quorum;
@@ -286,12 +281,7 @@ impl Replay {
         context.observer.change(handle, &change);
     }
 
-    fn apply(
-        &mut self,
-        handle: RecordRef,
-        record: &MetadataRecord<'_>,
-        context: &mut ReplayContext<'_, impl Observer>,
-    ) {
+    fn apply(&mut self, handle: RecordRef, record: &MetadataRecord<'_>, context: &mut ReplayContext<'_>) {
         // Controllers interleave these records with partition changes, but they do not touch topics.
         let is_independent_of_topics = matches!(
             record,
@@ -324,7 +314,7 @@ impl Replay {
     // Kafka: MetadataBatchLoader forgets that it must drop the aborted records when another record
     // follows before its next flush.
     #[inline(always)]
-    fn report_records_after_abort(&mut self, handle: RecordRef, context: &mut ReplayContext<'_, impl Observer>) {
+    fn report_records_after_abort(&mut self, handle: RecordRef, context: &mut ReplayContext<'_>) {
         let Some(aborted) = self.aborted_in_batch.take() else { return };
         let transaction = &self.closed_transactions[aborted];
         let count = transaction.record_count;
