@@ -5,9 +5,9 @@
 use super::Event;
 use crate::image::Progress;
 use std::panic::AssertUnwindSafe;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::mpsc::{Receiver, Sender, channel};
+use std::sync::mpsc::Sender;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 /// Starts work.
@@ -34,11 +34,12 @@ impl Executor {
         &self,
         work: impl FnOnce(&TaskProgress) -> Option<T> + Send + 'static,
     ) -> Task<T> {
-        let (sender, result) = channel();
-        let task = Task { result, progress: TaskProgress::default() };
-        let progress = task.progress.clone();
+        let task = Task { result: Arc::default(), progress: TaskProgress::default() };
+        let (slot, progress) = (Arc::clone(&task.result), task.progress.clone());
         let run = move || {
-            drop(work(&progress).map(|result| sender.send(result)));
+            if let (result, Ok(mut slot)) = (work(&progress), slot.lock()) {
+                *slot = result;
+            }
             Event::TaskDone
         };
         match self {
@@ -51,10 +52,11 @@ impl Executor {
 
 /// Runs `work` on a thread of its own, and sends the event that it returns, or reports its panic.
 pub(super) fn spawn_thread(events: Sender<Event>, work: impl FnOnce() -> Event + Send + 'static) {
-    std::thread::spawn(move || {
+    let run: Box<dyn FnOnce() + Send> = Box::new(move || {
         // Nobody listens any more when the user has left.
         let _ = events.send(std::panic::catch_unwind(AssertUnwindSafe(work)).unwrap_or(Event::Panicked));
     });
+    std::thread::spawn(run);
 }
 
 /// The progress and cancellation flag of a task.
@@ -96,7 +98,7 @@ impl TaskProgress {
 
 /// A result that is being computed. Dropping it cancels the work.
 pub(super) struct Task<T> {
-    result: Receiver<T>,
+    result: Arc<Mutex<Option<T>>>,
     progress: TaskProgress,
 }
 
@@ -115,7 +117,7 @@ impl<T> Drop for Task<T> {
 
 /// Takes the result of a finished task, and removes the task.
 pub(super) fn take_result<T>(task: &mut Option<Task<T>>) -> Option<T> {
-    let result = task.as_ref()?.result.try_recv().ok()?;
+    let result = task.as_ref()?.result.lock().ok()?.take()?;
     *task = None;
     Some(result)
 }
@@ -123,6 +125,7 @@ pub(super) fn take_result<T>(task: &mut Option<Task<T>>) -> Option<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::sync::mpsc::channel;
 
     #[test]
     fn tasks_notify_when_done_and_cancel_on_drop() {

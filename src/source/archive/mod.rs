@@ -185,12 +185,13 @@ impl Archive {
         archive.grow_budgets(bytes.len() as u64);
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let name = name.strip_suffix(".gz").or(name.strip_suffix(".zst")).unwrap_or("content");
+        let input: &mut dyn BufRead = &mut { bytes };
         match format {
             ArchiveFormat::Zip => archive.index_zip(&contents),
             ArchiveFormat::Tar => {
-                archive.index_tar(TarReader::new(CountingReader::new(bytes), u64::MAX), Some(&contents))
+                archive.index_tar(TarReader::new(CountingReader::new(input), u64::MAX), Some(&contents))
             }
-            _ => archive.index_stream(bytes, Path::new(name), u64::MAX),
+            _ => archive.index_stream(input, Path::new(name), u64::MAX),
         }
         Ok(archive)
     }
@@ -211,12 +212,12 @@ impl Archive {
         let format = format.filter(|format| *format != ArchiveFormat::Zip).unwrap_or(ArchiveFormat::PipedFile);
         let mut archive = Self::new(path, format, options);
         archive.grow_budget_for_bundle(head);
-        archive.index_stream(piped, Path::new(""), MAX_PIPED_TAR_BYTES);
+        archive.index_stream(&mut piped, Path::new(""), MAX_PIPED_TAR_BYTES);
         Ok(archive)
     }
 
     /// Reads the input once, copying the relevant members. A single file gets `name`.
-    fn index_stream(&mut self, input: impl BufRead, name: &Path, max_bytes: u64) {
+    fn index_stream(&mut self, input: &mut dyn BufRead, name: &Path, max_bytes: u64) {
         use ArchiveFormat::{Compressed, CompressedTar, PipedFile, Tar, Zip};
         match self.format {
             Tar => self.index_tar(TarReader::new(CountingReader::new(input), max_bytes), None),
