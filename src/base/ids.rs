@@ -80,15 +80,9 @@ impl Uuid {
     /// `DirectoryId.MIGRATING`, also `Uuid.ZERO_UUID`: no id at all.
     pub const ZERO: Self = Self([0; 16]);
     /// `DirectoryId.UNASSIGNED`: the broker has not yet reported the replica's directory.
-    pub const UNASSIGNED: Self = Self::from_low(1);
+    pub const UNASSIGNED: Self = Self(1u128.to_be_bytes());
     /// `DirectoryId.LOST`: a replica in a directory that its broker lost.
-    pub const LOST: Self = Self::from_low(2);
-
-    const fn from_low(low: u8) -> Self {
-        let mut bytes = [0; 16];
-        bytes[15] = low;
-        Self(bytes)
-    }
+    pub const LOST: Self = Self(2u128.to_be_bytes());
 
     /// The 22 characters of base64url that Kafka prints, written to a buffer.
     pub(crate) fn encode(self, text: &mut [u8; 22]) -> &str {

@@ -25,7 +25,7 @@ pub(super) fn check_shared_schema<T: JsonSchema>(name: &str, commands: &str) {
     check_document(name, commands, generator().into_root_schema_for::<T>().to_value());
 }
 
-/// The same for a [`JsonStream`](crate::render::formats::json::JsonStream).
+/// The same for the document of a [`RowWriter`](crate::render::formats::rows::RowWriter).
 pub(super) fn check_stream<Head: JsonSchema, Item: JsonSchema, Tail: JsonSchema>(command: &str, key: &str) {
     let mut generator = generator();
     let list = json!({"properties": {key: generator.subschema_for::<Vec<Item>>()}, "required": [key]});

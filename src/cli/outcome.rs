@@ -33,9 +33,7 @@ impl Outcome {
 
     /// The verdict of a check on a state with these defects. A positive one does not count if data is unreadable.
     pub(crate) fn verdict(defects: &Defects, negative: bool) -> Self {
-        let is_damaged =
-            defects.counts().any(|(code, severity, _)| severity == Severity::Error && code.is_data_damage());
-        Self { is_negative_verdict: negative, failed: is_damaged && !negative, ..Self::new(defects) }
+        Self { is_negative_verdict: negative, failed: defects.has_damage_errors() && !negative, ..Self::new(defects) }
     }
 
     /// Not answered.

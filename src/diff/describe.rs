@@ -409,16 +409,19 @@ fn broker_status(broker: &Broker) -> &'static str {
     }
 }
 
+/// `86400000 (1 day)`, for the value of a config or quota.
+pub(crate) fn format_setting(key: &str, value: &Value) -> String {
+    let text = value.inline();
+    match humanize_config_value(key, &text) {
+        Some(readable) => format!("{text} ({readable})"),
+        None if text.is_empty() => "\"\"".to_owned(),
+        None => text,
+    }
+}
+
 /// `retention.ms 604800000 (7 days) -> 86400000 (1 day)`.
 pub(crate) fn describe_setting(key: &str, old: Option<&Value>, new: Option<&Value>) -> String {
-    let text = |value: &Value| {
-        let text = value.inline();
-        match humanize_config_value(key, &text) {
-            Some(readable) => format!("{text} ({readable})"),
-            None if text.is_empty() => "\"\"".to_owned(),
-            None => text,
-        }
-    };
+    let text = |value: &Value| format_setting(key, value);
     match (old.map(text), new.map(text)) {
         (Some(old), Some(new)) if old == new => format!("{key} changed"),
         (Some(old), Some(new)) => format!("{key} {old} -> {new}"),

@@ -15,7 +15,7 @@ mod summary;
 pub use comparison::{Comparison, Totals};
 pub(crate) use cross_cluster::are_different_clusters;
 pub(crate) use damage::damage_problems;
-pub(crate) use describe::{describe_change, describe_setting, id_list};
+pub(crate) use describe::{describe_change, describe_setting, format_setting, id_list};
 pub use risk::{AssessedDifference, Risk, RiskCode, RiskLevel};
 pub use selection::{Selection, SelectionTerm};
 pub use state_lines::write_state_lines;

@@ -159,17 +159,14 @@ impl Collector<'_> {
             // A second copy of the metadata inside a log directory is only a copy.
             let is_own = |dir: &LogDir| dir.metadata_dir.as_ref().is_none_or(|own| own.file_name() == path.file_name());
             let log_dir = index.filter(|&index| is_own(&dirs[index])).map(|index| dirs.remove(index));
-            match Node::load(Some(path), log_dir.into_iter().collect(), self.options) {
-                Ok(node) => nodes.push(node),
-                Err(error) => self.evidence.unreadable.push(error),
-            }
+            self.load_node(Some(path), log_dir.into_iter().collect(), &mut nodes);
         }
         dirs.retain(|dir| dir.properties().is_some() || dir.metadata_dir.is_none());
         dirs.sort_by_key(|dir| dir.properties().is_none());
         for dir in dirs {
             match find_owner(&nodes, &dir) {
                 Some(owner) => nodes[owner].log_dirs.push(dir),
-                None if nodes.len() < 2 * MAX_NODES => self.load_without_log(dir, &mut nodes),
+                None if nodes.len() < 2 * MAX_NODES => self.load_node(None, vec![dir], &mut nodes),
                 None => {}
             }
         }
@@ -217,8 +214,8 @@ impl Collector<'_> {
         }
     }
 
-    fn load_without_log(&mut self, dir: LogDir, nodes: &mut Vec<Node>) {
-        match Node::load(None, vec![dir], self.options) {
+    fn load_node(&mut self, metadata: Option<&Path>, dirs: Vec<LogDir>, nodes: &mut Vec<Node>) {
+        match Node::load(metadata, dirs, self.options) {
             Ok(node) => nodes.push(node),
             Err(error) => self.evidence.unreadable.push(error),
         }

@@ -1,7 +1,7 @@
 //! States with unknown records that could not be applied. Every answer must say so first.
 
 use crate::base::ids::Offset;
-use crate::base::text::{Thousands, counted};
+use crate::base::text::{Thousands, counted, join_and};
 use crate::image::{DecodedRecord, State};
 use crate::log::Log;
 use crate::model::TopicNames;
@@ -51,10 +51,9 @@ impl IncompleteState {
             1 => ("It changes", "it", "it"),
             _ => ("They change", "them", "the last"),
         };
-        let changes = match named.split_last() {
-            None => format!("What {} is unknown", changes.to_lowercase()),
-            Some((last, [])) => format!("{changes} {last}"),
-            Some((last, others)) => format!("{changes} {} and {last}", others.join(", ")),
+        let changes = match named.as_slice() {
+            [] => format!("What {} is unknown", changes.to_lowercase()),
+            named => format!("{changes} {}", join_and(named)),
         };
         let is_named = |&reference: &RecordRef| {
             let record = log.record(reference);

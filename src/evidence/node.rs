@@ -6,7 +6,7 @@ use crate::base::problem::{Code, Defect, Defects, Severity};
 use crate::evidence::checks::{check_epochs, check_startup_files};
 use crate::evidence::log_dirs::LogDir;
 use crate::image::State;
-use crate::log::{Batch, FileKind, Log, LogOptions, METADATA_DIR, MetaProperties, Record, ServerProperties};
+use crate::log::{Batch, Log, LogOptions, METADATA_DIR, MetaProperties, Record, ServerProperties};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
@@ -161,10 +161,7 @@ impl Node {
 
     /// The offset after the records that follow each other without a missing one.
     pub(crate) fn contiguous_end(&self) -> Offset {
-        let mut end = self.log.segments().first().and_then(|file| match file.kind {
-            FileKind::Segment { base_offset: base } => Some(base),
-            _ => None,
-        });
+        let mut end = self.log.segments().first().and_then(|file| file.kind.base_offset());
         end = end.max(self.snapshot_end());
         for batch in self.batches() {
             if end.is_some_and(|end| batch.header.base_offset > end) {

@@ -39,16 +39,6 @@ pub enum LiveUpdate {
     Diverged(Divergence),
 }
 
-impl LiveUpdate {
-    /// Returns what `after` adds to `before`.
-    fn between(before: &Log, after: &Log) -> Self {
-        Self::Appended {
-            batches: before.batch_count()..after.batch_count(),
-            snapshots: before.ignored_files().len()..after.ignored_files().len(),
-        }
-    }
-}
-
 impl LiveState {
     /// The polling interval. An active controller writes a record every half second even when idle
     /// (`metadata.max.idle.interval.ms`).
@@ -100,8 +90,9 @@ impl LiveState {
         };
         let (log, update) = match update {
             log::LogUpdate::Appended(log) => {
-                let update = LiveUpdate::between(&self.log, &log);
-                (Arc::new(log), update)
+                let batches = self.log.batch_count()..log.batch_count();
+                let snapshots = self.log.ignored_files().len()..log.ignored_files().len();
+                (Arc::new(log), LiveUpdate::Appended { batches, snapshots })
             }
             log::LogUpdate::Reopened(log, divergence) => {
                 let log = Arc::new(log);

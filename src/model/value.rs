@@ -192,12 +192,6 @@ impl<T: WriteValue> From<T> for Value {
     }
 }
 
-impl From<Vec<Value>> for Value {
-    fn from(all: Vec<Value>) -> Self {
-        Self::List(all)
-    }
-}
-
 /// A sink that builds a `Value`.
 #[derive(Debug, Default)]
 struct ValueBuilder {
@@ -478,7 +472,7 @@ mod tests {
             .with("leaderEpoch", 7)
             .with("rack", None::<&str>)
             .with("records", 12_345u64)
-            .with("directories", vec![Value::Directory(Uuid::LOST), Value::Directory(Uuid::ZERO)])
+            .with("directories", Value::List(vec![Value::Directory(Uuid::LOST), Value::Directory(Uuid::ZERO)]))
             .with("incarnationId", Uuid::ZERO)
             .with("endpoints", Fields::new().with("TLS", Value::Endpoint("::1".into(), 9093, Some(1))))
             .with("features", Fields::new().with("x", Value::Range(0, i16::MAX)));
@@ -516,7 +510,7 @@ mod tests {
         assert_ne!(secret("one"), secret("two"));
         assert_eq!(secret("one").inline(), "[redacted]");
         assert_eq!(serde_json::to_value(secret("one")).unwrap(), "[redacted]");
-        assert_eq!(Value::from(vec![secret("one")]).revealed().inline(), "one");
+        assert_eq!(Value::List(vec![secret("one")]).revealed().inline(), "one");
         assert_eq!(Value::Real(f64::NAN), Value::Real(f64::NAN));
     }
 }

@@ -6,7 +6,7 @@ use crate::base::ids::{Offset, Position, Uuid};
 use crate::base::problem::{Code, DataLoss, Defect, Defects, Severity};
 use crate::image::Image;
 use crate::image::decoded::{DecodedRecord, type_name};
-use crate::log::{Batch, FileKind, Log, Record, TrustMode};
+use crate::log::{FileKind, Log, Record, TrustMode};
 use crate::record::{self, MetadataRecord};
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet};
@@ -39,10 +39,7 @@ fn name_removed_topics(defects: &mut Defects, log: &Log) {
     }
     let mut names: BTreeMap<Uuid, String> = BTreeMap::new();
     let mut removals: BTreeMap<Uuid, (Location, Offset)> = BTreeMap::new();
-    for batch in log.batches().filter(Batch::is_applicable) {
-        if batch.header.is_control() {
-            continue;
-        }
+    for batch in log.batches().filter(|batch| batch.is_applicable() && !batch.header.is_control()) {
         for record in batch.records().filter_map(Result::ok) {
             let decoded = DecodedRecord::decode(log, &record);
             let Some(parsed) = decoded.parsed() else {

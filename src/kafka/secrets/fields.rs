@@ -2,7 +2,6 @@
 
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::secrets;
-use crate::record::Field;
 use crate::record::dynamic::{Struct, Value};
 use crate::record::schema::Type;
 
@@ -43,8 +42,5 @@ fn is_hidden(data: &Struct<'_>, index: usize, hides_config: fn(ConfigResourceTyp
 }
 
 pub(crate) fn field_value<'a>(data: &Struct<'a>, name: &str) -> Option<Value<'a>> {
-    match data.get(name)?.value {
-        Field::Present(value) => Some(value),
-        _ => None,
-    }
+    data.get(name)?.value.present()
 }

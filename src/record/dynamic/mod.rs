@@ -5,6 +5,7 @@
 
 pub(crate) mod lenient;
 mod reader;
+pub(crate) mod unknown_tags;
 
 pub(super) use reader::Strictness;
 
@@ -238,22 +239,7 @@ impl<'a> Struct<'a> {
     /// Counts unknown tagged fields, including those in nested structs.
     pub(crate) fn count_unknown_tags(&self) -> u32 {
         let mut count = 0u32;
-        self.for_each_unknown_tag(&mut |_, _| count = count.saturating_add(1));
-        for view in self.fields() {
-            match view.value {
-                Field::Present(Value::Struct(inner)) => {
-                    count = count.saturating_add(inner.count_unknown_tags());
-                }
-                Field::Present(Value::Array(list)) => {
-                    for (item, _) in list.iter() {
-                        // Only lists of structs can hold any.
-                        let Value::Struct(inner) = item else { break };
-                        count = count.saturating_add(inner.count_unknown_tags());
-                    }
-                }
-                _ => {}
-            }
-        }
+        unknown_tags::for_each_unknown_tag(self, &mut |_, _, _| count = count.saturating_add(1));
         count
     }
 

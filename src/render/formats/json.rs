@@ -11,49 +11,16 @@ use std::io::{self, Write};
 pub(crate) const VERSION: u32 = 1;
 
 #[derive(Serialize)]
-struct Document<'a, T> {
-    version: u32,
+pub(super) struct Document<'a, T> {
+    pub(super) version: u32,
     #[serde(flatten)]
-    body: &'a T,
+    pub(super) body: &'a T,
 }
 
 /// Prints an answer as one document.
 pub(crate) fn print(answer: &impl Serialize, out: &mut dyn Write) -> io::Result<()> {
     serde_json::to_writer_pretty(&mut *out, &Document { version: VERSION, body: answer })?;
     writeln!(out)
-}
-
-/// Prints one line of `-o jsonl`.
-pub(crate) fn write_line(item: &impl Serialize, out: &mut dyn Write) -> io::Result<()> {
-    serde_json::to_writer(&mut *out, item)?;
-    writeln!(out)
-}
-
-/// A document with a list that is too long to hold in memory. Each item is on its own line.
-pub(crate) struct JsonStream {
-    separator: &'static str,
-}
-
-impl JsonStream {
-    /// Writes the fields of `head`, and opens the list `key`.
-    pub(crate) fn begin(head: &impl Serialize, key: &str, out: &mut dyn Write) -> io::Result<Self> {
-        let head = serde_json::to_string(&Document { version: VERSION, body: head })?;
-        write!(out, "{},\"{key}\":[", head.strip_suffix('}').unwrap_or(&head))?;
-        Ok(Self { separator: "\n" })
-    }
-
-    pub(crate) fn item(&mut self, item: &impl Serialize, out: &mut dyn Write) -> io::Result<()> {
-        out.write_all(std::mem::replace(&mut self.separator, ",\n").as_bytes())?;
-        Ok(serde_json::to_writer(out, item)?)
-    }
-
-    /// Closes the list, and writes the fields of `tail`, which may be `()`.
-    pub(crate) fn end(self, tail: &impl Serialize, out: &mut dyn Write) -> io::Result<()> {
-        match serde_json::to_string(tail)?.strip_prefix('{') {
-            Some(fields) => writeln!(out, "\n],{fields}"),
-            None => writeln!(out, "\n]}}"),
-        }
-    }
 }
 
 /// The record that last set an object.

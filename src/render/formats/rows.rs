@@ -1,7 +1,7 @@
 //! Streams rows in the format that `-o` names.
 
 use super::csv::CsvWriter;
-use super::json::{JsonStream, write_line};
+use super::json::{Document, VERSION};
 use serde::Serialize;
 use std::io::{self, Write};
 
@@ -27,7 +27,8 @@ pub(crate) enum DocumentFormat {
 
 /// Writes rows one at a time.
 pub(crate) enum RowWriter {
-    Json(JsonStream),
+    /// A document with a list that is too long to hold in memory, and what precedes its next item.
+    Json(&'static str),
     Jsonl,
     Csv(CsvWriter),
 }
@@ -42,7 +43,11 @@ impl RowWriter {
         out: &mut dyn Write,
     ) -> io::Result<Self> {
         match format {
-            RowFormat::Json => JsonStream::begin(head, key, out).map(Self::Json),
+            RowFormat::Json => {
+                let head = serde_json::to_string(&Document { version: VERSION, body: head })?;
+                write!(out, "{},\"{key}\":[", head.strip_suffix('}').unwrap_or(&head))?;
+                Ok(Self::Json("\n"))
+            }
             RowFormat::Text | RowFormat::Jsonl => Ok(Self::Jsonl),
             RowFormat::Csv => CsvWriter::new(csv_header, out).map(Self::Csv),
         }
@@ -50,8 +55,14 @@ impl RowWriter {
 
     pub(crate) fn write(&mut self, row: &impl Serialize, out: &mut dyn Write) -> io::Result<()> {
         match self {
-            Self::Json(stream) => stream.item(row, out),
-            Self::Jsonl => write_line(row, out),
+            Self::Json(separator) => {
+                out.write_all(std::mem::replace(separator, ",\n").as_bytes())?;
+                Ok(serde_json::to_writer(out, row)?)
+            }
+            Self::Jsonl => {
+                serde_json::to_writer(&mut *out, row)?;
+                writeln!(out)
+            }
             Self::Csv(csv) => csv.row(row, out),
         }
     }
@@ -59,7 +70,10 @@ impl RowWriter {
     /// Ends a JSON document with the fields of `tail`, which may be `()`.
     pub(crate) fn end(self, tail: &impl Serialize, out: &mut dyn Write) -> io::Result<()> {
         match self {
-            Self::Json(stream) => stream.end(tail, out),
+            Self::Json(_) => match serde_json::to_string(tail)?.strip_prefix('{') {
+                Some(fields) => writeln!(out, "\n],{fields}"),
+                None => writeln!(out, "\n]}}"),
+            },
             Self::Jsonl | Self::Csv(_) => Ok(()),
         }
     }

@@ -1,6 +1,7 @@
 //! An object as a person wants to see it, for `cat` and the browser.
 
-use crate::base::text::{Thousands, Utc, counted, humanize_config_value};
+use crate::base::text::{Thousands, Utc, counted};
+use crate::diff::format_setting;
 use crate::image::{Image, Partition, Resource, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::analysis::EventTime;
@@ -76,16 +77,6 @@ fn is_shown_by_default(field: &Field, value: &Value) -> bool {
                 || field.name == "life"
                 || !(field.is_derived() || field.is_volatile)
         }
-    }
-}
-
-/// `86400000 (1 day)`, for the value of a config or quota.
-fn format_setting(key: &str, value: &Value) -> String {
-    let text = value.inline();
-    match humanize_config_value(key, &text) {
-        Some(readable) => format!("{text} ({readable})"),
-        None if text.is_empty() => "\"\"".to_owned(),
-        None => text,
     }
 }
 

@@ -221,7 +221,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
 
     fn write_unknown_tags(&self, f: &mut fmt::Formatter<'_>, decoded: &DynamicRecord<'_>) -> fmt::Result {
         let mut result = Ok(());
-        super::unknown_tags::for_each_unknown_tag(&decoded.data, &mut |path, tag, bytes| {
+        dynamic::unknown_tags::for_each_unknown_tag(&decoded.data, &mut |path, tag, bytes| {
             let location = if path.is_record() { String::new() } else { format!(" in {path}") };
             let label = self.warning(format_args!("unknown tag {tag}{location}:"));
             result = result.and_then(|()| write!(f, "  {label} {}", hex(bytes, self.redacts_unparsed_bytes())));

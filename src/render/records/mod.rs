@@ -8,7 +8,6 @@ pub(crate) mod redaction;
 #[cfg(test)]
 mod tests;
 pub(crate) mod transactions;
-pub(crate) mod unknown_tags;
 
 pub(crate) use content::{RecordContent, RecordContext, with_record};
 pub(crate) use line::{RecordLine, record_type_label};

@@ -32,8 +32,8 @@ pub(super) fn for_each_entry(
     report: &mut dyn FnMut(ArchiveDamage),
     consume: &mut dyn FnMut(ZipEntry) -> bool,
 ) {
-    match ZipArchive::from_slice(bytes) {
-        Ok(zip) => read_directory(&zip, report, consume),
+    let zip = match ZipArchive::from_slice(bytes) {
+        Ok(zip) => zip,
         Err(error) => {
             let what = match error.kind() {
                 ErrorKind::MissingEndOfCentralDirectory => {
@@ -42,16 +42,9 @@ pub(super) fn for_each_entry(
                 _ => format!("its directory cannot be parsed ({error})"),
             };
             let position = error.eocd_offset().unwrap_or(bytes.len() as u64);
-            report(ArchiveDamage { position, message: what });
+            return report(ArchiveDamage { position, message: what });
         }
-    }
-}
-
-fn read_directory(
-    zip: &rawzip::ZipSliceArchive<&[u8]>,
-    report: &mut dyn FnMut(ArchiveDamage),
-    consume: &mut dyn FnMut(ZipEntry) -> bool,
-) {
+    };
     let mut entries = zip.entries();
     let mut seen = 0u64;
     loop {

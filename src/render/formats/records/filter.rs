@@ -2,6 +2,7 @@
 
 use super::formatter::CONTROL_TYPE_NAMES;
 use crate::base::text::edit_distance;
+use crate::history::HistoryBounds;
 use crate::log::Moment;
 use crate::model::Selector;
 use crate::record::Frame;
@@ -25,18 +26,7 @@ impl RecordFilter {
     }
 
     pub(crate) fn matches(&self, context: &RecordContext<'_, '_>) -> bool {
-        let is_early = match self.from {
-            Some(Moment::Offset(from)) => context.log_offset < from,
-            Some(Moment::Time(from)) => context.log_time < from,
-            None => false,
-        };
-        let is_late = match self.to {
-            Some(Moment::Offset(to)) => context.log_offset > to,
-            Some(Moment::Time(to)) => context.log_time > to,
-            None => false,
-        };
-        !is_early
-            && !is_late
+        HistoryBounds { from: self.from, to: self.to }.contains(context.log_offset, Some(context.log_time))
             && (self.types.is_empty() || self.types.iter().any(|t| t.matches(context)))
             && self.object.as_ref().is_none_or(|query| context.matches(query))
     }

@@ -7,14 +7,14 @@ use crate::base::text::Append as _;
 use crate::image::DecodedRecord;
 use crate::log::{Batch, Divergence, LogFile, RecordError};
 use crate::model::{Fields, problem_fields};
-use crate::record::dynamic::{self, Struct, Value};
-use crate::record::json::{JsonWriter, RedactFn, add_string};
+use crate::record::dynamic::{self, Struct, Value, unknown_tags};
+use crate::record::json::{JsonWriter, add_string};
 use crate::record::schema::{self, Schemas};
 use crate::record::{
     ControlRecord, Frame, JsonTemplate, MetadataRecord, ParseError, ParsedControlRecord, ParsedRecord, Text,
 };
 use crate::render::records::redaction::{self, REDACTED, should_redact_field};
-use crate::render::records::{RecordContent, RecordContext, unknown_tags};
+use crate::render::records::{RecordContent, RecordContext};
 use std::fmt::Display;
 
 pub(crate) struct JsonlFormatter {
@@ -315,7 +315,6 @@ impl RecordJson<'_, '_, '_> {
         let Some(decoded) = record.dynamic() else {
             return;
         };
-        let redacts_unparsed_bytes = self.redacts_unparsed_bytes();
         let fault = match record {
             DecodedRecord::AssumedCompatible(..) => {
                 Some(format!("unknown version, read with the layout of version {}", decoded.frame.version))
@@ -323,7 +322,7 @@ impl RecordJson<'_, '_, '_> {
             DecodedRecord::Incompatible(_, fault) => Some(format!("not applied: {fault}")),
             DecodedRecord::TrailingBytes(_) => {
                 let left = decoded.leftover;
-                add_bytes(out.add(",\"leftover\":"), left, redacts_unparsed_bytes);
+                add_bytes(out.add(",\"leftover\":"), left, self.redacts_unparsed_bytes());
                 Some(format!("{} bytes left over", left.len()))
             }
             _ => None,
@@ -334,14 +333,13 @@ impl RecordJson<'_, '_, '_> {
         if hidden {
             add_redacted(out.add(",\"data\":"));
         } else {
-            write_fields(out, &decoded.data, (!self.reveal).then_some(should_redact_field), redacts_unparsed_bytes);
+            self.write_fields(out, &decoded.data);
         }
     }
 
     fn write_control(&self, out: &mut String, parsed: &ParsedControlRecord<'_>, value: &[u8]) {
-        let redacts_unparsed_bytes = self.redacts_unparsed_bytes();
         if !parsed.leftover.is_empty() {
-            add_bytes(out.add(",\"leftover\":"), parsed.leftover, redacts_unparsed_bytes);
+            add_bytes(out.add(",\"leftover\":"), parsed.leftover, self.redacts_unparsed_bytes());
         }
         match parsed.record {
             ControlRecord::Abort { coordinator_epoch } | ControlRecord::Commit { coordinator_epoch } => {
@@ -351,18 +349,18 @@ impl RecordJson<'_, '_, '_> {
             _ => {
                 let key = self.context.record.key.unwrap_or_default();
                 match dynamic::decode_control(Schemas::builtin(), key, value) {
-                    Ok(Some(control)) => {
-                        write_fields(
-                            out,
-                            &control.data,
-                            (!self.reveal).then_some(should_redact_field),
-                            redacts_unparsed_bytes,
-                        );
-                    }
+                    Ok(Some(control)) => self.write_fields(out, &control.data),
                     _ => self.write_raw_value(out),
                 }
             }
         }
+    }
+
+    fn write_fields(&self, out: &mut String, data: &Struct<'_>) {
+        let writer = JsonWriter { is_lossless: true, redact: (!self.reveal).then_some(should_redact_field) };
+        writer.fields(data, out.add(",\"data\":"));
+        write_absent_fields(data.layout(), data.version(), data.known_tag_mask(), out);
+        write_unknown_tags(data, self.redacts_unparsed_bytes(), out);
     }
 
     /// Writes the undecoded value.
@@ -377,12 +375,6 @@ impl RecordJson<'_, '_, '_> {
 
 /// Exact JSON without redaction.
 const UNREDACTED: JsonWriter = JsonWriter { is_lossless: true, redact: None };
-
-fn write_fields(out: &mut String, data: &Struct<'_>, hide: Option<RedactFn>, redacts_unparsed_bytes: bool) {
-    JsonWriter { is_lossless: true, redact: hide }.fields(data, out.add(",\"data\":"));
-    write_absent_fields(data.layout(), data.version(), data.known_tag_mask(), out);
-    write_unknown_tags(data, redacts_unparsed_bytes, out);
-}
 
 /// Writes the absent fields: omitted tagged fields with their defaults, and fields not in this version.
 fn write_absent_fields(layout: &schema::Struct, version: i16, tags: u32, out: &mut String) {

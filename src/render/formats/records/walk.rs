@@ -325,11 +325,7 @@ impl<'l> FormatContext<'_, 'l> {
             let Some(Ok(record)) = &records.next() else { break };
             let content = RecordContent::decode(batch, record);
             if batch.is_trusted() || batch.is_applicable() {
-                let location = || {
-                    Location::file(Arc::clone(&batch.file.path))
-                        .with_position(record.reference.position())
-                        .with_offset(record.offset)
-                };
+                let location = || Location::new(&batch.file.path, record.reference.position(), record.offset);
                 if let Some(defect) = content.defect(location) {
                     chunk.defects.push(defect);
                 }

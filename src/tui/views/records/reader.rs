@@ -5,7 +5,7 @@ use crate::image::{Progress as _, State};
 use crate::log::{Batch, Log, Record};
 use crate::model::TopicNames;
 use crate::query::tree::Secrets;
-use crate::record::{Frame, MetadataRecord};
+use crate::record::{Frame, MetadataRecord, TopicRecord};
 use crate::render::formats::paint::Paint;
 use crate::render::records::{RecordContent, RecordContext, RecordLine, record_type_label, with_record};
 use crate::source::RecordRef;
@@ -17,11 +17,6 @@ use std::time::{Duration, Instant};
 
 /// What is found within this time is shown while the search continues.
 const TIME_SLICE: Duration = Duration::from_millis(100);
-
-/// The apiKey of NoOpRecord.
-const NOOP_API_KEY: i16 = 20;
-/// The apiKey of TopicRecord.
-const TOPIC_API_KEY: i16 = 2;
 
 self_cell::self_cell!(
     /// The names of all topics that a log mentions, including deleted ones.
@@ -39,7 +34,7 @@ impl AllTopicNames {
             let (image, mut names) = (state.image(), TopicNames::from_image(state.image()));
             for batch in image.log().batches().filter(|batch| !batch.header.is_control()) {
                 progress.check_canceled().ok_or(())?;
-                for record in batch.records().flatten().filter(|record| api_key(record) == Some(TOPIC_API_KEY)) {
+                for record in batch.records().flatten().filter(|record| api_key(record) == Some(TopicRecord::API_KEY)) {
                     if let Some(topic @ MetadataRecord::Topic(_)) = image.records().read(record.reference) {
                         names.insert_if_absent(&topic);
                     }
@@ -198,7 +193,7 @@ impl RecordFilter {
 
 /// Whether it is a NoOp record.
 pub(super) fn is_noop(batch: &Batch<'_>, record: &Record<'_>) -> bool {
-    !batch.header.is_control() && api_key(record) == Some(NOOP_API_KEY)
+    !batch.header.is_control() && record.is_no_op()
 }
 
 /// The texts of a record, escaped: offset, time, type, subject, value and epoch.

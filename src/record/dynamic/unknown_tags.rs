@@ -1,7 +1,7 @@
 //! Finds unknown tagged fields at any depth in a record.
 
+use super::{Struct, Value};
 use crate::record::Field;
-use crate::record::dynamic::{Struct, Value};
 use std::fmt;
 
 /// The path of a struct within a record, such as `endPoints[1]`; empty for the record itself. Formatted lazily, since
