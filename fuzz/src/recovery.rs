@@ -6,7 +6,7 @@ use kraftlens::internal::evidence::{Evidence, collect};
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::LogOptions;
 use kraftlens::internal::log::writer::{BatchWriter, segment_name};
-use kraftlens::internal::predict::Startup;
+use kraftlens::internal::predict::StartupPrediction;
 use kraftlens::internal::record::{RecordBuilder, fields, record};
 use kraftlens::internal::recover::{self, DiskPlan, NoteCode, RecoverOptions, Recovery, RecoveryPlan};
 use std::path::{Component, Path};
@@ -128,7 +128,7 @@ pub fn recover(data: &[u8]) {
         assert_eq!(clusters.iter().map(|cluster| cluster.nodes.len()).collect::<Vec<_>>(), [NODES.len()]);
         for node in &clusters[0].nodes {
             assert!(!node.defects().has_damage_errors(), "{:?}", node.defects());
-            assert!(Startup::predict(node).events.is_empty());
+            assert!(StartupPrediction::predict(node).events.is_empty());
         }
         let state = clusters[0].best_node().state();
         for dir in dirs.iter().filter(|dir| !dir.epochs.is_empty()) {

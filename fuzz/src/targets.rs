@@ -7,13 +7,13 @@ use kraftlens::internal::base::text;
 use kraftlens::internal::diagnosis::DiagnoseOptions;
 use kraftlens::internal::diff::{Selection, diff};
 use kraftlens::internal::evidence::collect;
-use kraftlens::internal::export::bundle::{BundleOptions, Contents, write_bundle};
+use kraftlens::internal::export::bundle::{BundleContents, BundleOptions, write_bundle};
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::writer::{BatchWriter, SnapshotWriter, segment_name, snapshot_name};
 use kraftlens::internal::log::{self, BatchHeader, Codec, Log, LogOptions, TrustMode};
 use kraftlens::internal::model::Kind;
 use kraftlens::internal::query::table::{Filter, Table, select};
-use kraftlens::internal::query::tree::{self, Pattern, Secrets, Tree};
+use kraftlens::internal::query::tree::{self, GlobPattern, Secrets, Tree};
 use kraftlens::internal::record::schema::{self, Schemas};
 use kraftlens::internal::record::{self, SpanSink, dynamic, json};
 use std::hint::black_box;
@@ -509,7 +509,7 @@ pub fn schema(data: &[u8]) {
     };
     let schemas = Schemas::builtin().with_supplied(loaded.clone());
     for (schema, body) in loaded.iter().zip(parts.iter().skip(1).cycle()).take(8) {
-        black_box(Schemas::builtin().added_versions(schema));
+        black_box(Schemas::builtin().added_or_overridden_versions(schema));
         for version in [schema.versions.lowest(), schema.versions.highest()] {
             let mut value = Vec::new();
             record::put_frame(&mut value, schema.key, version);
@@ -598,7 +598,7 @@ pub fn bundle(data: &[u8]) {
         let evidence = collect(&[path.into()], &[], &LogOptions::default());
         let nodes = evidence.clusters.iter().flat_map(|cluster| &cluster.nodes).filter(|node| node.log.dir().is_some());
         let mut ends: Vec<_> = nodes
-            .map(|node| (node.log.end(), node.log.batches().filter(|batch| batch.is_applicable()).count()))
+            .map(|node| (node.log.end_offset(), node.log.batches().filter(|batch| batch.may_be_applied()).count()))
             .collect();
         ends.sort();
         (ends, evidence.unreadable.len())
@@ -607,7 +607,7 @@ pub fn bundle(data: &[u8]) {
         named_files(choice, rest).into_iter().map(|(name, bytes)| (format!("node/__cluster_metadata-0/{name}"), bytes));
     with_files(&files.filter(|(name, _)| name.matches('/').count() == 2).collect::<Vec<_>>(), |dir| {
         let (node, path, mut bytes) = (dir.join("node"), dir.join("b.tar.gz"), Vec::new());
-        let Ok(contents) = Contents::find(std::slice::from_ref(&node), &[], &log) else { return };
+        let Ok(contents) = BundleContents::find(std::slice::from_ref(&node), &[], &log) else { return };
         if write_bundle(&contents, &options, &mut bytes, &()).is_err() {
             return;
         }
@@ -672,7 +672,7 @@ pub fn glob(data: &[u8]) {
     for component in tree::split(path) {
         black_box(format!("{component:?}"));
     }
-    if let Some(pattern) = Pattern::new(path) {
+    if let Some(pattern) = GlobPattern::new(path) {
         for name in names {
             black_box(pattern.matches(name));
         }
@@ -688,7 +688,7 @@ pub fn glob(data: &[u8]) {
             let again = tree.path(&node);
             assert!(tree.find(&again).contains(&node), "{again}");
         }
-        let shell = tree::ShellTree::new(Tree::new(state, Secrets::Masked));
+        let shell = tree::KafkaShellTree::new(Tree::new(state, Secrets::Masked));
         black_box(shell.find(&[], path));
     });
 }

@@ -44,7 +44,7 @@ pub enum CursorErrorKind {
     UnexpectedNull,
     /// A string longer than 32767 bytes.
     #[error("string of {0} bytes exceeds the limit of 32767")]
-    LongString(u32),
+    StringTooLong(u32),
     /// A tagged field whose value does not match its declared size.
     #[error("tagged field {tag} declares {} but uses {used}", counted(*.size, "byte", "bytes"))]
     TagSizeMismatch {
@@ -142,7 +142,7 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// When fewer remain.
     #[inline(always)]
-    pub(crate) fn require(&self, wanted: u64, position: usize) -> CursorResult<()> {
+    pub(crate) fn require_remaining(&self, wanted: u64, position: usize) -> CursorResult<()> {
         if wanted > self.remaining() as u64 {
             return Err(CursorError { position, ..self.unexpected_end(wanted) });
         }
@@ -192,14 +192,14 @@ impl<'a> Cursor<'a> {
         // Nearly all take one byte. The others get a copy of the cursor, so that this one can stay in registers.
         let (number, rest) = match self.rest {
             [low @ ..0x80, rest @ ..] => (u32::from(*low), rest),
-            _ => Self { bytes: self.bytes, rest: self.rest }.long_uvarint()?,
+            _ => Self { bytes: self.bytes, rest: self.rest }.multi_byte_uvarint()?,
         };
         self.rest = rest;
         Ok(number)
     }
 
     #[cold]
-    fn long_uvarint(mut self) -> CursorResult<(u32, &'a [u8])> {
+    fn multi_byte_uvarint(mut self) -> CursorResult<(u32, &'a [u8])> {
         let start = self.position();
         let mut value = 0u32;
         for shift in [0, 7, 14, 21, 28] {
@@ -232,10 +232,10 @@ impl<'a> Cursor<'a> {
             self.rest = rest;
             return Ok(i64::from(byte >> 1) ^ i64::from(byte & 1).wrapping_neg());
         }
-        self.long_varlong()
+        self.multi_byte_varlong()
     }
 
-    fn long_varlong(&mut self) -> CursorResult<i64> {
+    fn multi_byte_varlong(&mut self) -> CursorResult<i64> {
         let start = self.position();
         let mut value = 0u64;
         for shift in [0, 7, 14, 21, 28, 35, 42, 49, 56, 63] {

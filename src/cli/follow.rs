@@ -2,7 +2,7 @@
 
 use super::args::global::GlobalArgs;
 use super::outcome::{Failure, usage};
-use super::signal::set_on_interrupt;
+use super::signal::set_flag_on_signal;
 use crate::image::{LiveState, LiveUpdate};
 use crate::log::{BaseSnapshot, LogOptions, Moment};
 use signal_hook::consts::{SIGINT, SIGTERM};
@@ -26,8 +26,8 @@ impl FollowSession {
         let options = LogOptions { base, ..global.log_options() };
         let followed = LiveState::new(&global.resolve_copy(path)?, options)?;
         let interrupted = Arc::new(AtomicBool::new(false));
-        set_on_interrupt(SIGINT, &interrupted)?;
-        set_on_interrupt(SIGTERM, &interrupted)?;
+        set_flag_on_signal(SIGINT, &interrupted)?;
+        set_flag_on_signal(SIGTERM, &interrupted)?;
         Ok(Self { live_state: followed, interrupted })
     }
 
@@ -47,7 +47,7 @@ impl FollowSession {
 
     /// Whether the log has reached `--to`. Only an offset ends following.
     pub(crate) fn is_past(&self, to: Option<Moment>) -> bool {
-        matches!((to, self.live_state.log().log_end()), (Some(Moment::Offset(to)), Some(end)) if end > to)
+        matches!((to, self.live_state.log().segments_end()), (Some(Moment::Offset(to)), Some(end)) if end > to)
     }
 }
 

@@ -49,7 +49,7 @@ fn check_document(name: &str, commands: &str, mut schema: Value) {
 }
 
 fn check_file(name: &str, mut schema: Value) {
-    tidy(&mut schema);
+    simplify_schema(&mut schema);
     let text = serde_json::to_string_pretty(&schema).unwrap() + "\n";
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/schema").join(name).with_extension("json");
     if std::env::var_os("KRAFTLENS_REWRITE").is_some() {
@@ -60,7 +60,7 @@ fn check_file(name: &str, mut schema: Value) {
 }
 
 /// Drops the bounds of Rust's integer types, and closes objects whose keys are all known.
-fn tidy(schema: &mut Value) {
+fn simplify_schema(schema: &mut Value) {
     match schema {
         Value::Object(fields) => {
             for bound in ["format", "minimum", "maximum", "minItems", "maxItems"] {
@@ -76,7 +76,7 @@ fn tidy(schema: &mut Value) {
                 fields.insert("additionalProperties".to_owned(), value_schema.unwrap_or(true.into()));
             }
             let is_flat = fields.contains_key("properties");
-            fields.values_mut().for_each(tidy);
+            fields.values_mut().for_each(simplify_schema);
             // What one of several forms adds to keys that all have.
             for variant in
                 fields.get_mut("oneOf").and_then(Value::as_array_mut).into_iter().flatten().filter(|_| is_flat)
@@ -84,7 +84,7 @@ fn tidy(schema: &mut Value) {
                 variant.as_object_mut().and_then(|variant| variant.remove("additionalProperties"));
             }
         }
-        Value::Array(all) => all.iter_mut().for_each(tidy),
+        Value::Array(all) => all.iter_mut().for_each(simplify_schema),
         _ => {}
     }
 }

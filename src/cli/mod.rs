@@ -18,7 +18,7 @@ use crate::base::error::{Error, ErrorKind};
 use crate::base::text::{Utc, escape_sentence};
 use crate::log::Moment;
 use args::global::GlobalArgs;
-use args::when::{AtArg, When};
+use args::when::{AtArg, MomentSpec};
 use clap::error::{ContextKind, ErrorKind as ClapErrorKind};
 use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _, Parser};
 use commands::Command;
@@ -99,7 +99,7 @@ fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u
         Ok(parsed) => parsed,
         Err(error) => return handle_parse_error(error, name, &tokens, console),
     };
-    cli.global.is_one_shot = true;
+    cli.global.exits_after_command = true;
     console.set_color(cli.global.color);
     let is_at_misplaced = cli.command.is_some() && cli.at.at.is_some();
     let resolved = cli.global.load_schemas().map_err(Failure::from).and_then(|()| cli.resolve_at(first_path(&matches)));
@@ -122,7 +122,7 @@ fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u
     global.print_notes(console.err);
     let status = outcome::finish(answer, name, global.strict, console.err);
     if is_misplaced {
-        hint_misplaced(&tokens, console);
+        print_usage_hint(&tokens, console);
     }
     status
 }
@@ -132,7 +132,7 @@ impl Cli {
     fn resolve_at(&mut self, path: &Path) -> Result<(), Failure> {
         let when = self.command.as_ref().map_or(self.at.at, Command::at);
         self.global.at = when.map(|when| when.resolve(path, &self.global)).transpose()?;
-        if let (Some(When::Relative(_)), Some(Moment::Time(time))) = (when, self.global.at) {
+        if let (Some(MomentSpec::Relative(_)), Some(Moment::Time(time))) = (when, self.global.at) {
             self.global.note(format!("counted from the end of the log, the requested time is {}", Utc(time)));
         }
         Ok(())
@@ -170,7 +170,7 @@ fn handle_parse_error(mut error: clap::Error, name: &str, tokens: &[String], con
                 error.remove(ContextKind::Suggested);
             }
             outcome::print_clap_error(&error, name, console.err);
-            hint_misplaced(tokens, console);
+            print_usage_hint(tokens, console);
             return outcome::EXIT_ERROR;
         }
     };
@@ -208,19 +208,19 @@ fn is_text_format(matches: &ArgMatches) -> bool {
     !is_compat && format.is_none_or(|format| format == "text")
 }
 
-fn hint_misplaced(tokens: &[String], console: &mut Console<'_>) {
+fn print_usage_hint(tokens: &[String], console: &mut Console<'_>) {
     if let Some(hint) = usage_hints::hint(&Cli::command(), tokens) {
         let _ = writeln!(console.err, "hint: {}", escape_sentence(&hint));
     }
 }
 
 /// Whether a command shows one moment and takes --at.
-fn takes_at(name: &str) -> bool {
+fn accepts_at_flag(name: &str) -> bool {
     command().find_subcommand(name).is_some_and(|command| command.get_arguments().any(|arg| arg.get_id() == "at"))
 }
 
 /// The commands for the `shell` prompt, where PATH is implicit.
-fn prompt_command() -> clap::Command {
+fn shell_clap_command() -> clap::Command {
     Cli::command().mut_subcommands(|command| {
         command.mut_args(|arg| {
             let is_path = arg.get_id() == "path";
@@ -238,7 +238,7 @@ fn dispatch(cli: Cli, console: &mut Console<'_>) -> CommandResult {
         (None, Some(_)) => commands::browse::run(cli.browse, &cli.global, console),
         (None, None) => {
             console.err.write_all(commands::help::program_help().as_bytes())?;
-            Ok(Outcome::failed())
+            Ok(Outcome::unanswered())
         }
     }
 }

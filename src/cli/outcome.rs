@@ -20,7 +20,7 @@ pub(crate) struct Outcome {
     /// The defects of the files that it read.
     pub(crate) defects: Defects,
     /// Whether part of the request failed; the error is already on stderr.
-    pub(crate) failed: bool,
+    pub(crate) is_unanswered: bool,
     /// Whether the answer is negative (a difference, a problem, a refusal), which gives exit status 1.
     pub(crate) is_negative_verdict: bool,
 }
@@ -33,12 +33,16 @@ impl Outcome {
 
     /// The verdict of a check on a state with these defects. A positive one does not count if data is unreadable.
     pub(crate) fn verdict(defects: &Defects, negative: bool) -> Self {
-        Self { is_negative_verdict: negative, failed: defects.has_damage_errors() && !negative, ..Self::new(defects) }
+        Self {
+            is_negative_verdict: negative,
+            is_unanswered: defects.has_damage_errors() && !negative,
+            ..Self::new(defects)
+        }
     }
 
     /// Not answered.
-    pub(crate) fn failed() -> Self {
-        Self { failed: true, ..Self::default() }
+    pub(crate) fn unanswered() -> Self {
+        Self { is_unanswered: true, ..Self::default() }
     }
 }
 
@@ -98,7 +102,7 @@ pub(crate) fn finish(result: CommandResult, command: &str, is_strict: bool, err:
         Err(failure) => {
             failure.print(err);
             if matches!(failure, Failure::Error(error) if matches!(error.kind(), ErrorKind::Usage(_))) {
-                point_to_help(command, err);
+                print_help_hint(command, err);
             }
             EXIT_ERROR
         }
@@ -119,7 +123,7 @@ fn broken_pipe_status(command: &str) -> u8 {
     if VIEW_COMMANDS.contains(&command) { EXIT_OK } else { INTERRUPTED }
 }
 
-fn point_to_help(command: &str, err: &mut dyn Write) {
+fn print_help_hint(command: &str, err: &mut dyn Write) {
     let command = if command.is_empty() { command.to_owned() } else { format!(" {command}") };
     let _ = writeln!(err, "hint: `kraftlens{command} --help` has examples and options");
 }
@@ -136,7 +140,7 @@ pub(crate) fn print_clap_error(error: &clap::Error, command: &str, err: &mut dyn
         };
         let _ = writeln!(err, "{}", Escaped(&line));
     }
-    point_to_help(command, err);
+    print_help_hint(command, err);
 }
 
 /// Prints an error and its hint, ignoring a closed stderr.
@@ -200,7 +204,7 @@ fn exit_status(outcome: &Outcome, is_strict: bool, err: &mut dyn Write) -> u8 {
         return EXIT_ERROR;
     }
     match outcome {
-        Outcome { failed: true, .. } => EXIT_ERROR,
+        Outcome { is_unanswered: true, .. } => EXIT_ERROR,
         Outcome { is_negative_verdict: true, .. } => EXIT_NEGATIVE_VERDICT,
         _ => EXIT_OK,
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 /// Makes a signal set `flag`. If the flag is set already, the signal ends the process.
-pub(super) fn set_on_interrupt(signal: i32, flag: &Arc<AtomicBool>) -> std::io::Result<()> {
+pub(super) fn set_flag_on_signal(signal: i32, flag: &Arc<AtomicBool>) -> std::io::Result<()> {
     signal_hook::flag::register_conditional_shutdown(signal, 128 + signal, Arc::clone(flag))?;
     signal_hook::flag::register(signal, Arc::clone(flag)).map(drop)
 }

@@ -1,17 +1,17 @@
 //! Hints for a mistyped command, or arguments in the wrong order.
 
 use super::commands::shell::tokens::expects_value;
-use crate::base::text::{edit_distance, shell_quote};
-use crate::source::Files;
+use crate::base::text::{distance_if_similar, shell_quote};
+use crate::source::Storage;
 use clap::{ArgAction, Command};
 use std::path::Path;
 
 /// A hint, for arguments without the program's own name.
 pub(super) fn hint(program: &Command, args: &[String]) -> Option<String> {
-    hint_with(program, args, &|arg| Files::Disk.size(Path::new(arg)).is_some())
+    hint_with_path_check(program, args, &|arg| Storage::Disk.size(Path::new(arg)).is_some())
 }
 
-fn hint_with(program: &Command, args: &[String], exists: &dyn Fn(&str) -> bool) -> Option<String> {
+fn hint_with_path_check(program: &Command, args: &[String], exists: &dyn Fn(&str) -> bool) -> Option<String> {
     let is_command = |arg: &str| program.find_subcommand(arg).is_some();
     let command_flags = program.get_subcommands().flat_map(Command::get_arguments);
     let flags: Vec<_> = program.get_arguments().chain(command_flags).collect();
@@ -30,7 +30,7 @@ fn hint_with(program: &Command, args: &[String], exists: &dyn Fn(&str) -> bool) 
         }
         let nearest = program.get_subcommands().filter_map(|command| {
             let name = command.get_name();
-            Some((edit_distance(first, name)?, name))
+            Some((distance_if_similar(first, name)?, name))
         });
         return match nearest.min() {
             _ if exists(first) => None,
@@ -84,7 +84,7 @@ mod tests {
             ("/some/where/else", ""),
         ] {
             let args: Vec<String> = args.split(' ').map(str::to_owned).collect();
-            let found = hint_with(&super::super::command(), &args, &|arg| arg == "DIR");
+            let found = hint_with_path_check(&super::super::command(), &args, &|arg| arg == "DIR");
             assert_eq!(found.unwrap_or_default(), expected, "{args:?}");
         }
     }

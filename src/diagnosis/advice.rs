@@ -16,7 +16,7 @@ impl From<Defect> for Problem {
 fn advise_on_detail(detail: &DefectDetail, defect: &Defect) -> String {
     const MOVE_AWAY: &str = "move it away before the node starts";
     match detail {
-        DefectDetail::DropsRecords => {
+        DefectDetail::SnapshotDropsLog => {
             let last = defect.lost.as_ref().and_then(|lost| lost.offsets).map(|(_, last)| last);
             let inspect = last.map_or_else(String::new, |last| format!("look at the records with --at {last}; "));
             format!("{inspect}unless the node has just fetched this snapshot from the leader, {MOVE_AWAY}")
@@ -34,7 +34,7 @@ fn advise_on_detail(detail: &DefectDetail, defect: &Defect) -> String {
         DefectDetail::VotersDiffer => {
             "compare controller.quorum.voters of all nodes: with two lists two leaders are possible".to_owned()
         }
-        DefectDetail::LacksControllerRecord => {
+        DefectDetail::SnapshotLacksController => {
             "restart each of these controllers that still exists, before the next upgrade".to_owned()
         }
     }

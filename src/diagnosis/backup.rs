@@ -39,7 +39,7 @@ impl BackupStatus {
             (log.is_masked(), "the original files in place of this masked copy"),
             (log.side_files().meta_properties.is_none(), "meta.properties"),
             (lacks_start, "a complete snapshot"),
-            (image.kraft_level() == Some(0), "controller.quorum.voters"),
+            (image.kraft_version_level() == Some(0), "controller.quorum.voters"),
         ];
         let configs =
             image.configs().iter().flat_map(|(resource, all)| all.iter().map(|config| (resource.kind, config)));

@@ -5,7 +5,7 @@ use crate::base::error::Location;
 use crate::base::ids::Offset;
 use crate::base::problem::{Code, DataLoss, Defect, Defects, Fix, Problem, Problems, Severity, StartupEffect};
 use crate::base::text::join_and;
-use crate::evidence::checks::{check_every_record, check_snapshot};
+use crate::evidence::checks::{check_every_record, check_snapshot_content};
 use crate::evidence::{Node, NodeIndex};
 use crate::image::State;
 use crate::log::{BaseSnapshot, Log};
@@ -15,8 +15,8 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 /// Reopens a log from an earlier snapshot or from its beginning, if it has one and that part is undamaged.
-pub(super) fn open_earliest(log: &Log) -> Option<Arc<Log>> {
-    if log.dir().is_none() || log.has_earliest_base() || has_damaged_records(log.defects()) {
+pub(super) fn reopen_from_earliest(log: &Log) -> Option<Arc<Log>> {
+    if log.dir().is_none() || log.starts_from_earliest_base() || has_damaged_records(log.defects()) {
         return None;
     }
     let base = |log: &Log| log.snapshot().map(|file| Arc::clone(&file.path));
@@ -32,7 +32,7 @@ pub(super) fn has_damaged_records(problems: &Defects) -> bool {
         .any(|code| code.is_data_damage() && !matches!(code, Code::NoIdentity | Code::BadSideFile))
 }
 
-/// Runs all checks of a node's metadata directory. `replayed` is its state as read from [`open_earliest`].
+/// Runs all checks of a node's metadata directory. `replayed` is its state as read from [`reopen_from_earliest`].
 pub(super) fn check_files(node: &Node, replayed: Option<&State>, options: &DiagnoseOptions) -> Problems {
     let mut problems = node.defects().clone();
     if let Some(replayed) = replayed.filter(|state| !has_damaged_records(state.defects())) {
@@ -40,12 +40,12 @@ pub(super) fn check_files(node: &Node, replayed: Option<&State>, options: &Diagn
         // A controller rewrites only the state that it loads.
         earlier.retain_codes(|code| code != Code::UnwritableState);
         problems.extend(earlier);
-        problems.extend(check_snapshot(replayed, node.state()));
+        problems.extend(check_snapshot_content(replayed, node.state()));
     }
     if options.reads_every_record(node) {
         problems.extend(check_every_record(&node.log).without(&problems));
     }
-    if let Some(problem) = check_access(&node.log) {
+    if let Some(problem) = check_file_owners(&node.log) {
         problems.retain(|other| other.code != Code::NotPermitted || other.location != problem.location);
         problems.push(problem);
     }
@@ -68,7 +68,7 @@ fn has_only_empty_files(log: &Log) -> bool {
 
 /// Finds a file that Kafka's user, taken to be the owner of the metadata directory, may not open.
 // Kafka: LogLoader.removeTempFilesAndCollectSwapFiles wants to read every file, also one that it never loads.
-fn check_access(log: &Log) -> Option<Defect> {
+fn check_file_owners(log: &Log) -> Option<Defect> {
     let (files, dir) = (log.storage(), log.dir()?);
     let user = files.permissions(dir).filter(|user| user.uid != 0)?;
     let mut entries = files.entries(dir).ok()?;
@@ -93,7 +93,7 @@ fn check_access(log: &Log) -> Option<Defect> {
 }
 
 /// Orders a node's problems, and gives those that affect its start their effect and their final severity.
-pub(super) fn rank_problems(problems: &Problems, election: &Election<'_>, node: NodeIndex) -> Vec<Problem> {
+pub(super) fn rank_by_startup_effect(problems: &Problems, election: &Election<'_>, node: NodeIndex) -> Vec<Problem> {
     let mut all = problems.stored().to_vec();
     all.sort_by_key(|problem| Reverse(problem.severity));
     // A file that is damaged in the archive may be fine on the node.

@@ -9,7 +9,7 @@ use std::path::Path;
 
 /// Which causes to show. The default shows all.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Filter {
+pub(crate) struct CauseFilter {
     /// Show only these scopes; empty means all.
     pub scopes: Vec<Scope>,
     /// Show only causes that have one of these codes, as their own or as that of a symptom; empty means all.
@@ -20,7 +20,7 @@ pub(crate) struct Filter {
     pub baseline: Baseline,
 }
 
-impl Filter {
+impl CauseFilter {
     pub(crate) fn selects(&self, cause: &Cause, cluster: &Cluster) -> bool {
         let consequences = cause.problem.consequences.iter().filter_map(Consequence::code);
         let mut codes = cause.problems().map(|problem| problem.code).chain(consequences);

@@ -5,9 +5,9 @@ use crate::base::error::Location;
 use crate::base::problem::{Code, Consequence, ConsequenceKind, Defects, Problem, Severity};
 
 /// Causes, their symptoms, and when one follows from the other. An empty list stands for any code.
-type Link = (&'static [Code], &'static [Code], fn(&Cause, &Cause) -> bool);
+type CausalLink = (&'static [Code], &'static [Code], fn(&Cause, &Cause) -> bool);
 
-const LINKS: &[Link] = {
+const CAUSAL_LINKS: &[CausalLink] = {
     use Code::*;
     &[
         // Between rules.
@@ -110,7 +110,7 @@ fn covers_symptom_objects(cause: &Cause, symptom: &Cause) -> bool {
     some.count <= all.count && some.objects.iter().all(|object| all.objects.iter().any(|own| own.path == object.path))
 }
 
-fn link_applies((causes, symptoms, condition): &Link, cause: &Cause, symptom: &Cause) -> bool {
+fn link_applies((causes, symptoms, condition): &CausalLink, cause: &Cause, symptom: &Cause) -> bool {
     let has = |codes: &[Code], one: &Cause| codes.is_empty() || codes.contains(&one.problem.code);
     has(causes, cause) && has(symptoms, symptom) && condition(cause, symptom)
 }
@@ -119,9 +119,9 @@ fn link_applies((causes, symptoms, condition): &Link, cause: &Cause, symptom: &C
 pub(super) fn link_causes(mut causes: Vec<Cause>) -> Vec<Cause> {
     for index in (0..causes.len()).rev() {
         let symptom = causes.remove(index);
-        // `link_rules` has done the problems of the state among each other.
+        // `link_rule_problems` has done the problems of the state among each other.
         let mut others = causes.iter_mut().filter(|cause| cause.scope != Scope::State || symptom.scope != Scope::State);
-        match others.find(|cause| LINKS.iter().any(|link| link_applies(link, cause, &symptom))) {
+        match others.find(|cause| CAUSAL_LINKS.iter().any(|link| link_applies(link, cause, &symptom))) {
             Some(cause) => {
                 if cause.needs_action() {
                     cause.problem.severity = cause.problem.severity.max(symptom.problem.severity);
@@ -136,9 +136,9 @@ pub(super) fn link_causes(mut causes: Vec<Cause>) -> Vec<Cause> {
 
 /// Turns the problems of rules into notes if they follow from another rule, or from one of the log's `defects`. This
 /// needs no other evidence, so it also applies where only the rules run.
-pub(super) fn link_rules(problems: Vec<Problem>, defects: &Defects) -> Vec<Problem> {
+pub(super) fn link_rule_problems(problems: Vec<Problem>, defects: &Defects) -> Vec<Problem> {
     let mut all: Vec<Cause> = problems.into_iter().map(|problem| Cause::new(problem, Scope::State, [])).collect();
-    for link in LINKS {
+    for link in CAUSAL_LINKS {
         for index in 0..all.len() {
             let mut symptom = all.remove(index);
             let mut causes = all.iter_mut().filter(|cause| cause.problem.caused_by.is_none());

@@ -19,18 +19,18 @@ mod voter_addresses;
 
 pub use backup::BackupStatus;
 pub use cause::{Cause, Scope};
-pub(crate) use filter::{Filter, to_baseline};
+pub(crate) use filter::{CauseFilter, to_baseline};
 pub(crate) use quorum::format_voters;
 pub use situation::Situation;
 
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Code, Problems, Severity};
 use crate::base::text::{Thousands, counted, join_and};
-use crate::evidence::checks::{check_snapshot, total_size};
+use crate::evidence::checks::{check_snapshot_content, total_size};
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::image::{Progress, State};
-use crate::predict::replicas::DiskReport;
-use crate::predict::{Election, Startup};
+use crate::predict::replicas::ReplicaInventory;
+use crate::predict::{Election, StartupPrediction};
 use audit::{Audit, AuditOptions};
 use serde::Serialize;
 use std::cmp::Reverse;
@@ -63,9 +63,9 @@ pub struct Diagnosis {
     /// What the files could not show, each as a phrase.
     pub evidence_gaps: Vec<String>,
     /// How each node would start, by [`NodeIndex`].
-    pub startups: Vec<Startup>,
+    pub startups: Vec<StartupPrediction>,
     /// What is in each node's log directories, by [`NodeIndex`].
-    pub disk_reports: Vec<DiskReport>,
+    pub disk_reports: Vec<ReplicaInventory>,
     /// The state that the rules judged. After a shutdown, its brokers and partitions are as they were before.
     pub audited_state: State,
     /// How many objects the baseline of the rules accepted.
@@ -77,12 +77,12 @@ pub struct Diagnosis {
 /// The rules about the state run once, on the copy to keep: in the others it may be out of date.
 pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Progress) -> Option<Diagnosis> {
     let best = cluster.best_node();
-    let (mut audit, replayed) = audit_state(best, &audit_options_for(best, options), progress)?;
+    let (mut audit, replayed) = audit_longest_replay(best, &audit_options_for(best, options), progress)?;
     let election = Election::new(cluster);
     let (mut causes, mut disk_reports) = (Vec::new(), Vec::new());
     for (index, (report, mut dir_problems)) in log_dirs::check_log_dirs(cluster).into_iter().enumerate() {
         let node = &cluster.nodes[index];
-        let own = (index != cluster.best_node_index).then(|| files::open_earliest(&node.log).map(State::read));
+        let own = (index != cluster.best_node_index).then(|| files::reopen_from_earliest(&node.log).map(State::read));
         let file_problems = files::check_files(node, own.as_ref().map_or(replayed.as_ref(), Option::as_ref), options);
         if index == cluster.best_node_index {
             audit.read_problems = file_problems.clone();
@@ -96,7 +96,7 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
     }
     let situation = Situation::from_audit(&audit);
     causes.extend(audit.rule_problems.iter().cloned().map(|problem| {
-        let node = audit::is_about_node(problem.code).then_some(cluster.best_node_index);
+        let node = audit::is_node_rule(problem.code).then_some(cluster.best_node_index);
         Cause::new(problem, if node.is_some() { Scope::Node } else { Scope::State }, node)
     }));
     let misaddressed = voter_addresses::check_voter_addresses(cluster, &causes);
@@ -105,12 +105,12 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
     causes.splice(0..0, quorum::check_quorum(&election));
     causes.iter_mut().for_each(|cause| adjust_severity(cause, cluster, &situation));
     let mut causes = links::link_causes(causes);
-    causes.sort_by_key(|cause| (Reverse(urgency(cause)), rank(cause)));
+    causes.sort_by_key(|cause| (Reverse(urgency(cause)), rank_within_urgency(cause)));
     let mut evidence_gaps = find_evidence_gaps(cluster, &audit, &causes);
     if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
         evidence_gaps.push("the records that Kafka does not load, which `verify` reads".to_owned());
     }
-    let (audited_state, baselined_count) = (audit.effective_state().clone(), audit.baselined_count);
+    let (audited_state, baselined_count) = (audit.audited_state().clone(), audit.baselined_count);
     Some(Diagnosis {
         situation,
         causes,
@@ -131,13 +131,17 @@ fn audit_options_for(node: &Node, options: &DiagnoseOptions) -> AuditOptions {
 
 /// Runs the rules on a node's state. They see as much of its history as is there, unless the newest snapshot contradicts
 /// it. Also returns the state from that longer replay, if there was one.
-fn audit_state(node: &Node, audit_options: &AuditOptions, progress: &dyn Progress) -> Option<(Audit, Option<State>)> {
+fn audit_longest_replay(
+    node: &Node,
+    audit_options: &AuditOptions,
+    progress: &dyn Progress,
+) -> Option<(Audit, Option<State>)> {
     let mut replayed = None;
-    if let Some(earliest) = files::open_earliest(&node.log) {
+    if let Some(earliest) = files::reopen_from_earliest(&node.log) {
         let audit = audit::audit_with_progress(&earliest, audit_options, progress)?;
         let state = replayed.insert(audit.state.clone());
         let has_same_end = state.image().provenance().offset == node.state().image().provenance().offset;
-        let agrees = || check_snapshot(state, node.state()).max_severity() <= Some(Severity::Info);
+        let agrees = || check_snapshot_content(state, node.state()).max_severity() <= Some(Severity::Info);
         if has_same_end && !files::has_damaged_records(state.defects()) && agrees() {
             return Some((audit, replayed));
         }
@@ -155,8 +159,9 @@ fn node_causes(
 ) -> Vec<Cause> {
     let mut sorted_dir_problems = dir_problems.stored().to_vec();
     sorted_dir_problems.sort_by_key(|problem| Reverse(problem.severity));
-    let file_causes =
-        files::rank_problems(file_problems, election, node).into_iter().map(|p| Cause::new(p, Scope::Files, [node]));
+    let file_causes = files::rank_by_startup_effect(file_problems, election, node)
+        .into_iter()
+        .map(|p| Cause::new(p, Scope::Files, [node]));
     let mut causes = cause::group_by_cause(
         file_causes.chain(sorted_dir_problems.into_iter().map(|p| Cause::new(p, Scope::Node, [node]))),
     );
@@ -195,7 +200,7 @@ fn urgency(cause: &Cause) -> Severity {
 }
 
 /// The order among problems of one urgency.
-fn rank(cause: &Cause) -> u8 {
+fn rank_within_urgency(cause: &Cause) -> u8 {
     match cause.scope {
         // These may cause any other problem.
         _ if matches!(cause.problem.code, Code::BadArchive | Code::PartlyAppliedPlan) => 0,
@@ -209,14 +214,15 @@ fn rank(cause: &Cause) -> u8 {
 }
 
 /// The codes of the checks that compare or classify values which a bundle masks.
-const CHECKS_OF_SECRET_VALUES: [&str; 4] =
+const CHECKS_SKIPPED_WHEN_MASKED: [&str; 4] =
     ["reported-secret", "shadowed-static-config", "static-config-drift", "snapshots-disagree"];
 
 fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cause]) -> Vec<String> {
-    let image = audit.effective_state().image();
+    let image = audit.audited_state().image();
     let mut phrases = Vec::new();
     if cluster.nodes.iter().any(|node| node.log.is_masked()) {
-        phrases.push(format!("the masked values, for which {} were not checked", join_and(&CHECKS_OF_SECRET_VALUES)));
+        phrases
+            .push(format!("the masked values, for which {} were not checked", join_and(&CHECKS_SKIPPED_WHEN_MASKED)));
     }
     if cluster.best_node().log.cutoff_offset().is_some() {
         phrases.push("the other nodes and the partition directories at that time".to_owned());

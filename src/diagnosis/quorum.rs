@@ -12,24 +12,24 @@ use crate::predict::Election;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-type Check = fn(&Election<'_>) -> Vec<Cause>;
+type QuorumCheck = fn(&Election<'_>) -> Vec<Cause>;
 
 /// In the order in which their problems are reported.
-const CHECKS: &[Check] = &[
-    partly_applied_plan,
-    damaged_headers,
-    forks,
-    standalone_voters,
-    cluster_id_mismatches,
-    repeated_node_ids,
-    voter_list_mismatches,
-    records_at_risk,
-    too_few_voters,
-    empty_voters,
-    never_elected,
-    differing_snapshots,
-    stuck_followers,
-    missing_identities,
+const CHECKS: &[QuorumCheck] = &[
+    check_partly_applied_plan,
+    check_damaged_headers,
+    check_forks,
+    check_standalone_voters,
+    check_cluster_id_mismatches,
+    check_repeated_node_ids,
+    check_voter_list_mismatches,
+    check_records_at_risk,
+    check_too_few_voters,
+    check_empty_voters,
+    check_never_elected,
+    check_differing_snapshots,
+    check_stuck_followers,
+    check_missing_identities,
     informational_causes,
 ];
 
@@ -61,7 +61,7 @@ pub(crate) fn format_voters(ids: &[NodeId]) -> String {
     format!("{} {}", if ids.len() == 1 { "voter" } else { "voters" }, join_and(ids))
 }
 
-fn partly_applied_plan(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
+fn check_partly_applied_plan(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
     let report = |(plan, nodes): (&str, Vec<NodeIndex>)| {
         let summary = format!("recovery plan {plan} is not applied on {}", cluster.node_names(&nodes));
         cause(cluster, Code::PartlyAppliedPlan, &nodes, summary)
@@ -69,7 +69,7 @@ fn partly_applied_plan(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
     cluster.partly_applied_plan().map(report).into_iter().collect()
 }
 
-fn damaged_headers(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
+fn check_damaged_headers(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
     let report = |(&node, location): (&NodeIndex, &Location)| {
         let summary =
             format!("a batch on {} has a damaged offset or epoch, which no CRC covers", cluster.node_name(node));
@@ -81,10 +81,10 @@ fn damaged_headers(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
     cluster.damaged_headers.iter().map(report).collect()
 }
 
-fn forks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
+fn check_forks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
     // The nodes that have records of their side.
     let side = |fork: &Fork, newest: NodeIndex| -> Vec<NodeIndex> {
-        let nodes = cluster.history_of(newest).nodes.iter().copied();
+        let nodes = cluster.lineage_of(newest).nodes.iter().copied();
         nodes.filter(|&node| cluster.nodes[node].log_end().1 > fork.offset).collect()
     };
     let report = |fork: &Fork| {
@@ -167,7 +167,7 @@ fn forks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
 }
 
 // Checked with Kafka 4.4.0: it elects itself, and a healthy voter that follows it truncates its log.
-fn standalone_voters(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cause> {
+fn check_standalone_voters(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cause> {
     let is_standalone = |&node: &NodeIndex| {
         let own = &cluster.nodes[node];
         let is_only_voter = own.id().is_some_and(|id| own.state().image().quorum().voter_ids() == [id]);
@@ -182,7 +182,7 @@ fn standalone_voters(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cau
     cluster.startable_nodes().into_iter().filter(is_standalone).map(report).collect()
 }
 
-fn cluster_id_mismatches(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
+fn check_cluster_id_mismatches(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
     let Some(cluster_id) = cluster.id() else { return Vec::new() };
     let mut by_id: BTreeMap<&str, Vec<NodeIndex>> = BTreeMap::new();
     for (index, node) in cluster.nodes.iter().enumerate() {
@@ -218,7 +218,7 @@ fn cluster_id_mismatches(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> 
 }
 
 /// Several disks with one node id, unless they are that node at different times.
-fn repeated_node_ids(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cause> {
+fn check_repeated_node_ids(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cause> {
     let current = cluster.startable_nodes();
     let report = |older: NodeIndex| {
         let node = &cluster.nodes[older];
@@ -260,7 +260,7 @@ fn repeated_node_ids(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cau
 }
 
 // Kafka: QuorumState of 3.x refuses to start with other voters in its configuration than in quorum-state.
-fn voter_list_mismatches(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cause> {
+fn check_voter_list_mismatches(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cause> {
     let mut lists: BTreeMap<Vec<NodeId>, Vec<NodeIndex>> = BTreeMap::new();
     for node in cluster.startable_nodes().into_iter().filter(|&node| cluster.agrees_with_best(node)) {
         let file = cluster.nodes[node].log.side_files().quorum_state.as_ref();
@@ -289,7 +289,7 @@ fn voter_list_mismatches(Election { cluster, voters, .. }: &Election<'_>) -> Vec
 }
 
 /// Records that a majority of the voters lacks. They are lost if that majority elects a leader.
-fn records_at_risk(election: &Election<'_>) -> Vec<Cause> {
+fn check_records_at_risk(election: &Election<'_>) -> Vec<Cause> {
     let Election { cluster, voters, startups } = election;
     let Some(source) = election.newest_usable_node() else { return Vec::new() };
     if cluster.forks.iter().any(|fork| fork.kind != ForkKind::UncommittedTail) {
@@ -303,7 +303,7 @@ fn records_at_risk(election: &Election<'_>) -> Vec<Cause> {
     let Some(&(from, _)) = lacking.get(voters.majority() - 1) else { return Vec::new() };
     // Records that only an observer has may be uncommitted ones of a leader that is not here.
     let is_uncertain = !voting.contains(&source) && !cluster.absent_voters().is_empty();
-    if is_uncertain && cluster.history_of(source).committed_below <= from {
+    if is_uncertain && cluster.lineage_of(source).committed_below <= from {
         return Vec::new();
     }
     let is_holder =
@@ -327,7 +327,7 @@ fn records_at_risk(election: &Election<'_>) -> Vec<Cause> {
     })]
 }
 
-fn too_few_voters(election: &Election<'_>) -> Vec<Cause> {
+fn check_too_few_voters(election: &Election<'_>) -> Vec<Cause> {
     let Election { cluster, voters, .. } = election;
     let (current, voting) = (cluster.startable_nodes(), election.voting_nodes());
     let is_unnamed = cluster.nodes.iter().any(|node| node.id().is_none());
@@ -352,7 +352,7 @@ fn too_few_voters(election: &Election<'_>) -> Vec<Cause> {
     vec![cause(cluster, Code::TooFewVoters, &current, summary).map_problem(|problem| problem.severity(severity))]
 }
 
-fn empty_voters(election: &Election<'_>) -> Vec<Cause> {
+fn check_empty_voters(election: &Election<'_>) -> Vec<Cause> {
     let cluster = election.cluster;
     let mut nodes = election.voting_nodes();
     nodes
@@ -374,7 +374,7 @@ fn empty_voters(election: &Election<'_>) -> Vec<Cause> {
 }
 
 /// A new quorum whose voters ran without finding each other. From 4.0 on, pre-votes keep the epoch at 0 meanwhile.
-fn never_elected(election: &Election<'_>) -> Vec<Cause> {
+fn check_never_elected(election: &Election<'_>) -> Vec<Cause> {
     let cluster = election.cluster;
     let mut nodes = election.voting_nodes();
     nodes.retain(|&node| cluster.nodes[node].log.side_files().quorum_state.as_ref().is_some_and(|f| f.leader_id.0 < 0));
@@ -386,7 +386,7 @@ fn never_elected(election: &Election<'_>) -> Vec<Cause> {
     vec![cause(cluster, Code::NeverElected, &nodes, summary).map_problem(|problem| problem.fix(fix))]
 }
 
-fn differing_snapshots(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
+fn check_differing_snapshots(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
     let mismatches = compare_snapshots(cluster).into_iter().map(|mismatch| {
         let [(one, _), (other, path)] = &mismatch.files;
         let summary = format!(
@@ -404,9 +404,9 @@ fn differing_snapshots(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
     mismatches.collect()
 }
 
-fn stuck_followers(election: &Election<'_>) -> Vec<Cause> {
+fn check_stuck_followers(election: &Election<'_>) -> Vec<Cause> {
     let (cluster, Some(leader)) = (election.cluster, election.newest_usable_node()) else { return Vec::new() };
-    let is_stuck = |&node: &NodeIndex| election.has_usable_log(node) && election.cannot_follow(node, leader);
+    let is_stuck = |&node: &NodeIndex| election.has_usable_log(node) && election.fails_to_fetch_from(node, leader);
     let report = |node| {
         let summary =
             format!("the log of {} ends inside a batch of {}", cluster.node_name(node), cluster.node_name(leader));
@@ -418,7 +418,7 @@ fn stuck_followers(election: &Election<'_>) -> Vec<Cause> {
 
 /// A log without meta.properties beside nodes that have one, while a voter is missing. On its own such a log looks
 /// exactly like a copy of only the metadata directory.
-fn missing_identities(election: &Election<'_>) -> Vec<Cause> {
+fn check_missing_identities(election: &Election<'_>) -> Vec<Cause> {
     let Election { cluster, voters, .. } = election;
     let (absent, voting) = (cluster.absent_voters(), election.voting_nodes());
     let report = |node: NodeIndex| {

@@ -193,7 +193,7 @@ impl Situation {
 /// The last record of any kind. The provenance of an image ignores elections.
 fn last_record(log: &Log) -> Option<PointInTime> {
     let batch =
-        log.batches().rev().find(|batch| batch.is_applicable() && log.includes_offset(batch.header.last_offset()))?;
+        log.batches().rev().find(|batch| batch.may_be_applied() && log.includes_offset(batch.header.last_offset()))?;
     let header = &batch.header;
     (!batch.in_snapshot()).then_some(PointInTime { offset: header.last_offset(), time: header.max_timestamp })
 }

@@ -19,7 +19,7 @@ pub(crate) fn are_different_clusters(before: &Image, after: &Image) -> bool {
 
 fn share_any_id(before: &Image, after: &Image) -> bool {
     let directories = |image: &Image| {
-        let brokers = image.cluster().brokers().values().filter_map(|broker| image.broker(broker));
+        let brokers = image.cluster().brokers().values().filter_map(|broker| image.broker_view(broker));
         brokers.flat_map(|view| view.log_dirs.iter().chain([view.broker.incarnation])).collect::<HashSet<_>>()
     };
     before.topics().iter().any(|topic| after.topics().by_id(topic.id()).is_some())

@@ -6,7 +6,7 @@ use crate::image::State;
 
 /// The defects that make a state unfit for comparison: damaged files, and records that are missing or not understood.
 /// A half-written last batch is not among them, since every copy of a running node may end in one.
-pub(crate) fn damage_problems(state: &State) -> impl Iterator<Item = &Defect> {
+pub(crate) fn damage_defects(state: &State) -> impl Iterator<Item = &Defect> {
     let is_error = |defect: &Defect| defect.severity == Severity::Error && defect.code.is_data_damage();
     state.defects().stored().iter().filter(move |defect| is_error(defect) || loses_records(defect, state))
 }

@@ -32,7 +32,7 @@ impl Describer<'_> {
                 let messages = self.describe_partition(change, true).into_iter().map(|(_, message)| message);
                 messages.collect::<Vec<_>>().join("; ")
             }
-            (Id::Partition(..), action) => self.presence_text(action).to_owned(),
+            (Id::Partition(..), action) => self.describe_presence(action).to_owned(),
             (Id::Voter(_), Action::Added | Action::Removed) if self.is_cross_cluster => "in the quorum".to_owned(),
             (_, Action::Removed) if self.is_cross_cluster => {
                 let mut added = Difference { action: Action::Added, ..difference.clone() };
@@ -45,10 +45,10 @@ impl Describer<'_> {
     }
 
     /// What to say instead of each key, if a broker reports its static configs in only one of the images.
-    pub(super) fn describe_static_reporting(self, broker: i32) -> Option<&'static str> {
+    pub(super) fn describe_static_config_reporting(self, broker: i32) -> Option<&'static str> {
         let reports = |image: &Image| {
             let registration = image.cluster().brokers().get(&broker).map(|broker| broker.registration);
-            let record = registration.and_then(|registration| image.records().broker(registration));
+            let record = registration.and_then(|registration| image.records().broker_record(registration));
             record.is_some_and(|record| record.static_configs.present().is_some())
         };
         match (reports(self.before), reports(self.after), self.is_cross_cluster) {
@@ -61,7 +61,7 @@ impl Describer<'_> {
     }
 
     /// What it means that a partition is in one image only, or was recreated.
-    pub(super) fn presence_text(self, action: Action) -> &'static str {
+    pub(super) fn describe_presence(self, action: Action) -> &'static str {
         match (self.is_cross_cluster, action) {
             (true, Action::Added) => "only in the second",
             (true, _) => "only in the first",
@@ -97,8 +97,8 @@ impl Describer<'_> {
         let mut message = counted(Thousands(topic.partitions().len() as u64), "partition", "partitions");
         match topic.partitions() {
             [one] => {
-                let replicas = Vec::from_iter(image.partition(one).replicas.iter().map(i64::from));
-                message += &format!(" on {}", broker_list(&replicas));
+                let replicas = Vec::from_iter(image.partition_view(one).replicas.iter().map(i64::from));
+                message += &format!(" on {}", format_brokers(&replicas));
             }
             [first, ..] => message += &format!(", {} each", counted(first.replica_count(), "replica", "replicas")),
             [] => {}
@@ -120,14 +120,14 @@ impl Describer<'_> {
         }
     }
 
-    /// Each thing that happened to a partition, with its worst risk. Without `is_in_both`, as for a partition of a new
+    /// Each thing that happened to a partition, with its worst risk. Without `is_in_both_states`, as for a partition of a new
     /// topic, only the high risks.
     pub(super) fn describe_partition(
         self,
         AssessedDifference { difference, risks }: &AssessedDifference,
-        is_in_both: bool,
+        is_in_both_states: bool,
     ) -> Vec<(Option<RiskCode>, String)> {
-        let events = if is_in_both { self.partition_events(difference) } else { Vec::new() };
+        let events = if is_in_both_states { self.partition_events(difference) } else { Vec::new() };
         let worst = |codes: &[RiskCode]| risks.iter().map(|risk| risk.code).find(|code| codes.contains(code));
         let mut all: Vec<_> = events.into_iter().map(|(codes, message)| (worst(codes), message)).collect();
         for code in risks.iter().map(|risk| risk.code).filter(|code| code.level() == RiskLevel::High) {
@@ -140,7 +140,7 @@ impl Describer<'_> {
                 all.push((Some(code), message.to_owned()));
             }
         }
-        if all.is_empty() && is_in_both {
+        if all.is_empty() && is_in_both_states {
             let names: Vec<&str> = difference.fields.iter().map(|field| &*field.name).collect();
             all.push((risks.first().map(|risk| risk.code), format!("{} changed", join_and(&names))));
         }
@@ -170,18 +170,18 @@ impl Describer<'_> {
                     format!("replication factor {old} -> {new}")
                 }
                 (old, new) if old.is_empty() && new.is_empty() => "replicas reordered".to_owned(),
-                (old, new) if old.is_empty() => format!("also on {}", broker_list(&new)),
-                (old, new) if new.is_empty() => format!("no longer on {}", broker_list(&old)),
-                (old, new) => format!("moved from {} to {}", broker_list(&old), broker_list(&new)),
+                (old, new) if old.is_empty() => format!("also on {}", format_brokers(&new)),
+                (old, new) if new.is_empty() => format!("no longer on {}", format_brokers(&old)),
+                (old, new) => format!("moved from {} to {}", format_brokers(&old), format_brokers(&new)),
             };
-            events.push((&[R::ReplicasLost, R::ReplicasReplaced, R::IsrShrunk], message));
+            events.push((&[R::ReplicasReduced, R::ReplicasReplaced, R::IsrShrunk], message));
         } else {
             let (old, new) = removed_and_added(difference, "isr");
             if !is_offline && !old.is_empty() {
-                events.push((&[R::IsrShrunk], format!("out of sync on {}", broker_list(&old))));
+                events.push((&[R::IsrShrunk], format!("out of sync on {}", format_brokers(&old))));
             }
             if !is_offline && !new.is_empty() {
-                events.push((&[], format!("in sync again on {}", broker_list(&new))));
+                events.push((&[], format!("in sync again on {}", format_brokers(&new))));
             }
             if let Some(field) = difference.field("directories") {
                 let is_lost =
@@ -192,7 +192,7 @@ impl Describer<'_> {
         }
         let adding = sorted_ids(difference.old_and_new("addingReplicas")[1]);
         if !adding.is_empty() {
-            events.push((&[], format!("being copied to {}", broker_list(&adding))));
+            events.push((&[], format!("being copied to {}", format_brokers(&adding))));
         }
         if difference.old_and_new("leaderRecoveryState")[1].and_then(Value::as_text) == Some("RECOVERING") {
             events.push((&[R::UncleanElection], "unclean election: records are lost".to_owned()));
@@ -322,7 +322,7 @@ impl Describer<'_> {
 }
 
 /// `broker 2`, `brokers 3 and 1` or `brokers 1 to 50`.
-pub(crate) fn id_list(noun: &str, ids: &[i64]) -> String {
+pub(crate) fn format_ids(noun: &str, ids: &[i64]) -> String {
     match ids {
         [id] => format!("{noun} {id}"),
         [first, _, _, .., last] if ids.iter().copied().eq(*first..=*last) => format!("{noun}s {first} to {last}"),
@@ -330,8 +330,8 @@ pub(crate) fn id_list(noun: &str, ids: &[i64]) -> String {
     }
 }
 
-fn broker_list(ids: &[i64]) -> String {
-    id_list("broker", ids)
+fn format_brokers(ids: &[i64]) -> String {
+    format_ids("broker", ids)
 }
 
 /// The ids in a list, sorted and distinct.

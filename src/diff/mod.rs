@@ -14,8 +14,8 @@ mod summary;
 
 pub use comparison::{Comparison, Totals};
 pub(crate) use cross_cluster::are_different_clusters;
-pub(crate) use damage::damage_problems;
-pub(crate) use describe::{describe_change, describe_setting, format_setting, id_list};
+pub(crate) use damage::damage_defects;
+pub(crate) use describe::{describe_change, describe_setting, format_ids, format_setting};
 pub use risk::{AssessedDifference, Risk, RiskCode, RiskLevel};
 pub use selection::{Selection, SelectionTerm};
 pub use state_lines::write_state_lines;
@@ -25,7 +25,7 @@ use crate::base::text::named;
 use crate::image::{self, Image, State};
 use crate::model::{self, FieldChange, Id, Kind, Object, ObjectData, Value, for_each_change};
 use crate::source::RecordRef;
-use pairs::{ImagePair, Pair};
+use pairs::{ImagePair, ObjectPair};
 use rayon::prelude::*;
 
 named! {
@@ -130,7 +130,7 @@ pub fn diff<E>(
 fn for_each_difference<T: Send, E>(
     before: &State,
     after: &State,
-    by_name: bool,
+    is_cross_cluster: bool,
     is_wanted: impl Fn(Kind) -> bool,
     map: impl Fn(Difference, &Object<'_>) -> Option<T> + Sync,
     emit: &mut dyn FnMut(T) -> Result<(), E>,
@@ -141,11 +141,11 @@ fn for_each_difference<T: Send, E>(
     let mut pairs =
         states.pairs(Kind::ALL.iter().copied().filter(|kind| kind.appears_in_diffs() && is_wanted(*kind)).collect());
     let map = |difference, object: &Object<'_>| {
-        map(if by_name { cross_cluster::strip_cluster_specific(difference)? } else { difference }, object)
+        map(if is_cross_cluster { cross_cluster::strip_cluster_specific(difference)? } else { difference }, object)
     };
     let mut compared: Vec<Option<T>> = Vec::new();
     loop {
-        let round: Vec<Pair<'_>> = pairs.by_ref().take(PAIRS_PER_ROUND).collect();
+        let round: Vec<ObjectPair<'_>> = pairs.by_ref().take(PAIRS_PER_ROUND).collect();
         let (is_last, ready) = (round.is_empty(), std::mem::take(&mut compared));
         // The next round is compared while this one is reported.
         rayon::in_place_scope(|scope| {
@@ -160,7 +160,7 @@ fn for_each_difference<T: Send, E>(
 
 /// The differences that one record caused, each with whether it is a side effect, such as a config of a deleted topic.
 /// `image` is any image of the same log; with an empty one, topic names are unknown.
-pub(crate) fn diff_change(change: &image::Change, image: &Image, emit: &mut dyn FnMut(Difference, bool)) {
+pub(crate) fn for_each_difference_in(change: &image::Change, image: &Image, emit: &mut dyn FnMut(Difference, bool)) {
     for_each_change(change, image.records(), &mut |change| {
         // A deleted topic has any number of partitions, and they say no more than the topic does.
         if change.is_side_effect && change.id.kind() == Kind::Partition {
@@ -170,7 +170,7 @@ pub(crate) fn diff_change(change: &image::Change, image: &Image, emit: &mut dyn 
             Some(ObjectData::Topic(topic)) if change.after.is_none() => Some(topic.name().to_string()),
             _ => None,
         };
-        let pair = Pair { id: change.id, former_id: None, before: change.before, after: change.after };
+        let pair = ObjectPair { id: change.id, former_id: None, before: change.before, after: change.after };
         if let Some(found) = compare_pair(pair, ImagePair { before: image, after: image }, |found, _| Some(found)) {
             emit(Difference { topic: removed_topic.or(found.topic), ..found }, change.is_side_effect);
         }
@@ -179,12 +179,12 @@ pub(crate) fn diff_change(change: &image::Change, image: &Image, emit: &mut dyn 
 
 /// If the pair differs, passes the difference and its object, from either state, to `map`.
 fn compare_pair<T>(
-    pair: Pair<'_>,
+    pair: ObjectPair<'_>,
     states: ImagePair<'_>,
     map: impl Fn(Difference, &Object<'_>) -> Option<T>,
 ) -> Option<T> {
     let ImagePair { before, after } = states;
-    let Pair { id, former_id, .. } = &pair;
+    let ObjectPair { id, former_id, .. } = &pair;
     let old_id = former_id.as_ref().unwrap_or(id);
     let old = pair.before.map(|part| Object::new(before.log(), old_id.clone(), part));
     let new = pair.after.map(|part| Object::new(after.log(), id.clone(), part));
@@ -193,7 +193,7 @@ fn compare_pair<T>(
         (None, Some(_)) => Action::Added,
         (Some(_), None) => Action::Removed,
         (Some(old), Some(new)) => match former_id {
-            None if states.have_same_record(old, new) => return None,
+            None if states.have_identical_record(old, new) => return None,
             Some(Id::Acl(_)) => Action::IdChanged,
             Some(Id::Partition(..)) => Action::Recreated,
             // Two topics with the same name may both still exist.

@@ -11,7 +11,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 /// An object in one state or in both.
-pub(super) struct Pair<'a> {
+pub(super) struct ObjectPair<'a> {
     pub(super) id: Id,
     /// Its id in the first state, if different.
     pub(super) former_id: Option<Id>,
@@ -28,7 +28,7 @@ pub(super) struct ImagePair<'a> {
 
 type TopicPair<'a> = (Option<&'a Arc<Topic>>, Option<&'a Arc<Topic>>);
 
-impl<'a> Pair<'a> {
+impl<'a> ObjectPair<'a> {
     fn from_sides(before: Option<(Id, ObjectData<'a>)>, after: Option<(Id, ObjectData<'a>)>) -> Option<Self> {
         let (old, before) = before.unzip();
         let (new, after) = after.unzip();
@@ -51,10 +51,10 @@ pub(super) fn is_unset_kraft_version(id: &Id, part: Option<ObjectData<'_>>) -> b
 
 impl<'a> ImagePair<'a> {
     /// The pairs of these kinds that may differ, ordered by kind and id. Partitions follow their topic.
-    pub(super) fn pairs(self, kinds: Vec<Kind>) -> impl Iterator<Item = Pair<'a>> {
+    pub(super) fn pairs(self, kinds: Vec<Kind>) -> impl Iterator<Item = ObjectPair<'a>> {
         let has = |kind| kinds.contains(&kind);
         let (topics, partitions) = (has(Kind::Topic), has(Kind::Partition));
-        kinds.into_iter().flat_map(move |kind| -> Box<dyn Iterator<Item = Pair<'a>> + 'a> {
+        kinds.into_iter().flat_map(move |kind| -> Box<dyn Iterator<Item = ObjectPair<'a>> + 'a> {
             match kind {
                 Kind::Topic => Box::new(self.topic_pairs(true, partitions)),
                 Kind::Partition if topics => Box::new(std::iter::empty()),
@@ -67,7 +67,7 @@ impl<'a> ImagePair<'a> {
 
     /// Whether a single record defines the object in each state, and the two records are byte-identical.
     #[inline(always)]
-    pub(super) fn have_same_record(self, before: ObjectData<'_>, after: ObjectData<'_>) -> bool {
+    pub(super) fn have_identical_record(self, before: ObjectData<'_>, after: ObjectData<'_>) -> bool {
         let (Some(old), Some(new)) = (before.sole_defining_record(), after.sole_defining_record()) else {
             return false;
         };
@@ -76,7 +76,7 @@ impl<'a> ImagePair<'a> {
         old.is_some_and(|old| old.first() != Some(&Frame::MASKED_VERSION)) && old == self.after.log().value(new)
     }
 
-    fn pairs_of_kind(self, kind: Kind) -> impl Iterator<Item = Pair<'a>> {
+    fn pairs_of_kind(self, kind: Kind) -> impl Iterator<Item = ObjectPair<'a>> {
         let parts = |image: &'a Image| {
             let ids = ids_in_image(image, kind).into_par_iter();
             let mut parts: Vec<_> =
@@ -85,14 +85,14 @@ impl<'a> ImagePair<'a> {
             parts.into_iter()
         };
         let pairs = merge_join_by(parts(self.before), parts(self.after), |(a, _), (b, _)| a.cmp(b));
-        let pairs = pairs.map(|sides| sides.left_and_right()).filter_map(|(old, new)| Pair::from_sides(old, new));
+        let pairs = pairs.map(|sides| sides.left_and_right()).filter_map(|(old, new)| ObjectPair::from_sides(old, new));
         pairs.filter(|pair| {
             !(is_unset_kraft_version(&pair.id, pair.before) && is_unset_kraft_version(&pair.id, pair.after))
         })
     }
 
     /// Pairs ACLs by id, then pairs removed and added ACLs that have the same rule.
-    fn acl_pairs(self) -> impl Iterator<Item = Pair<'a>> {
+    fn acl_pairs(self) -> impl Iterator<Item = ObjectPair<'a>> {
         let rule = |image: &'a Image, part: Option<ObjectData<'a>>| match image
             .records()
             .read(part?.sole_defining_record()?)?
@@ -103,7 +103,7 @@ impl<'a> ImagePair<'a> {
             )),
             _ => None,
         };
-        let mut pairs: Vec<Pair<'a>> = self.pairs_of_kind(Kind::Acl).collect();
+        let mut pairs: Vec<ObjectPair<'a>> = self.pairs_of_kind(Kind::Acl).collect();
         let mut removed: HashMap<_, Vec<usize>> = HashMap::new();
         for (index, pair) in pairs.iter().enumerate().rev().filter(|(_, pair)| pair.after.is_none()) {
             if let Some(rule) = rule(self.before, pair.before) {
@@ -121,12 +121,12 @@ impl<'a> ImagePair<'a> {
     }
 
     /// The topics that may differ, and their partitions, ordered by name.
-    fn topic_pairs(self, topics: bool, partitions: bool) -> impl Iterator<Item = Pair<'a>> {
+    fn topic_pairs(self, topics: bool, partitions: bool) -> impl Iterator<Item = ObjectPair<'a>> {
         let (before, after) = (self.before.topics(), self.after.topics());
         let old = before.iter().map(|topic| (Some(topic), after.by_id(topic.id())));
         let new = after.iter().filter(|topic| before.by_id(topic.id()).is_none()).map(|topic| (None, Some(topic)));
         let all: Vec<TopicPair<'a>> = old.chain(new).collect();
-        let mut all: Vec<TopicPair<'a>> = all.into_par_iter().filter(|pair| !self.is_same_topic(*pair)).collect();
+        let mut all: Vec<TopicPair<'a>> = all.into_par_iter().filter(|pair| !self.is_unchanged_topic(*pair)).collect();
         // A removed and an added topic with the same name are one recreated topic.
         let removed = all.iter().filter(|(_, new)| new.is_none()).filter_map(|(old, _)| *old);
         let mut removed: HashMap<&str, &Arc<Topic>> = removed.map(|topic| (&**topic.name(), topic)).collect();
@@ -155,21 +155,22 @@ impl<'a> ImagePair<'a> {
             let partitions = merge_join_by(partitions_of(pair.0), partitions_of(pair.1), move |(a, _), (b, _)| {
                 number(a).cmp(&number(b))
             });
-            let partitions =
-                partitions.map(|sides| sides.left_and_right()).filter_map(|(old, new)| Pair::from_sides(old, new));
-            Pair::from_topics(pair).filter(|_| topics).into_iter().chain(partitions)
+            let partitions = partitions
+                .map(|sides| sides.left_and_right())
+                .filter_map(|(old, new)| ObjectPair::from_sides(old, new));
+            ObjectPair::from_topics(pair).filter(|_| topics).into_iter().chain(partitions)
         });
         reassigned.into_iter().chain(regular)
     }
 
-    fn is_same_topic(self, pair: TopicPair<'a>) -> bool {
+    fn is_unchanged_topic(self, pair: TopicPair<'a>) -> bool {
         let (Some(old), Some(new)) = pair else {
             return false;
         };
         let object = |image: &'a Image, topic| Object::new(image.log(), Id::Topic(old.id()), ObjectData::Topic(topic));
         let is_same = || {
             (old.mirror_record().or(new.mirror_record()).is_none()
-                && self.have_same_record(ObjectData::Record(old.record()), ObjectData::Record(new.record())))
+                && self.have_identical_record(ObjectData::Record(old.record()), ObjectData::Record(new.record())))
                 || diff_fields(Kind::Topic, Some(&object(self.before, old)), Some(&object(self.after, new))).is_empty()
         };
         let mut partitions = old.partitions().iter().zip(new.partitions());
@@ -177,13 +178,13 @@ impl<'a> ImagePair<'a> {
             || (old.partitions().len() == new.partitions().len()
                 && partitions.all(|(a, b)| {
                     a.id() == b.id()
-                        && self.have_same_record(ObjectData::Partition(None, a), ObjectData::Partition(None, b))
+                        && self.have_identical_record(ObjectData::Partition(None, a), ObjectData::Partition(None, b))
                 })
                 && is_same())
     }
 
     /// Names that now resolve to a different topic, although neither topic was added or removed.
-    fn topic_names_with_new_id(self, differing: &[TopicPair<'a>]) -> Vec<Pair<'a>> {
+    fn topic_names_with_new_id(self, differing: &[TopicPair<'a>]) -> Vec<ObjectPair<'a>> {
         let (before, after) = (self.before.topics(), self.after.topics());
         if [before, after].iter().all(|topics| topics.len() == topics.reachable_by_name().count()) {
             return Vec::new();
@@ -195,6 +196,9 @@ impl<'a> ImagePair<'a> {
             before.reachable_by_name().chain(after.reachable_by_name()).map(|(name, _)| name).collect();
         let pairs = names.into_iter().filter(|name| !handled.contains(name));
         let pairs = pairs.map(|name| (before.by_name(name), after.by_name(name)));
-        pairs.filter(|(old, new)| old.map(|t| t.id()) != new.map(|t| t.id())).filter_map(Pair::from_topics).collect()
+        pairs
+            .filter(|(old, new)| old.map(|t| t.id()) != new.map(|t| t.id()))
+            .filter_map(ObjectPair::from_topics)
+            .collect()
     }
 }

@@ -2,9 +2,11 @@
 
 use super::cross_cluster::{is_comparable_field, is_comparable_kind};
 use super::{Action, Difference};
-use crate::base::text::edit_distance;
+use crate::base::text::distance_if_similar;
 use crate::image::Image;
-use crate::model::{FieldChange, Id, Kind, Object, Selector, Subject, diff_fields, find_data_in_image, ids_in_image};
+use crate::model::{
+    FieldChange, Id, Kind, Object, RecordSubject, Selector, diff_fields, find_data_in_image, ids_in_image,
+};
 use std::str::FromStr;
 
 /// One term of a selection.
@@ -49,14 +51,14 @@ impl FromStr for SelectionTerm {
         let kinds = compared_kinds().flat_map(|kind| [kind.name(), kind.plural()]);
         let fields = compared_kinds().flat_map(Kind::compared_fields).map(|field| field.name);
         let known = kinds.chain(fields).chain(["settings", "image"]);
-        let nearest = known.filter_map(|known| Some((edit_distance(text, known)?, known))).min();
+        let nearest = known.filter_map(|known| Some((distance_if_similar(text, known)?, known))).min();
         let hint = nearest.map_or_else(String::new, |(_, known)| format!("; did you mean {known}?"));
         Err(format!("{text} is neither a kind nor a compared field{hint}; a topic is topic:NAME"))
     }
 }
 
 /// Whether `name` is the field `parent`, or one of its parts.
-fn is_field_or_part(name: &str, parent: &str) -> bool {
+fn is_field_or_subfield(name: &str, parent: &str) -> bool {
     name.strip_prefix(parent).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '#']))
 }
 
@@ -78,12 +80,12 @@ impl SelectionTerm {
             Self::Objects(selector) => selector.can_match(kind),
             Self::Field(name) => kind
                 .compared_fields()
-                .any(|field| name == field.name || (field.has_subfields() && is_field_or_part(name, field.name))),
+                .any(|field| name == field.name || (field.has_subfields() && is_field_or_subfield(name, field.name))),
         }
     }
 
     /// Whether the term covers the object itself, which includes its creation and removal.
-    fn covers(&self, subject: &Subject<'_>) -> bool {
+    fn covers(&self, subject: &RecordSubject<'_>) -> bool {
         match self {
             Self::AdminSettings => subject.kind.is_some_and(|kind| self.can_match(kind)),
             Self::KafkaImage => subject.id.as_ref().is_some_and(Id::is_in_kafka_tree),
@@ -95,7 +97,7 @@ impl SelectionTerm {
     /// Whether the term covers a field of an object. `covers_object` is the result of `covers`.
     fn covers_field(&self, kind: Kind, field: &FieldChange, covers_object: bool) -> bool {
         match self {
-            Self::Field(name) => is_field_or_part(&field.name, name),
+            Self::Field(name) => is_field_or_subfield(&field.name, name),
             // The controller decides the rest.
             Self::AdminSettings if kind == Kind::Partition => {
                 matches!(&*field.name, "replicas" | "addingReplicas" | "removingReplicas")
@@ -171,7 +173,7 @@ impl Selection {
             Field(name) if name.contains('.') => {
                 let has_field = |object: &Object<'_>| {
                     let fields = diff_fields(object.id().kind(), None, Some(object));
-                    fields.iter().any(|field| is_field_or_part(&field.name, name))
+                    fields.iter().any(|field| is_field_or_subfield(&field.name, name))
                 };
                 (!kinds().any(|kind| has_any(kind, &has_field))).then_some("no object has this field")
             }
@@ -180,7 +182,7 @@ impl Selection {
     }
 
     /// Whether it has no terms.
-    pub(crate) fn is_everything(&self) -> bool {
+    pub(crate) fn selects_everything(&self) -> bool {
         self.only.is_empty() && self.ignore.is_empty()
     }
 
@@ -191,14 +193,14 @@ impl Selection {
     }
 
     /// Whether it includes the object itself. Fields are not considered: see [`Self::selects_field`].
-    pub(crate) fn selects(&self, subject: &Subject<'_>) -> bool {
+    pub(crate) fn selects(&self, subject: &RecordSubject<'_>) -> bool {
         (self.only.is_empty() || self.only.iter().any(|term| term.covers(subject)))
             && !self.ignore.iter().any(|term| term.covers(subject))
     }
 
     /// Whether it includes a field of an object, volatile or not. `settings` includes a partition's `replicas`, but not
     /// its `leader`.
-    pub(crate) fn selects_field(&self, subject: &Subject<'_>, field: &FieldChange) -> bool {
+    pub(crate) fn selects_field(&self, subject: &RecordSubject<'_>, field: &FieldChange) -> bool {
         let covers = |term: &SelectionTerm| {
             subject.kind.is_some_and(|kind| term.covers_field(kind, field, term.covers(subject)))
         };
@@ -212,7 +214,7 @@ impl Selection {
             [Some(&difference.id), difference.former_id.as_ref()]
                 .into_iter()
                 .flatten()
-                .any(|id| term.covers(&object.subject_as(id.clone())))
+                .any(|id| term.covers(&object.subject_with_id(id.clone())))
         };
         let [only, ignore] =
             [&self.only, &self.ignore].map(|terms| Vec::from_iter(terms.iter().map(|term| (term, covers(term)))));
@@ -229,8 +231,9 @@ impl Selection {
         difference.fields.retain(|field| {
             let covers = |(term, covers): &(&SelectionTerm, bool)| term.covers_field(kind, field, *covers);
             let is_named = || {
-                only.iter()
-                    .any(|(term, _)| matches!(term, SelectionTerm::Field(name) if is_field_or_part(&field.name, name)))
+                only.iter().any(
+                    |(term, _)| matches!(term, SelectionTerm::Field(name) if is_field_or_subfield(&field.name, name)),
+                )
             };
             (only.is_empty() || only.iter().any(covers))
                 && (volatile || !field.is_volatile || is_named())

@@ -31,7 +31,7 @@ pub fn write_state_lines<E>(
     for kind in kinds {
         // Labels have no spaces or control characters, so their order is that of their lines.
         let mut objects: Vec<(Box<str>, Id)> =
-            ids_in_image(image, kind).into_par_iter().map(|id| (label(image, &id).into(), id)).collect();
+            ids_in_image(image, kind).into_par_iter().map(|id| (object_label(image, &id).into(), id)).collect();
         objects.par_sort_unstable();
         let mut runs = objects.chunk_by(|(a, _), (b, _)| a == b).peekable();
         while runs.peek().is_some() {
@@ -48,7 +48,7 @@ pub fn write_state_lines<E>(
     Ok(())
 }
 
-fn label(image: &Image, id: &Id) -> String {
+fn object_label(image: &Image, id: &Id) -> String {
     let label = match (id, find_data_in_image(image, id)) {
         (Id::Acl(_), Some(part)) => {
             let acl = Object::new(image.log(), id.clone(), part);

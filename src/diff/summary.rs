@@ -1,6 +1,6 @@
 //! Groups identical changes into rows.
 
-use super::describe::{Describer, PARTITION_LOSS_RISKS, id_list, kind_nouns, object_name, subject};
+use super::describe::{Describer, PARTITION_LOSS_RISKS, format_ids, kind_nouns, object_name, subject};
 use super::{Action, AssessedDifference, Difference, RiskCode, RiskLevel};
 use crate::base::text::Thousands;
 use crate::kafka::codes::ConfigResourceType;
@@ -98,7 +98,7 @@ pub(super) struct SummaryBuilder<'a> {
     /// Topics that were created or deleted. Their partitions and configs get rows only for their risks.
     created_or_deleted_topics: HashSet<String>,
     /// Brokers that began or ceased to report static configs. Each gets one row, not one for every key.
-    summarized_brokers: HashSet<i32>,
+    brokers_with_reporting_row: HashSet<i32>,
     pending_resize: Option<TopicResize>,
     groups: Vec<Group>,
     group_indexes: HashMap<(GroupClass, Option<String>), usize>,
@@ -110,7 +110,7 @@ impl<'a> SummaryBuilder<'a> {
         Self {
             describer,
             created_or_deleted_topics: HashSet::new(),
-            summarized_brokers: HashSet::new(),
+            brokers_with_reporting_row: HashSet::new(),
             pending_resize: None,
             groups: Vec::new(),
             group_indexes: HashMap::new(),
@@ -130,15 +130,15 @@ impl<'a> SummaryBuilder<'a> {
                 if !is_implied && action != Action::Changed {
                     self.track_resize(change, *number);
                 }
-                let is_in_both = !is_implied && action == Action::Changed;
-                for (risk, message) in self.describer.describe_partition(change, is_in_both) {
+                let is_in_both_states = !is_implied && action == Action::Changed;
+                for (risk, message) in self.describer.describe_partition(change, is_in_both_states) {
                     self.add_to_group(GroupClass { kind, action: Action::Changed, risk }, message, change);
                 }
                 return;
             }
             Id::StaticConfig(broker, _) => {
-                if let Some(message) = self.describer.describe_static_reporting(*broker) {
-                    if self.summarized_brokers.insert(*broker) {
+                if let Some(message) = self.describer.describe_static_config_reporting(*broker) {
+                    if self.brokers_with_reporting_row.insert(*broker) {
                         self.add_to_group(GroupClass { kind, action, risk: None }, message.to_owned(), change);
                     }
                     return;
@@ -154,7 +154,7 @@ impl<'a> SummaryBuilder<'a> {
             }
             _ => {}
         }
-        self.end_resize();
+        self.flush_resize();
         let class = GroupClass { kind, action, risk: change.worst_risk() };
         self.add_to_group(class, self.describer.describe(change), change);
     }
@@ -162,18 +162,18 @@ impl<'a> SummaryBuilder<'a> {
     fn track_resize(&mut self, change: &AssessedDifference, number: i32) {
         let key = |change: &AssessedDifference| (change.difference.id.topic(), change.difference.action);
         if self.pending_resize.as_ref().is_some_and(|resize| key(&resize.first) != key(change)) {
-            self.end_resize();
+            self.flush_resize();
         }
         let resize =
             self.pending_resize.get_or_insert_with(|| TopicResize { first: change.clone(), partition_ids: Vec::new() });
         resize.partition_ids.push(number.into());
     }
 
-    fn end_resize(&mut self) {
+    fn flush_resize(&mut self) {
         let Some(TopicResize { first, partition_ids: numbers }) = self.pending_resize.take() else { return };
         let action = first.difference.action;
         let risk = first.worst_risk().filter(|code| PARTITION_LOSS_RISKS.contains(code));
-        let message = format!("{} {}", id_list("partition", &numbers), self.describer.presence_text(action));
+        let message = format!("{} {}", format_ids("partition", &numbers), self.describer.describe_presence(action));
         self.add_to_group(GroupClass { kind: Kind::Topic, action, risk }, message, &first);
     }
 
@@ -206,7 +206,7 @@ impl<'a> SummaryBuilder<'a> {
 
     /// The rows, ordered by kind. Partitions come worst first, and then the largest groups.
     pub(super) fn finish(mut self) -> Vec<SummaryRow> {
-        self.end_resize();
+        self.flush_resize();
         self.groups.sort_by_key(|Group { class, message, count, .. }| {
             let rank = (class.risk.is_none(), class.risk, message.is_none(), Reverse(*count));
             (class.kind, (class.kind == Kind::Partition).then_some(rank))
@@ -217,7 +217,7 @@ impl<'a> SummaryBuilder<'a> {
         for group in self.groups {
             let (rows, rest) = classes.entry(group.class).or_default();
             if group.class.lists_every_object() || (*rows < MAX_LISTED && group.message.is_some()) {
-                *rows += if group.is_listed_singly() { group.members.len() } else { 1 };
+                *rows += if group.has_row_per_member() { group.members.len() } else { 1 };
                 listed.push(group);
             } else if let Some(rest) = rest.map(|index| &mut listed[index]) {
                 rest.count += group.count;
@@ -241,7 +241,7 @@ impl Group {
         matches!(self.class.kind, Kind::Broker | Kind::Controller | Kind::Voter | Kind::StaticConfig)
     }
 
-    fn is_listed_singly(&self) -> bool {
+    fn has_row_per_member(&self) -> bool {
         let is_grouped =
             self.class.kind == Kind::Partition || (self.is_about_nodes() && !self.class.lists_every_object());
         self.message.is_some() && self.count == self.members.len() as u64 && (self.count == 1 || !is_grouped)
@@ -252,7 +252,7 @@ impl Group {
         const MAX_SUBJECT_LEN: usize = 26;
         let GroupClass { kind, action, risk } = self.class;
         let row = |subject, message, count, changes| SummaryRow { action, risk, subject, message, count, changes };
-        if self.is_listed_singly() {
+        if self.has_row_per_member() {
             let message = self.message.unwrap_or_default();
             let single = |member: GroupMember| row(subject(kind, &member.name), message.clone(), 1, vec![member.first]);
             return self.members.into_iter().map(single).collect();

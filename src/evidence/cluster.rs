@@ -23,7 +23,7 @@ pub struct Cluster {
     /// Never empty. Sorted by node id and path.
     pub nodes: Vec<Arc<Node>>,
     /// The nodes, grouped by the records that they have. The history with the newest log comes first.
-    pub histories: Vec<History>,
+    pub histories: Vec<LogLineage>,
     /// One for each pair of histories.
     pub forks: Vec<Fork>,
     /// Pairs of nodes with no offset in common, so that a shared history is assumed and not proven.
@@ -38,7 +38,7 @@ pub struct Cluster {
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-pub struct History {
+pub struct LogLineage {
     /// Indexes of nodes, the newest log first.
     pub nodes: Vec<NodeIndex>,
     /// Offsets below this one are known to be committed.
@@ -94,8 +94,8 @@ impl Voters {
 impl Cluster {
     /// Compares the logs of a cluster's nodes, of which there must be at least one.
     pub(crate) fn new(nodes: Vec<Arc<Node>>) -> Self {
-        let (histories, unconnected) = split_histories(&nodes);
-        let history = |nodes| History { nodes, committed_below: Offset(0), commit_proof: None };
+        let (histories, unconnected) = split_lineages(&nodes);
+        let history = |nodes| LogLineage { nodes, committed_below: Offset(0), commit_proof: None };
         let histories = histories.into_iter().map(history).collect();
         let mut cluster = Self {
             nodes,
@@ -200,13 +200,13 @@ impl Cluster {
     }
 
     /// The history of a node.
-    pub(crate) fn history_of(&self, node: NodeIndex) -> &History {
+    pub(crate) fn lineage_of(&self, node: NodeIndex) -> &LogLineage {
         self.histories.iter().find(|history| history.nodes.contains(&node)).unwrap_or(&self.histories[0])
     }
 
     /// Whether a node's log differs from the copy to keep only in length.
     pub(crate) fn agrees_with_best(&self, node: NodeIndex) -> bool {
-        self.history_of(self.best_node_index).nodes.contains(&node)
+        self.lineage_of(self.best_node_index).nodes.contains(&node)
     }
 
     /// Whether a node's files have errors, or another copy shows that they do.
@@ -215,13 +215,13 @@ impl Cluster {
     }
 
     /// The offsets at which other histories leave this one.
-    fn fork_offsets(&self, history: &History) -> impl Iterator<Item = Offset> {
+    fn fork_offsets(&self, history: &LogLineage) -> impl Iterator<Item = Offset> {
         let newest = history.nodes[0];
         self.forks.iter().filter(move |fork| fork.nodes.contains(&newest)).map(|fork| fork.offset)
     }
 
     /// The offset below which a history is known to be committed.
-    fn find_commit_point(&self, history: &History) -> Option<(Offset, CommitProof)> {
+    fn find_commit_point(&self, history: &LogLineage) -> Option<(Offset, CommitProof)> {
         let newest = &self.nodes[history.nodes[0]];
         let snapshots = history.nodes.iter().filter_map(|&node| self.nodes[node].snapshot_end());
         let mut proofs: Vec<_> = snapshots.map(|end| (end, CommitProof::Snapshot)).collect();
@@ -251,7 +251,7 @@ impl Cluster {
     }
 
     fn choose_best(&self) -> NodeIndex {
-        let priority = |history: &&History| {
+        let priority = |history: &&LogLineage| {
             let is_rejected = self.forks.iter().any(|fork| fork.rejected == Some(history.nodes[0]));
             let has_intact = history.nodes.iter().any(|&node| !self.is_damaged(node));
             // A majority of the voters has records that another history lacks.
@@ -273,7 +273,7 @@ impl Cluster {
 }
 
 /// Groups nodes whose logs differ only in length, newest first. Also returns the pairs that share no offset.
-pub(super) fn split_histories(nodes: &[Arc<Node>]) -> (Vec<Vec<NodeIndex>>, Vec<(NodeIndex, NodeIndex)>) {
+pub(super) fn split_lineages(nodes: &[Arc<Node>]) -> (Vec<Vec<NodeIndex>>, Vec<(NodeIndex, NodeIndex)>) {
     let mut sorted: Vec<NodeIndex> = (0..nodes.len()).collect();
     // A damaged offset or epoch looks like the newest log, and would draw the shorter copies away from the intact one.
     let is_suspect = |node| nodes.len() > 1 && find_damaged_header(node, nodes).is_some();

@@ -1,13 +1,13 @@
 //! Finds the nodes in a set of paths, and decides which directories and files belong to which node.
 
-use super::grouping::{IdCollision, find_collisions, group_by_cluster};
+use super::grouping::{IdCollision, find_id_collisions, group_by_cluster};
 use super::manifest::Manifest;
 use super::{Cluster, Node};
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::problem::{Code, Defect};
 use crate::evidence::log_dirs::{LogDir, registered_dirs};
 use crate::log::{BUNDLE_MANIFEST, DiscoveredDirs, Log, LogOptions, SUPPLIED_CONFIG_FILE, ServerProperties, discover};
-use crate::source::Files;
+use crate::source::Storage;
 use rayon::prelude::*;
 use std::collections::BTreeSet;
 use std::io;
@@ -54,7 +54,7 @@ pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOpt
     let (manifests, mut nodes) = (collector.deduplicate(manifests), collector.load_nodes());
     collector.check_bundles(manifests, &mut nodes);
     if let [node] = nodes.as_mut_slice() {
-        collector.add_empty_disks(node, paths);
+        collector.add_given_empty_disks(node, paths);
     }
     assign_configs(&mut nodes, configs);
     nodes.iter_mut().for_each(|node| collector.add_configured_disks(node));
@@ -62,7 +62,7 @@ pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOpt
     let mut evidence = collector.evidence;
     evidence.clusters =
         group_by_cluster(nodes.into_iter().map(Arc::new).collect()).into_iter().map(Cluster::new).collect();
-    evidence.collisions = find_collisions(&evidence.clusters);
+    evidence.collisions = find_id_collisions(&evidence.clusters);
     if evidence.clusters.is_empty() {
         evidence.unreadable.append(&mut evidence.ignored);
     }
@@ -77,8 +77,8 @@ struct Collector<'a> {
 
 impl Collector<'_> {
     /// Refuses a damaged bundle: what it lacks would be reported as missing on the nodes.
-    fn open(&self, path: &Path) -> Result<Files, Error> {
-        let files = self.options.storage(path)?;
+    fn open(&self, path: &Path) -> Result<Storage, Error> {
+        let files = self.options.open_storage(path)?;
         let is_bundle = files.archive().is_some_and(|archive| archive.is_bundle);
         let Some(damage) = is_bundle.then(|| files.defects(path).stored().first().cloned()).flatten() else {
             return Ok(files);
@@ -90,7 +90,10 @@ impl Collector<'_> {
     /// Decompresses the bundles of a cluster in parallel. Errors come back when each is opened.
     fn preload_archives(&self, paths: &[PathBuf]) {
         if paths.len() > 1 {
-            paths.par_iter().filter(|path| Files::Disk.is_file(path)).for_each(|path| drop(self.options.storage(path)));
+            paths
+                .par_iter()
+                .filter(|path| Storage::Disk.is_file(path))
+                .for_each(|path| drop(self.options.open_storage(path)));
         }
     }
 
@@ -199,7 +202,7 @@ impl Collector<'_> {
     }
 
     /// Adds given paths that look like empty log directories, if the broker has registered more disks than are here.
-    fn add_empty_disks(&mut self, node: &mut Node, paths: &[PathBuf]) {
+    fn add_given_empty_disks(&mut self, node: &mut Node, paths: &[PathBuf]) {
         let Some(id) = node.id().filter(|_| !node.log_dirs.is_empty()) else { return };
         let is_disk_marker =
             |entry: &PathBuf| ["lost+found", "remote-log-index-cache"].iter().any(|name| entry.ends_with(name));
@@ -229,8 +232,8 @@ impl Collector<'_> {
         paths
     }
 
-    fn storage_for(&self, path: &Path) -> Files {
-        self.options.storage(path).unwrap_or_default()
+    fn storage_for(&self, path: &Path) -> Storage {
+        self.options.open_storage(path).unwrap_or_default()
     }
 
     /// The log directory around a metadata directory, unless that is only a copy of the metadata.
@@ -343,7 +346,7 @@ impl Collector<'_> {
 }
 
 /// Whether a path failed to open only because it is something else, which a directory search would skip too.
-fn is_not_kafka_data(error: &Error, files: &Files, path: &Path) -> bool {
+fn is_not_kafka_data(error: &Error, files: &Storage, path: &Path) -> bool {
     let is_named = path.extension().is_some_and(|extension| extension == "checkpoint");
     let is_damaged = files.archive().is_some() && !files.defects(path).is_empty();
     matches!(error.kind(), ErrorKind::NoMetadata | ErrorKind::NotMetadata { .. }) && !is_named && !is_damaged

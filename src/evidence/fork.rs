@@ -53,7 +53,7 @@ pub(super) fn are_clones(left: &[Arc<Node>], right: &[Arc<Node>]) -> bool {
         side.iter().filter(|node| node.log_end().1 > difference.offset).map(|node| node.id()).collect()
     };
     let shared: Vec<_> = ids(left).intersection(&ids(right)).copied().collect();
-    let leaders = first_leader(left_node, difference.offset).zip(first_leader(right_node, difference.offset));
+    let leaders = first_leader_from(left_node, difference.offset).zip(first_leader_from(right_node, difference.offset));
     let is_split = shared == [None] && leaders.is_some_and(|(one, other)| have_disjoint_votes(one, other));
     // A copy without meta.properties may be of any node, and one leader does not write an offset twice.
     let may_be_same = difference.left.1 == difference.right.1 && ids(left).union(&ids(right)).any(Option::is_none);
@@ -119,7 +119,7 @@ pub(super) fn find_fork(all_nodes: &[Arc<Node>], left: &[NodeIndex], right: &[No
         ));
     }
     // Later elections prove nothing: the voters may have been replaced one by one.
-    let leaders = [first_leader(left_node, offset), first_leader(right_node, offset)];
+    let leaders = [first_leader_from(left_node, offset), first_leader_from(right_node, offset)];
     let describe_votes = |leader: &EpochLeader| {
         format!(
             "leader {} of epoch {} got votes only from {}",
@@ -164,7 +164,7 @@ pub(super) fn find_fork(all_nodes: &[Arc<Node>], left: &[NodeIndex], right: &[No
 }
 
 /// The first leader whose epoch begins at this offset or later.
-fn first_leader(node: &Node, from: Offset) -> Option<&Arc<EpochLeader>> {
+fn first_leader_from(node: &Node, from: Offset) -> Option<&Arc<EpochLeader>> {
     let mut leaders = node.state().image().quorum().leaders().iter();
     leaders.find(|leader| {
         let origin = node.log.origin(leader.record);

@@ -1,7 +1,7 @@
 //! Groups nodes by cluster. The records decide, and cluster.id is only a fallback: ids get copied from web pages,
 //! reused when a cluster is reformatted, and written in different forms.
 
-use super::cluster::split_histories;
+use super::cluster::split_lineages;
 use super::fork::are_clones;
 use super::overlap::overlap;
 use super::{Cluster, Node, normalize_cluster_id};
@@ -22,7 +22,7 @@ pub struct IdCollision {
     /// The other.
     pub newer: usize,
     /// How they are related.
-    pub relation: Relation,
+    pub relation: ClusterRelation,
     /// The last offset that they have in common.
     pub last_common: Option<Offset>,
 }
@@ -31,7 +31,7 @@ pub struct IdCollision {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-pub enum Relation {
+pub enum ClusterRelation {
     /// One ended before the other began.
     Replaced,
     /// One ended before the other began, on the same single node: it was reformatted.
@@ -60,7 +60,8 @@ pub(super) fn group_by_cluster(mut nodes: NodeGroup) -> Vec<NodeGroup> {
     let mut groups: Vec<NodeGroup> = Vec::new();
     for node in nodes {
         let named = groups.iter().filter(|group| group.iter().any(|other| cluster_id(other).is_some())).count();
-        let verdicts = groups.iter().map(|group| group.iter().find_map(|other| shares_records(&node, other)));
+        let verdicts =
+            groups.iter().map(|group| group.iter().find_map(|other| records_show_same_cluster(&node, other)));
         let verdicts: Vec<Option<bool>> = verdicts.collect();
         let by_id = || {
             let shares_id = |group: &NodeGroup| group.iter().any(|other| cluster_id(other) == cluster_id(&node));
@@ -75,7 +76,7 @@ pub(super) fn group_by_cluster(mut nodes: NodeGroup) -> Vec<NodeGroup> {
     let mut groups: Vec<NodeGroup> = groups.into_iter().flat_map(split_clones).collect();
     for index in (0..groups.len()).rev() {
         let nodes = groups.remove(index);
-        match groups.iter_mut().find(|cluster| is_missing_these_nodes(cluster, &nodes)) {
+        match groups.iter_mut().find(|cluster| should_absorb(cluster, &nodes)) {
             Some(cluster) => cluster.extend(nodes),
             None => groups.insert(index, nodes),
         }
@@ -91,7 +92,7 @@ pub(super) fn group_by_cluster(mut nodes: NodeGroup) -> Vec<NodeGroup> {
 }
 
 /// Whether the records of two nodes show one cluster or two. `None` if they have no offset in common.
-fn shares_records(one: &Node, other: &Node) -> Option<bool> {
+fn records_show_same_cluster(one: &Node, other: &Node) -> Option<bool> {
     let shared = overlap(&one.log, &other.log);
     let ids = cluster_id(one).zip(cluster_id(other));
     let diverge = shared.difference.is_some() || shared.harmless_difference.is_some();
@@ -117,7 +118,7 @@ fn first_voters(node: &Node) -> BTreeSet<NodeId> {
 /// Splits off histories that were started from a copy, and have been a cluster of their own since.
 fn split_clones(nodes: NodeGroup) -> Vec<NodeGroup> {
     let mut clusters: Vec<Vec<NodeGroup>> = Vec::new();
-    for history in split_histories(&nodes).0 {
+    for history in split_lineages(&nodes).0 {
         let history: NodeGroup = history.into_iter().map(|index| Arc::clone(&nodes[index])).collect();
         match clusters.iter_mut().find(|cluster| !cluster.iter().any(|other| are_clones(other, &history))) {
             Some(cluster) => cluster.push(history),
@@ -129,7 +130,7 @@ fn split_clones(nodes: NodeGroup) -> Vec<NodeGroup> {
 
 /// Whether `cluster` is waiting for exactly these nodes, although their records or their cluster.id say otherwise. That
 /// is how a node looks that was formatted again.
-fn is_missing_these_nodes(cluster: &NodeGroup, nodes: &NodeGroup) -> bool {
+fn should_absorb(cluster: &NodeGroup, nodes: &NodeGroup) -> bool {
     let Some(newest) = cluster.iter().filter(|node| !node.voter_ids().is_empty()).max_by_key(|node| node.log_end())
     else {
         return false;
@@ -151,7 +152,7 @@ fn is_missing_these_nodes(cluster: &NodeGroup, nodes: &NodeGroup) -> bool {
 }
 
 /// Finds the clusters that share an id, or a beginning.
-pub(super) fn find_collisions(clusters: &[Cluster]) -> Vec<IdCollision> {
+pub(super) fn find_id_collisions(clusters: &[Cluster]) -> Vec<IdCollision> {
     let pairs = (0..clusters.len()).flat_map(|one| (one + 1..clusters.len()).map(move |other| (one, other)));
     pairs.filter_map(|(one, other)| find_collision((one, &clusters[one]), (other, &clusters[other]))).collect()
 }
@@ -177,13 +178,13 @@ fn find_collision((index, one): (usize, &Cluster), (other_index, other): (usize,
     let has_ended = if is_first { time_span.1 < other_time_span.0 } else { other_time_span.1 < time_span.0 };
     let (ids, other_ids) = (ids(one), ids(other));
     let relation = if last_common.is_some() {
-        Relation::Cloned
+        ClusterRelation::Cloned
     } else if !has_ended || ids.is_disjoint(&other_ids) {
-        Relation::Unrelated
+        ClusterRelation::Unrelated
     } else if ids == other_ids && ids.len() == 1 {
-        Relation::Reformatted
+        ClusterRelation::Reformatted
     } else {
-        Relation::Replaced
+        ClusterRelation::Replaced
     };
     Some(IdCollision { older, newer, relation, last_common })
 }

@@ -2,7 +2,7 @@
 
 use crate::base::problem::Defects;
 use crate::base::text::{Hex, join_and};
-use crate::source::{EntryKind, Files, Source};
+use crate::source::{EntryKind, SourceBuffers, Storage};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use std::collections::BTreeMap;
@@ -35,7 +35,7 @@ impl Manifest {
     pub(crate) const VERSION: u32 = 1;
 
     /// Fails with a message if a file beside or below the manifest at `path` was changed, removed or added.
-    pub(super) fn check(files: &Files, path: &Path) -> Result<(), String> {
+    pub(super) fn check(files: &Storage, path: &Path) -> Result<(), String> {
         let changes = Self::load(files, path).and_then(|manifest| manifest.find_changes(files, path));
         let changes = changes.map_err(|error| format!("the bundle cannot be checked against its manifest: {error}"))?;
         if changes.is_empty() {
@@ -45,7 +45,7 @@ impl Manifest {
         }
     }
 
-    fn load(files: &Files, path: &Path) -> io::Result<Self> {
+    fn load(files: &Storage, path: &Path) -> io::Result<Self> {
         const MAX_BYTES: u64 = 256 << 20;
         let manifest: Self = serde_json::from_slice(&files.head(path, MAX_BYTES)?.0)?;
         if manifest.version > Self::VERSION {
@@ -55,7 +55,7 @@ impl Manifest {
     }
 
     /// Walks the directories instead of opening the listed paths, which could lead anywhere.
-    fn find_changes(mut self, files: &Files, own_path: &Path) -> io::Result<Vec<String>> {
+    fn find_changes(mut self, files: &Storage, own_path: &Path) -> io::Result<Vec<String>> {
         let root = own_path.parent().unwrap_or(own_path);
         let (mut changes, mut pending) = (Vec::new(), files.entries(root)?);
         while let Some(entry) = pending.pop() {
@@ -71,7 +71,7 @@ impl Manifest {
                 Some(None) if !files.is_file(&entry.path) || files.head(&entry.path, 1).is_err() => continue,
                 Some(_) if entry.kind != EntryKind::File => "is no longer a regular file".to_owned(),
                 Some(expected) => {
-                    let source = Source::default();
+                    let source = SourceBuffers::default();
                     match files.open(&source, &entry.path, true, &mut Defects::default()) {
                         Ok(buffer) if Some(sha256(source.bytes(buffer))) == expected => continue,
                         Ok(_) => "was changed".to_owned(),

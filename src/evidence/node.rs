@@ -60,7 +60,7 @@ impl Node {
     pub(crate) fn reload(&self, options: &LogOptions) -> Result<Self> {
         let log_dirs = self.log_dirs.iter().map(|dir| LogDir::read(&dir.path, options)).collect::<Result<Vec<_>>>()?;
         let own = self.metadata_dir().or_else(|| Some(self.log.path().to_owned()));
-        let exists = |path: &PathBuf| options.storage(path).is_ok_and(|files| files.is_dir(path));
+        let exists = |path: &PathBuf| options.open_storage(path).is_ok_and(|files| files.is_dir(path));
         let metadata = log_dirs.first().and_then(|dir| dir.metadata_dir.clone()).or(own.filter(exists));
         if metadata.is_none() && log_dirs.is_empty() {
             return Ok(Self::from_log(Arc::new(Log::open_log_dir(self.path(), options)?)));
@@ -144,7 +144,7 @@ impl Node {
 
     /// Whether it has any record of a cluster, as opposed to what formatting wrote.
     pub fn has_records(&self) -> bool {
-        self.log.end().map_or(self.log.snapshot().is_some(), |end| end > Offset(0))
+        self.log.end_offset().map_or(self.log.snapshot().is_some(), |end| end > Offset(0))
     }
 
     /// Whether it has neither records nor partitions, like a node that is new.
@@ -156,7 +156,7 @@ impl Node {
     pub fn log_end(&self) -> LogEnd {
         let last = self.batches().next_back().map(|batch| batch.header.epoch);
         let snapshot = self.log.snapshot().and_then(|file| file.kind.epoch());
-        (last.max(snapshot).unwrap_or(Epoch(-1)), self.log.end().unwrap_or(Offset(0)))
+        (last.max(snapshot).unwrap_or(Epoch(-1)), self.log.end_offset().unwrap_or(Offset(0)))
     }
 
     /// The offset after the records that follow each other without a missing one.
@@ -211,7 +211,7 @@ impl Node {
 
     /// The applicable batches of its segments.
     pub(super) fn batches(&self) -> impl DoubleEndedIterator<Item = Batch<'_>> {
-        self.log.segments().iter().flat_map(|file| self.log.file_batches(file)).filter(Batch::is_applicable)
+        self.log.segments().iter().flat_map(|file| self.log.file_batches(file)).filter(Batch::may_be_applied)
     }
 }
 
@@ -220,7 +220,7 @@ pub(crate) fn state_changing_records(log: &Log, from: Offset) -> impl Iterator<I
     let batches = log.segments().iter().flat_map(|file| log.file_batches(file));
     let batches = batches.filter(move |batch| batch.header.next_offset() > from && !batch.header.is_control());
     let records =
-        batches.filter(Batch::is_applicable).flat_map(|batch| batch.records().map_while(std::result::Result::ok));
+        batches.filter(Batch::may_be_applied).flat_map(|batch| batch.records().map_while(std::result::Result::ok));
     records.filter(move |record| record.offset >= from && !record.is_no_op())
 }
 

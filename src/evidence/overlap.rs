@@ -72,7 +72,7 @@ pub fn overlap(left: &Log, right: &Log) -> Overlap {
             });
             let is_idle = |record: &Record<'_>, batch: &Batch<'_>| batch.header.is_control() || record.is_no_op();
             if epochs.0 != epochs.1 || !is_idle(&x, &batch_x) || !is_idle(&y, &batch_y) {
-                let last = left.log_end().min(right.log_end()).unwrap_or_default().plus(-1);
+                let last = left.segments_end().min(right.segments_end()).unwrap_or_default().plus(-1);
                 let batches = left.batch_at_offset(last).zip(right.batch_at_offset(last));
                 overlap.has_same_tail = batches.is_some_and(|(x, y)| x.bytes() == y.bytes());
                 return overlap;
@@ -126,7 +126,7 @@ impl<'a> LogCursor<'a> {
     fn new(log: &'a Log) -> Self {
         let batches = log.segments().iter().flat_map(|file| log.file_batches(file));
         let mut side =
-            Self { batches: Box::new(batches.filter(Batch::is_applicable)), batch: None, records: None, record: None };
+            Self { batches: Box::new(batches.filter(Batch::may_be_applied)), batch: None, records: None, record: None };
         side.next_batch();
         side
     }

@@ -36,7 +36,7 @@ pub fn compare_snapshots(cluster: &Cluster) -> Vec<SnapshotMismatch> {
             if let Some(FileKind::Snapshot { snapshot_end: end, epoch }) = FileKind::from_finished_snapshot_path(path)
                 && end > Offset(0)
             {
-                let history = cluster.history_of(index).nodes[0];
+                let history = cluster.lineage_of(index).nodes[0];
                 by_id.entry((history, end, epoch)).or_default().push((index, Arc::clone(path)));
             }
         }

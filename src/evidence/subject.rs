@@ -10,7 +10,7 @@ use std::path::Path;
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct Subject {
+pub(crate) struct CopyIdentity {
     /// The metadata directory, or the file.
     pub path: String,
     /// From meta.properties, like the next two fields.
@@ -26,7 +26,7 @@ pub(crate) struct Subject {
     pub incomplete: Option<IncompleteState>,
 }
 
-impl Subject {
+impl CopyIdentity {
     /// `path` is what was asked about.
     pub(crate) fn new(state: &State, path: &Path) -> Self {
         let (log, provenance) = (state.image().log(), state.image().provenance());

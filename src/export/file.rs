@@ -1,7 +1,7 @@
 //! An output file that appears complete or not at all.
 
 use crate::base::error::{Error, ErrorKind, Location, Result};
-use crate::source::Files;
+use crate::source::Storage;
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 use tempfile::NamedTempFile;
@@ -28,7 +28,7 @@ pub struct OutputFile {
 impl OutputFile {
     /// Starts writing. Fails if the directory is not writable, or if `path` exists and may not be replaced.
     pub fn create(path: &Path, options: OutputOptions) -> Result<Self> {
-        if Files::Disk.size(path).is_some() && !(options.replace && Files::Disk.is_file(path)) {
+        if Storage::Disk.size(path).is_some() && !(options.replace && Storage::Disk.is_file(path)) {
             return Err(already_exists(path));
         }
         let mut builder = tempfile::Builder::new();
@@ -75,7 +75,7 @@ impl Write for OutputFile {
 }
 
 fn already_exists(path: &Path) -> Error {
-    let advice = if Files::Disk.is_file(path) { "choose another name, or add --force" } else { "name a new file" };
+    let advice = if Storage::Disk.is_file(path) { "choose another name, or add --force" } else { "name a new file" };
     Error::new(ErrorKind::Usage(format!("already exists: {advice}")), Location::file(path))
 }
 

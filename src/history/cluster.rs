@@ -163,7 +163,7 @@ pub(crate) enum ProblemOnset<'a> {
 
 impl ClusterHistory {
     /// The events with all folds opened, in log order.
-    pub(crate) fn unfolded_events(&self) -> Vec<&ClusterEvent> {
+    pub(crate) fn expanded_events(&self) -> Vec<&ClusterEvent> {
         let (mut all, mut folded) = (Vec::new(), Vec::from_iter(self.events.iter().rev()));
         while let Some(event) = folded.pop() {
             if event.is_aggregate() {
@@ -218,7 +218,7 @@ impl ClusterHistory {
     /// The last offset before the [`Self::problem_onset`], or the end of `log` if there is no problem.
     pub(crate) fn last_healthy_offset(&self, log: &Log) -> Option<Offset> {
         match self.problem_onset() {
-            ProblemOnset::NoProblem => log.cutoff_offset().or(log.end().map(|end| end.plus(-1))),
+            ProblemOnset::NoProblem => log.cutoff_offset().or(log.end_offset().map(|end| end.plus(-1))),
             ProblemOnset::StartedWith(first) => Some(first.start.offset.plus(-1)),
             ProblemOnset::BeforeLog(_) => None,
         }

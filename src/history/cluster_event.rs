@@ -107,7 +107,7 @@ named! {
         DirectoryFailed = "broker-directory-failed" => "lost a log directory",
         Unregistered = "broker-unregistered" => "unregistered",
         /// The record names an id that had no registration.
-        UnregisteredUnknown = "broker-unregistered-unknown" => "unregistered, but had no registration",
+        UnknownIdUnregistered = "broker-unregistered-unknown" => "unregistered, but had no registration",
     }
 }
 
@@ -138,7 +138,7 @@ pub(crate) enum ControllerChange {
     Recommissioned,
     Unregistered,
     /// The record names an id that had no registration.
-    UnregisteredUnknown,
+    UnknownIdUnregistered,
 }
 
 /// The Kafka releases of a node before and after it restarted, inferred from the levels that it supports.
@@ -184,7 +184,7 @@ pub struct PartitionEffects {
 }
 
 /// How many names an event or an interval keeps.
-pub(super) const MAX_NAMES: usize = 3;
+pub(super) const MAX_LISTED_NAMES: usize = 3;
 
 impl PartitionEffects {
     pub(crate) fn is_empty(&self) -> bool {
@@ -201,7 +201,7 @@ impl PartitionEffects {
         self.reassignments_ended += other.reassignments_ended;
         self.offline_duration = self.offline_duration.max(other.offline_duration);
         for name in &other.offline_names {
-            if self.offline_names.len() < MAX_NAMES && !self.offline_names.contains(name) {
+            if self.offline_names.len() < MAX_LISTED_NAMES && !self.offline_names.contains(name) {
                 self.offline_names.push(name.clone());
             }
         }
@@ -246,7 +246,7 @@ impl ClusterEvent {
                 }
                 ControllerChange::Recommissioned => "controller-returned",
                 ControllerChange::Unregistered => "controller-unregistered",
-                ControllerChange::UnregisteredUnknown => "controller-unregistered-unknown",
+                ControllerChange::UnknownIdUnregistered => "controller-unregistered-unknown",
             },
             K::StaticConfigChange { .. } => "broker-reconfigured",
             K::Topic { change, .. } => change.name(),
@@ -293,9 +293,9 @@ impl ClusterEvent {
         use BrokerChange as B;
         let is_failure = match self.kind {
             K::Broker(_, change) => {
-                matches!(change, B::Down | B::StartedUncleanly | B::DirectoryFailed | B::UnregisteredUnknown)
+                matches!(change, B::Down | B::StartedUncleanly | B::DirectoryFailed | B::UnknownIdUnregistered)
             }
-            K::Controller(_, change) => change == ControllerChange::UnregisteredUnknown,
+            K::Controller(_, change) => change == ControllerChange::UnknownIdUnregistered,
             _ => false,
         };
         let own = if self.effects.offline > 0

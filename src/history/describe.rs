@@ -1,13 +1,13 @@
 //! Describes events and intervals. All texts are unescaped.
 
-use super::cluster_event::MAX_NAMES;
+use super::cluster_event::MAX_LISTED_NAMES;
 use super::fold::node_id;
 use super::{
     BrokerChange, ClusterEvent, ClusterEventKind as Kind, ControllerChange, Elapsed, Interval, IntervalKind,
     PartitionEffects, ReleaseChange, TopicChange,
 };
 use crate::base::text::{HumanDuration, ShortUtc, Thousands, counted, join_and};
-use crate::diff::{describe_setting, id_list};
+use crate::diff::{describe_setting, format_ids};
 use crate::model::analysis::FeatureRangeForm;
 use crate::model::{self, Id};
 use std::collections::BTreeSet;
@@ -44,13 +44,13 @@ fn list_with_more(names: &[String], count: usize) -> String {
 
 /// The names of a few partitions, or the number of many.
 fn named_partitions(names: &[String], count: u64) -> String {
-    if count <= MAX_NAMES as u64 { join_and(names) } else { partition_count(count) }
+    if count <= MAX_LISTED_NAMES as u64 { join_and(names) } else { partition_count(count) }
 }
 
 /// `broker 2`, `brokers 1 and 3` or `brokers 1 to 50`.
 fn describe_nodes<'a>(role: &str, events: impl IntoIterator<Item = &'a ClusterEvent>) -> String {
     let ids: BTreeSet<i64> = events.into_iter().filter_map(node_id).map(i64::from).collect();
-    id_list(role, &Vec::from_iter(ids))
+    format_ids(role, &Vec::from_iter(ids))
 }
 
 impl ControllerChange {
@@ -66,7 +66,7 @@ impl ControllerChange {
             Self::Decommissioned(FeatureRangeForm::Permissive) => "decommissioned (marked, with permissive ranges)",
             Self::Recommissioned => "back in service after being decommissioned",
             Self::Unregistered => "unregistered",
-            Self::UnregisteredUnknown => "unregistered, but had no registration",
+            Self::UnknownIdUnregistered => "unregistered, but had no registration",
         }
     }
 }
@@ -163,7 +163,7 @@ impl ClusterEvent {
 
     /// The first few children, as `describe` names them.
     fn list_first_children(&self, describe: impl Fn(&Self) -> Option<String>) -> Option<String> {
-        let names: Vec<String> = self.children.iter().take(MAX_NAMES).filter_map(describe).collect();
+        let names: Vec<String> = self.children.iter().take(MAX_LISTED_NAMES).filter_map(describe).collect();
         (!names.is_empty()).then(|| list_with_more(&names, self.children.len()))
     }
 
@@ -192,7 +192,7 @@ impl ClusterEvent {
             Kind::MissingOffsets { .. } => details.push("what happened there is unknown".to_owned()),
             Kind::Restart { .. } | Kind::RollingRestart => {
                 details.push(self.describe_restart_outage());
-                details.extend(self.effects.describe_unclean());
+                details.extend(self.effects.describe_unclean_elections());
                 return details;
             }
             Kind::PartitionChanges => return details,
@@ -215,8 +215,10 @@ impl ClusterEvent {
         // A partition may have gone offline with several brokers, and for different times.
         let is_total_of_restarts = self.children.iter().filter(|child| child.effects.offline > 0).count() > 1;
         let subject = match offline_names.len() {
-            few @ ..MAX_NAMES => named_partitions(offline_names, few as u64),
-            _ if is_total_of_restarts && *offline > MAX_NAMES as u64 => format!("up to {}", partition_count(*offline)),
+            few @ ..MAX_LISTED_NAMES => named_partitions(offline_names, few as u64),
+            _ if is_total_of_restarts && *offline > MAX_LISTED_NAMES as u64 => {
+                format!("up to {}", partition_count(*offline))
+            }
             _ => named_partitions(offline_names, *offline),
         };
         let verb = if offline_names.len() == 1 { "was" } else { "were" };
@@ -253,7 +255,7 @@ impl PartitionEffects {
             offline.map(|text| offline_for.map_or_else(|| text.clone(), |elapsed| format!("{text} {elapsed}"))),
             count(self.back_online, "is online again", "are online again"),
             count(self.leader_changes, "gets a new leader", "get a new leader"),
-            self.describe_unclean(),
+            self.describe_unclean_elections(),
             count(self.out_of_sync, "loses an in-sync replica", "lose an in-sync replica"),
             count(self.reassignments_begun, "begins a reassignment", "begin a reassignment"),
             count(self.reassignments_ended, "ends a reassignment", "end a reassignment"),
@@ -261,7 +263,7 @@ impl PartitionEffects {
         phrases.into_iter().flatten().collect()
     }
 
-    fn describe_unclean(&self) -> Option<String> {
+    fn describe_unclean_elections(&self) -> Option<String> {
         (self.unclean_elections > 0)
             .then(|| format!("unclean election in {}, so records may be lost", partition_count(self.unclean_elections)))
     }

@@ -16,7 +16,7 @@ const MAX_FOLD_DISTANCE: usize = 20;
 
 /// Folds `events`, which are in log order.
 pub(super) fn fold(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
-    fold_bursts(fold_same_node_steps(fold_rolling_restarts(fold_restarts(events))))
+    fold_bursts(fold_same_change_across_nodes(fold_rolling_restarts(fold_restarts(events))))
 }
 
 /// Replaces each list of events, given by ascending indexes, by one event of the given kind.
@@ -105,7 +105,7 @@ fn members(event: &ClusterEvent) -> &[ClusterEvent] {
 }
 
 /// Whether the same thing happened to the nodes of both events, close enough in time to share a line.
-fn is_same_step(a: &ClusterEvent, b: &ClusterEvent) -> bool {
+fn is_same_node_change(a: &ClusterEvent, b: &ClusterEvent) -> bool {
     let is_close = |ms| {
         b.start.millis_since(a.start) <= ms && a.release == b.release && a.effects.is_empty() && b.effects.is_empty()
     };
@@ -133,14 +133,15 @@ fn join_group(group: &mut ClusterEvent, event: ClusterEvent) {
 }
 
 /// Folds the same step of several nodes: `brokers 1, 2 and 3 up`.
-fn fold_same_node_steps(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
+fn fold_same_change_across_nodes(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
     let mut folded: Vec<ClusterEvent> = Vec::new();
     // For each node, the first line that comes after all of its events so far.
     let mut first_joinable_line_by_node: HashMap<i32, usize> = HashMap::new();
     for event in events {
         let first_joinable_line =
             node_id(&event).map_or(usize::MAX, |id| first_joinable_line_by_node.get(&id).copied().unwrap_or(0));
-        let is_same = |earlier: &ClusterEvent| members(earlier).last().is_some_and(|last| is_same_step(last, &event));
+        let is_same =
+            |earlier: &ClusterEvent| members(earlier).last().is_some_and(|last| is_same_node_change(last, &event));
         let mut recent = folded.iter().enumerate().skip(first_joinable_line).rev().take(MAX_FOLD_DISTANCE);
         let line = recent.find(|(_, earlier)| is_same(earlier)).map_or(folded.len(), |(line, _)| line);
         first_joinable_line_by_node

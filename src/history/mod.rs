@@ -2,7 +2,7 @@
 //! objects record by record ([`ObjectHistory`]).
 //!
 //! A history starts where replay can start: at offset 0, or at a snapshot, which does not record when its objects were
-//! set. Open the log with [`crate::log::BaseSnapshot::History`] for the longest history. Records that had no effect,
+//! set. Open the log with [`crate::log::BaseSnapshot::EarliestWithDeletedFiles`] for the longest history. Records that had no effect,
 //! later snapshots and missing offsets are also events.
 
 pub mod activity;
@@ -22,7 +22,7 @@ pub(crate) use cluster_event::{
     TopicChange,
 };
 pub use object::ObjectHistory;
-pub(crate) use object::schema_name;
+pub(crate) use object::record_type_name;
 pub use object_event::ObjectEvent;
 pub(crate) use object_event::ObjectEventKind;
 pub(crate) use recorder::HistoryRecorder;

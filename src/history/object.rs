@@ -8,7 +8,8 @@ use crate::image::{Change, DecodedRecord, Image, Observer, Progress, RecordResol
 use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::log::{Batch, Log};
 use crate::model::{
-    FieldChange, Id, Object, ObjectChange, ObjectData, Selector, Subject, TopicNames, diff_fields, for_each_change,
+    FieldChange, Id, Object, ObjectChange, ObjectData, RecordSubject, Selector, TopicNames, diff_fields,
+    for_each_change,
 };
 use crate::record::schema::Schemas;
 use crate::record::{self, Frame, MetadataRecord};
@@ -28,7 +29,7 @@ pub struct ObjectHistory<'a, S> {
     /// Events about the log itself that are not yet reported, oldest first.
     log_events: Peekable<std::vec::IntoIter<ObjectEvent<'a>>>,
     sink: S,
-    skips_unselected: bool,
+    skips_unselected_partitions: bool,
     event_count: u64,
 }
 
@@ -43,7 +44,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
             leaders: BTreeMap::new(),
             log_events: log_events(log, log.ignored_files(), Offset(i64::MIN)).into_iter().peekable(),
             sink,
-            skips_unselected: false,
+            skips_unselected_partitions: false,
             event_count: 0,
         }
     }
@@ -62,7 +63,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
     /// Skips unselected partitions, for callers that need only the events. The resulting image is incomplete and its
     /// defects are meaningless.
     pub fn skip_unselected_partitions(mut self) -> Self {
-        self.skips_unselected = true;
+        self.skips_unselected_partitions = true;
         self
     }
 
@@ -95,7 +96,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         if log.snapshot().is_none() {
             return self;
         }
-        let batches = log.batches().filter(|b| !b.in_snapshot() && b.is_applicable() && !b.header.is_control());
+        let batches = log.batches().filter(|b| !b.in_snapshot() && b.may_be_applied() && !b.header.is_control());
         for record in batches.flat_map(|batch| batch.records().map_while(Result::ok)) {
             if record.offset >= log.first_applied_offset() {
                 break;
@@ -128,7 +129,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         &mut self,
         kind: ObjectEventKind,
         record_ref: RecordRef,
-        subject: Subject<'a>,
+        subject: RecordSubject<'a>,
         fields: Vec<FieldChange>,
         note: Option<String>,
     ) {
@@ -146,7 +147,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
             return;
         }
         let leader = origin.as_ref().filter(|o| !o.in_snapshot).and_then(|o| self.leaders.get(&o.epoch).copied());
-        let record = schema_name(self.log, record_ref);
+        let record = record_type_name(self.log, record_ref);
         (self.sink)(&ObjectEvent { kind, subject, record_type: record, origin, leader, fields, note, offset, time });
     }
 
@@ -173,11 +174,11 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
     }
 
     /// The subject of a change, including its principal or leader if it has one.
-    fn change_subject(&self, change: &ObjectChange<'_>) -> Subject<'a> {
+    fn change_subject(&self, change: &ObjectChange<'_>) -> RecordSubject<'a> {
         let named = self.names.subject(change.id.clone());
         match (&change.id, change.after.or(change.before)) {
             (Id::EpochLeader(_), Some(ObjectData::EpochLeader(leader))) => {
-                Subject { principal_or_leader: Some(leader.leader.to_string().into()), ..named }
+                RecordSubject { principal_or_leader: Some(leader.leader.to_string().into()), ..named }
             }
             (Id::Acl(_) | Id::Token(_), Some(ObjectData::Record(record_ref))) => RecordResolver::from_log(self.log)
                 .read(record_ref)
@@ -187,7 +188,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
     }
 
     /// Emits an event for a change to an object.
-    fn emit_change<'c>(&mut self, record_ref: RecordRef, subject: Subject<'a>, change: &ObjectChange<'c>)
+    fn emit_change<'c>(&mut self, record_ref: RecordRef, subject: RecordSubject<'a>, change: &ObjectChange<'c>)
     where
         'a: 'c,
     {
@@ -227,7 +228,7 @@ fn metadata_version_name(id: &Id, after: Option<ObjectData<'_>>) -> Option<Strin
 impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
     fn batch(&mut self, batch: &Batch<'_>) {
         // Fetch the batch from the log again to get the longer lifetime.
-        let Some(batch) = self.log.batch(batch.index).filter(|b| !b.is_applicable() && !b.header.is_control()) else {
+        let Some(batch) = self.log.batch(batch.index).filter(|b| !b.may_be_applied() && !b.header.is_control()) else {
             return;
         };
         for record in batch.records().map_while(Result::ok) {
@@ -240,7 +241,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
     }
 
     fn accepts_partition(&self, topic: Uuid, number: i32) -> bool {
-        !self.skips_unselected || self.selector.matches(&self.names.subject(Id::Partition(topic, number)))
+        !self.skips_unselected_partitions || self.selector.matches(&self.names.subject(Id::Partition(topic, number)))
     }
 
     fn change(&mut self, record_ref: RecordRef, change: &Change) {
@@ -289,7 +290,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
 }
 
 /// The name of the schema of a record.
-pub(crate) fn schema_name(log: &Log, record_ref: RecordRef) -> Option<&'static str> {
+pub(crate) fn record_type_name(log: &Log, record_ref: RecordRef) -> Option<&'static str> {
     let control = log.batch_of_record(record_ref)?.header.is_control();
     let record = log.record(record_ref)?;
     if control {

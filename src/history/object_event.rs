@@ -3,7 +3,7 @@
 use crate::base::ids::{NodeId, Offset, Timestamp};
 use crate::base::text::named;
 use crate::log::Origin;
-use crate::model::{FieldChange, ObjectKey, Subject};
+use crate::model::{FieldChange, ObjectKey, RecordSubject};
 use crate::record::Text;
 
 named! {
@@ -52,7 +52,7 @@ pub struct ObjectEvent<'a> {
     /// What happened to the object.
     pub kind: ObjectEventKind,
     /// The affected object.
-    pub subject: Subject<'a>,
+    pub subject: RecordSubject<'a>,
     /// The record's schema name, if the event comes from a record.
     pub record_type: Option<&'static str>,
     /// Where that record is.
@@ -79,7 +79,7 @@ impl ObjectEvent<'_> {
     pub(crate) fn log_event(kind: ObjectEventKind, offset: Offset, note: String) -> Self {
         Self {
             kind,
-            subject: Subject::default(),
+            subject: RecordSubject::default(),
             record_type: None,
             origin: None,
             leader: None,

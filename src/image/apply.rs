@@ -53,7 +53,7 @@ impl Image {
                 let key = (r.mechanism, r.name.to_str().into());
                 match self.scram.remove(&key) {
                     Some(change) => no_conflict(change),
-                    None => Ok((Change::None, Some(absent_credential(handle, &key.1)))),
+                    None => Ok((Change::None, Some(missing_credential_conflict(handle, &key.1)))),
                 }
             }
             R::FeatureLevel(r) => self.features.set(handle, r),
@@ -114,7 +114,7 @@ fn check_principals(handle: RecordRef, record: &DelegationTokenRecord<'_>) -> Re
 }
 
 // Kafka: the image tolerates an absent user; ScramControlManager stops at it.
-fn absent_credential(handle: RecordRef, user: &str) -> Conflict {
+fn missing_credential_conflict(handle: RecordRef, user: &str) -> Conflict {
     let summary = format!("the SCRAM credential of {} is removed but does not exist", Quoted(user));
     Conflict::new(Code::RemovesNothing, handle, summary).mark_applied()
 }

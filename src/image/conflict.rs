@@ -52,7 +52,7 @@ impl Conflict {
     }
 
     /// Notes that a controller does not stop at this record.
-    pub(super) fn controller_continues(mut self) -> Self {
+    pub(super) fn mark_controller_continues(mut self) -> Self {
         self.0.defect.loads_if_record_skipped = None;
         self
     }

@@ -38,7 +38,7 @@ impl<'a> DecodedRecord<'a> {
     pub(crate) fn decode(log: &'a Log, record: &Record<'a>) -> Self {
         let value = record.value.unwrap_or_default();
         if log.has_only_built_in_schemas() {
-            return Self::typed(value);
+            return Self::decode_builtin(value);
         }
         let frame = match Frame::parse(value) {
             Ok(frame) => frame,
@@ -47,19 +47,19 @@ impl<'a> DecodedRecord<'a> {
         let (key, version) = (frame.api_key, frame.version);
         let schemas = log.schemas();
         if schemas.uses_builtin_layout(key, version) {
-            return Self::typed(value);
+            return Self::decode_builtin(value);
         }
         let (decoded, assumed) = if schemas.metadata_for_version(key, version).is_some() {
             (dynamic::decode(schemas, value), None)
         } else if log.assumes_compatible() {
             (decode_as_newest(schemas, frame, value), Some(frame))
         } else {
-            return Self::typed(value);
+            return Self::decode_builtin(value);
         };
         let decoded = match decoded {
             Ok(decoded) if decoded.leftover.is_empty() => Box::new(decoded),
             Ok(decoded) => return Self::TrailingBytes(Box::new(decoded)),
-            Err(_) if assumed.is_some() => return Self::typed(value),
+            Err(_) if assumed.is_some() => return Self::decode_builtin(value),
             Err(error) => return Self::Undecodable(error),
         };
         let handle = record.reference;
@@ -79,7 +79,7 @@ impl<'a> DecodedRecord<'a> {
         }
     }
 
-    fn typed(value: &'a [u8]) -> Self {
+    fn decode_builtin(value: &'a [u8]) -> Self {
         match record::read(value) {
             Ok(parsed) => Self::Typed(parsed),
             Err(error) => Self::Undecodable(error),
@@ -126,7 +126,7 @@ impl<'a> DecodedRecord<'a> {
     }
 
     /// The number of tagged fields that the schema does not know.
-    pub(crate) fn unknown_tags(&self) -> u32 {
+    pub(crate) fn unknown_tag_count(&self) -> u32 {
         match (self, self.dynamic()) {
             (Self::Typed(parsed), _) => parsed.unknown_tags,
             (_, Some(decoded)) => decoded.data.count_unknown_tags(),
@@ -139,7 +139,7 @@ impl<'a> DecodedRecord<'a> {
         let record = |frame: &Frame<'_>| format!("{} of version {}", self.type_name(), frame.version);
         let (code, message) = match self {
             Self::Typed(_) | Self::SuppliedSchema(..) | Self::SuppliedOnlyType(_) => {
-                let tags = self.unknown_tags();
+                let tags = self.unknown_tag_count();
                 return (tags > 0).then(|| unknown_tags_defect(location(), self.type_name(), tags));
             }
             Self::Undecodable(error) => return Some(parse_error_defect(location(), error)),
@@ -173,7 +173,7 @@ impl<'a> DecodedRecord<'a> {
     }
 
     /// The typed record, even if it has trailing bytes.
-    pub(crate) fn record_even_if_trailing(&self) -> Option<&MetadataRecord<'a>> {
+    pub(crate) fn record_ignoring_trailing_bytes(&self) -> Option<&MetadataRecord<'a>> {
         match self {
             Self::Undecodable(ParseError::TrailingBytes(_, record, _)) => Some(record),
             _ => self.parsed().map(|parsed| &parsed.record),
@@ -196,7 +196,7 @@ pub(crate) fn unknown_tags_defect(location: Location, name: &str, tags: u32) -> 
 
 /// What Kafka does with a record that it cannot decode.
 // Kafka: the Raft client decodes all records, whoever they are for.
-const STOPS_EVERY_NODE: &str =
+const KAFKA_STOPS_EVERY_NODE: &str =
     "no node starts with this record in its log, and a running node stops when it fetches it";
 
 /// Builds the defect for a record that cannot be decoded.
@@ -255,7 +255,7 @@ pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> 
             Defect::new(Code::LeftoverBytes, location, message).expected_found("0 bytes left", format!("{bytes} left"))
         }
     };
-    stops(defect, STOPS_EVERY_NODE)
+    stops(defect, KAFKA_STOPS_EVERY_NODE)
 }
 
 /// AccessControlRecord is decoded with the schema of 3.3 and 3.4, where it had no effect.

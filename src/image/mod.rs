@@ -189,7 +189,7 @@ impl Image {
     }
 
     /// The kraft.version level: 0 if no record sets it, `None` if that record may be missing.
-    pub(crate) fn kraft_level(&self) -> Option<i16> {
+    pub(crate) fn kraft_version_level(&self) -> Option<i16> {
         let recorded = self.quorum.kraft_version().map(|(level, _)| level);
         recorded.or((self.quorum_kind() == QuorumKind::Static).then_some(0))
     }
@@ -208,11 +208,11 @@ impl Image {
     /// Whether nothing has been set yet, ignoring controller registrations and quorum state.
     // Kafka: MetadataImage.isEmpty.
     pub(crate) fn is_empty(&self) -> bool {
-        self.sample_records().next().is_none()
+        self.one_record_per_kind().next().is_none()
     }
 
     /// Returns one sample record for each kind of object in Kafka's image, except controllers.
-    fn sample_records(&self) -> impl Iterator<Item = RecordRef> {
+    fn one_record_per_kind(&self) -> impl Iterator<Item = RecordRef> {
         let samples = [
             self.features.metadata_version().map(|(_, handle)| handle),
             self.features.non_metadata_features().next().map(|(.., handle)| handle),
@@ -229,8 +229,8 @@ impl Image {
     }
 
     /// A partition with its lists.
-    pub fn partition<'a>(&'a self, partition: &'a Partition) -> PartitionView<'a> {
-        self.records().partition(partition)
+    pub fn partition_view<'a>(&'a self, partition: &'a Partition) -> PartitionView<'a> {
+        self.records().partition_view(partition)
     }
 
     /// Whether a broker is in one of a partition's lists. Over millions of partitions, this is faster than reading the
@@ -241,7 +241,7 @@ impl Image {
     }
 
     /// Decodes a broker's records. Returns `None` if the file no longer contains them.
-    pub(crate) fn broker<'a>(&'a self, broker: &'a Broker) -> Option<BrokerView<'a>> {
+    pub(crate) fn broker_view<'a>(&'a self, broker: &'a Broker) -> Option<BrokerView<'a>> {
         self.records().broker_view(broker)
     }
 

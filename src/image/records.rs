@@ -47,7 +47,7 @@ impl<'a> RecordResolver<'a> {
     }
 
     /// The broker registration at a handle.
-    pub fn broker(self, handle: RecordRef) -> Option<RegisterBrokerRecord<'a>> {
+    pub fn broker_record(self, handle: RecordRef) -> Option<RegisterBrokerRecord<'a>> {
         match self.read(handle)? {
             MetadataRecord::RegisterBroker(record) => Some(record),
             _ => None,
@@ -55,7 +55,7 @@ impl<'a> RecordResolver<'a> {
     }
 
     /// The controller registration at a handle.
-    pub(crate) fn controller(self, handle: RecordRef) -> Option<RegisterControllerRecord<'a>> {
+    pub(crate) fn controller_record(self, handle: RecordRef) -> Option<RegisterControllerRecord<'a>> {
         match self.read(handle)? {
             MetadataRecord::RegisterController(record) => Some(record),
             _ => None,

@@ -141,7 +141,7 @@ pub(crate) const DIRECTORIES: i16 = 17;
 pub(crate) const ELR: i16 = 23;
 
 /// The highest level of Kafka 4.1. A node that supports it runs that release or a later one.
-pub(crate) const HIGHEST_OF_4_1: i16 = 27;
+pub(crate) const HIGHEST_LEVEL_IN_4_1: i16 = 27;
 
 /// From this level on, brokers report cordoned log directories: 4.3-IV0.
 pub(crate) const CORDONED_DIRECTORIES: i16 = 30;
@@ -226,9 +226,9 @@ pub(crate) fn downgrade_blocker(current: i16, target: i16) -> Option<&'static Le
 
 /// A level as readable text: `4.4-IV2 (33)`, or `unknown level (99)`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct LevelText(pub i16);
+pub(crate) struct MetadataVersionText(pub i16);
 
-impl fmt::Display for LevelText {
+impl fmt::Display for MetadataVersionText {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let name = level(self.0).map_or("unknown level", |l| l.name);
         write!(f, "{name} ({})", self.0)
@@ -335,8 +335,8 @@ mod tests {
         assert_eq!(first_production_release(0), None);
         assert_eq!(releases_reading(4), Some((Release::new(3, 3), Some(Release::new(3, 9)))));
         assert_eq!(releases_reading(7), Some((Release::new(3, 3), None)));
-        assert_eq!(LevelText(33).to_string(), "4.4-IV2 (33)");
-        assert_eq!(LevelText(99).to_string(), "unknown level (99)");
+        assert_eq!(MetadataVersionText(33).to_string(), "4.4-IV2 (33)");
+        assert_eq!(MetadataVersionText(99).to_string(), "unknown level (99)");
     }
 
     // The first level for which each is...Supported method of MetadataVersion 4.4.0 returns true.
@@ -355,7 +355,9 @@ mod tests {
         assert_eq!(first_level_writing(30, 0).map(|l| l.level), Some(35));
         assert_eq!(first_level_writing(2, 0), None);
         // Types up to 21 came with 3.3 at the latest.
-        for record in crate::record::schema::Schemas::builtin().all_metadata().iter().filter(|record| record.key > 21) {
+        for record in
+            crate::record::schema::Schemas::builtin().all_builtin_metadata().iter().filter(|record| record.key > 21)
+        {
             assert!(first_level_writing(record.key, 0).is_some(), "{} came with a level: name it here", record.name());
         }
         assert!(level_writes_record(11, 11, 0) && !level_writes_record(10, 22, 0));

@@ -52,7 +52,7 @@ impl Log {
 
     fn contiguous_ranges(&self) -> Vec<OffsetRange> {
         let mut ranges: Vec<OffsetRange> = Vec::new();
-        for batch in self.segments().iter().flat_map(|file| self.file_batches(file)).filter(Batch::is_applicable) {
+        for batch in self.segments().iter().flat_map(|file| self.file_batches(file)).filter(Batch::may_be_applied) {
             let (first, last, time) =
                 (batch.header.base_offset, batch.header.last_offset(), Some(batch.header.max_timestamp));
             match ranges.last_mut() {

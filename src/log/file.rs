@@ -133,12 +133,12 @@ pub(crate) fn file_name(path: &Path) -> Cow<'_, str> {
 }
 
 /// Whether a directory is named like the metadata directory, or a renamed copy of it.
-pub(crate) fn has_metadata_name(dir: &Path) -> bool {
+pub(crate) fn has_metadata_dir_name(dir: &Path) -> bool {
     file_name(dir).starts_with("__cluster_metadata-")
 }
 
 /// Whether a directory is named like `TOPIC-PARTITION`.
-pub(crate) fn has_partition_name(dir: &Path) -> bool {
+pub(crate) fn has_partition_dir_name(dir: &Path) -> bool {
     file_name(dir).rsplit_once('-').is_some_and(|(_, number)| number.parse::<u32>().is_ok())
 }
 

@@ -9,7 +9,7 @@ use super::batch::scan::{ScannedFile, scannable_length};
 use super::checks::continuity::check_continuity;
 use super::directory::listing::DirListing;
 use super::directory::side_files::SideFiles;
-use super::open::MAX_ATTEMPTS;
+use super::open::MAX_READ_ATTEMPTS;
 use super::open::loader::open_growing;
 use super::salvage::tail::salvage_tail;
 use super::salvage::trust::mark_applicable_in_log;
@@ -27,7 +27,7 @@ use std::sync::Arc;
 pub(crate) struct Follower {
     limits: DecompressionLimits,
     /// The position of a final batch that was complete but failed its CRC.
-    pending_bad_crc: Option<Position>,
+    bad_crc_position: Option<Position>,
 }
 
 /// What changed since a log was read.
@@ -77,7 +77,7 @@ impl Follower {
         if options.at.is_some() || !options.follow {
             return usage_error("it was opened at a fixed point in time");
         }
-        Ok(Self { limits: DecompressionLimits::new(log.storage(), options), pending_bad_crc: None })
+        Ok(Self { limits: DecompressionLimits::new(log.storage(), options), bad_crc_position: None })
     }
 
     /// Polls once for changes, without waiting. Ignores a partially written batch.
@@ -85,7 +85,7 @@ impl Follower {
     /// # Errors
     /// On an I/O error, or when the directory no longer exists.
     pub(crate) fn poll(&mut self, log: &Log) -> Result<Option<LogUpdate>> {
-        for _ in 0..MAX_ATTEMPTS {
+        for _ in 0..MAX_READ_ATTEMPTS {
             match self.poll_once(log) {
                 Err(error) if error.is_not_found() && log.dir().is_none_or(|dir| log.storage().is_dir(dir)) => {}
                 result => return result,
@@ -106,12 +106,12 @@ impl Follower {
             return if is_unchanged { Ok(None) } else { self.reopen(log).map(Some) };
         };
         let mut later = listing.segments;
-        later.retain(|(base, _)| Some(*base) != active.kind.base_offset() && Some(*base) >= log.log_end());
+        later.retain(|(base, _)| Some(*base) != active.kind.base_offset() && Some(*base) >= log.segments_end());
         let mut appended = match self.read_appended(log, active, !later.is_empty()) {
             Ok(appended) => Vec::from_iter(appended),
             Err(error) => match error.kind() {
                 // It was deleted after all of it had been read, and the log continues elsewhere.
-                io::ErrorKind::NotFound if later.first().map(|next| next.0) == log.log_end() => Vec::new(),
+                io::ErrorKind::NotFound if later.first().map(|next| next.0) == log.segments_end() => Vec::new(),
                 // It was deleted or rewritten, or outgrew the reserved address space.
                 io::ErrorKind::NotFound | FILE_REWRITTEN_ERROR | io::ErrorKind::StorageFull => {
                     return self.reopen(log).map(Some);
@@ -139,7 +139,7 @@ impl Follower {
             return self.reopen(log).map(Some);
         }
         let mut grown = Log { record_cache: Arc::default(), ..log.clone() };
-        check_continuity(log.log_batches_reversed().next().map(|batch| batch.entry), &appended, &mut grown.defects);
+        check_continuity(log.segment_batches_reversed().next().map(|batch| batch.entry), &appended, &mut grown.defects);
         grown.add_files(appended);
         grown.ignored_files.extend(snapshots);
         grown.truncation = grown.truncation.or(truncation);
@@ -155,9 +155,9 @@ impl Follower {
     /// Reopens the log and finds where it diverges from `before`.
     fn reopen(&mut self, before: &Log) -> Result<LogUpdate> {
         let log = Log::open(before.path(), before.options())?;
-        *self = Self { limits: DecompressionLimits::new(log.storage(), log.options()), pending_bad_crc: None };
+        *self = Self { limits: DecompressionLimits::new(log.storage(), log.options()), bad_crc_position: None };
         let start = log.segments().first().and_then(|file| file.kind.base_offset());
-        let previous_end = before.end().unwrap_or_default();
+        let previous_end = before.end_offset().unwrap_or_default();
         // With no batch in common, a snapshot covers everything before the new log's start.
         let offset =
             common_prefix_end(before, &log).unwrap_or(start.map_or(previous_end, |start| start.min(previous_end)));
@@ -182,7 +182,7 @@ impl Follower {
         }
         let from = Position(file.size);
         let ready = |bytes: &[u8]| {
-            if is_sealed { bytes.len() } else { scannable_length(bytes, from, &mut self.pending_bad_crc) }
+            if is_sealed { bytes.len() } else { scannable_length(bytes, from, &mut self.bad_crc_position) }
         };
         let added = current.append_to(log.source(), file.buffer, ready)?;
         let previous = last.map(|batch| batch.entry);
@@ -204,8 +204,8 @@ fn new_snapshots(log: &Log, listing: &DirListing) -> Vec<IgnoredFile> {
 /// The offset up to which two logs have the same batches; `None` if they share none.
 fn common_prefix_end(before: &Log, after: &Log) -> Option<Offset> {
     // Search backward, since logs diverge at the end.
-    let mut new_headers = after.log_batches_reversed().map(|batch| batch.header).peekable();
-    let common = before.log_batches_reversed().map(|batch| batch.header).find(|header| {
+    let mut new_headers = after.segment_batches_reversed().map(|batch| batch.header).peekable();
+    let common = before.segment_batches_reversed().map(|batch| batch.header).find(|header| {
         while new_headers.next_if(|other| other.base_offset > header.base_offset).is_some() {}
         new_headers.peek() == Some(header)
     });
@@ -216,8 +216,8 @@ impl Log {
     /// Whether this log continues `before`. It may have grown, and old segments may have been deleted.
     pub(crate) fn is_continuation_of(&self, before: &Self) -> bool {
         before
-            .log_batches_reversed()
+            .segment_batches_reversed()
             .next()
-            .is_none_or(|last| self.log_batches_reversed().any(|batch| batch.header == last.header))
+            .is_none_or(|last| self.segment_batches_reversed().any(|batch| batch.header == last.header))
     }
 }

@@ -53,7 +53,7 @@ use crate::base::error::Result;
 use crate::base::ids::{Offset, Position};
 use crate::base::problem::{Defects, Severity};
 use crate::record::schema::Schemas;
-use crate::source::{ArchiveCache, ArchiveOptions, BudgetLease, BufferId, Files, Overlay, RecordRef, Source};
+use crate::source::{ArchiveCache, ArchiveOptions, BudgetLease, BufferId, Overlay, RecordRef, SourceBuffers, Storage};
 use batch::chunked_list::ChunkedList;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
@@ -100,24 +100,24 @@ pub enum BaseSnapshot {
     Earliest,
     /// Like `Earliest`, but also reads the `*.deleted` files that lead up to the log. [`LogOptions::at`] does that with any
     /// base, for a moment that needs them. A log that is followed, or read with another [`TrustMode`], never has them.
-    EarliestWithDeleted,
+    EarliestWithDeletedFiles,
     /// The newest complete one that ends at this offset or earlier, so that the log from there on is applied.
     Before(Offset),
 }
 
 impl LogOptions {
     /// Resolves a path to the disk or an archive.
-    pub(crate) fn storage(&self, path: &Path) -> Result<Files> {
+    pub(crate) fn open_storage(&self, path: &Path) -> Result<Storage> {
         let options = ArchiveOptions {
             mmap: self.mmap,
             decompression_budget: self.decompression_budget,
-            classifier: directory::content::retain_policy,
+            classifier: directory::content::decide_retention,
         };
-        let resolve = |path| Files::for_path(path, &self.archives, options);
+        let resolve = |path| Storage::for_path(path, &self.archives, options);
         let Some(overlay) = &self.overlay else { return resolve(path) };
         // The path may exist only in the overlay.
         let base = path.ancestors().find_map(|path| resolve(path).ok()).unwrap_or_default();
-        Ok(Files::Overlay(Arc::new(base), Arc::clone(overlay)))
+        Ok(Storage::Overlay(Arc::new(base), Arc::clone(overlay)))
     }
 }
 
@@ -151,8 +151,8 @@ pub(crate) enum BufferOwner {
 pub struct Log {
     path: PathBuf,
     dir: Option<PathBuf>,
-    storage: Files,
-    source: Arc<Source>,
+    storage: Storage,
+    source: Arc<SourceBuffers>,
     /// Reserves the budget for its decompressed data until dropped.
     _lease: Arc<BudgetLease>,
     /// The snapshot, if any, then the segments.
@@ -227,7 +227,7 @@ impl Log {
     }
 
     /// Where its files are.
-    pub(crate) fn storage(&self) -> &Files {
+    pub(crate) fn storage(&self) -> &Storage {
         &self.storage
     }
 
@@ -237,7 +237,7 @@ impl Log {
     }
 
     /// The bytes of all its files.
-    pub fn source(&self) -> &Arc<Source> {
+    pub fn source(&self) -> &Arc<SourceBuffers> {
         &self.source
     }
 
@@ -286,7 +286,7 @@ impl Log {
     }
 
     /// Whether [`BaseSnapshot::Earliest`] is certain to select the same base.
-    pub(crate) fn has_earliest_base(&self) -> bool {
+    pub(crate) fn starts_from_earliest_base(&self) -> bool {
         let from_start = FileKind::Segment { base_offset: Offset(0) };
         let first = self.segments().first().map(|file| file.kind);
         self.snapshot().is_none() || (!self.has_other_snapshots() && first != Some(from_start))
@@ -315,7 +315,7 @@ impl Log {
 
     /// Whether it has records after the last one that is part of the state.
     pub(crate) fn has_records_past_cutoff(&self) -> bool {
-        self.until.is_some_and(|until| self.log_end().is_some_and(|end| until.plus(1) < end))
+        self.until.is_some_and(|until| self.segments_end().is_some_and(|end| until.plus(1) < end))
     }
 
     /// How it was opened.
@@ -355,7 +355,7 @@ impl Log {
 
     /// Returns a view of this log up to `until`, or of all of it, sharing its data. Unlike [`LogOptions::at`], this keeps
     /// the current base snapshot.
-    pub fn up_to(&self, until: Option<Offset>) -> Self {
+    pub fn with_cutoff(&self, until: Option<Offset>) -> Self {
         let mut log = Self { until, ..self.clone() };
         for file in &mut log.ignored_files {
             file.update_reason(until);
@@ -381,13 +381,13 @@ impl Log {
     }
 
     /// The batches of the segments, in reverse order.
-    fn log_batches_reversed(&self) -> impl Iterator<Item = Batch<'_>> {
+    fn segment_batches_reversed(&self) -> impl Iterator<Item = Batch<'_>> {
         self.batches().rev().take_while(|batch| !batch.in_snapshot())
     }
 
     /// Resolves the moment to a log offset. Returns `None` for a time before all batches.
-    pub(crate) fn offset_at(&self, moment: Moment) -> Option<Offset> {
-        moment.last_offset_in(self.log_batches_reversed().filter(Batch::is_applicable).map(|b| b.header))
+    pub(crate) fn last_offset_at(&self, moment: Moment) -> Option<Offset> {
+        moment.last_offset_in(self.segment_batches_reversed().filter(Batch::may_be_applied).map(|b| b.header))
     }
 
     /// How many batches there are in all files.
@@ -415,18 +415,18 @@ impl Log {
 
     /// The exclusive end offset of the log, or of a snapshot ahead of it. `None` for a standalone snapshot whose end is
     /// unknown.
-    pub fn end(&self) -> Option<Offset> {
-        self.snapshot().and_then(|file| file.kind.snapshot_end()).max(self.log_end())
+    pub fn end_offset(&self) -> Option<Offset> {
+        self.snapshot().and_then(|file| file.kind.snapshot_end()).max(self.segments_end())
     }
 
     /// The offset after the last applicable batch of the segments, or the last segment's base offset if there is no
     /// such batch. `None` without segments.
-    pub fn log_end(&self) -> Option<Offset> {
+    pub fn segments_end(&self) -> Option<Offset> {
         let segments = self.segments();
         let last = segments
             .iter()
             .rev()
-            .find_map(|file| self.batch_entries.range(file.batch_range.clone()).rev().find(|e| e.is_applicable()));
+            .find_map(|file| self.batch_entries.range(file.batch_range.clone()).rev().find(|e| e.may_be_applied()));
         last.map(BatchEntry::next_offset).or_else(|| segments.last()?.kind.base_offset())
     }
 

@@ -11,7 +11,7 @@ use super::file::{FileKind, file_name, parse_log_file_offset, parse_snapshot_id,
 use super::{Log, LogOptions};
 use crate::base::ids::{Epoch, Offset, Position};
 use crate::base::problem::Defects;
-use crate::source::{Files, Source};
+use crate::source::{SourceBuffers, Storage};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
@@ -103,10 +103,10 @@ impl SegmentSummary {
     }
 
     /// Walks a file that was not read as part of the log.
-    fn from_file(storage: &Files, path: &Path, base: Offset) -> Self {
+    fn from_file(storage: &Storage, path: &Path, base: Offset) -> Self {
         /// Exceeds the maximum size of a metadata segment.
         const MAX_BATCH_BYTES: u64 = 2 << 30;
-        let source = Arc::<Source>::default();
+        let source = Arc::<SourceBuffers>::default();
         let Ok(buffer) = storage.open(&source, path, true, &mut Defects::default()) else { return Self::default() };
         let limits = &mut DecompressionLimits::for_probe(MAX_BATCH_BYTES);
         let file = ScannedFile::scan(&source, buffer, path, limits, (Position(0), None));
@@ -140,7 +140,7 @@ impl EpochCache {
 impl RecoveredLog {
     /// Recovers a directory. `summarize` is called for each segment, with its base offset.
     fn from_dir(
-        storage: &Files,
+        storage: &Storage,
         dir: &Path,
         summarize: impl Fn(&Path, Offset) -> SegmentSummary,
     ) -> Result<Self, RecoveryFailure> {
@@ -233,7 +233,7 @@ impl RecoveredLog {
 }
 
 /// The offset after the last valid batch of a segment that is not part of the log.
-pub(super) fn segment_end(storage: &Files, path: &Path, base: Offset) -> Option<Offset> {
+pub(super) fn segment_end(storage: &Storage, path: &Path, base: Offset) -> Option<Offset> {
     SegmentSummary::from_file(storage, path, base).next_offset
 }
 
@@ -245,7 +245,7 @@ pub fn simulate_dir_recovery(
     dir: &Path,
     options: &LogOptions,
 ) -> crate::base::error::Result<Result<RecoveredLog, RecoveryFailure>> {
-    let storage = options.storage(dir)?;
+    let storage = options.open_storage(dir)?;
     Ok(RecoveredLog::from_dir(&storage, dir, |path, base| SegmentSummary::from_file(&storage, path, base)))
 }
 

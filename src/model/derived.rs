@@ -16,7 +16,7 @@ use std::sync::OnceLock;
 pub struct DerivedState<'a> {
     state: &'a State,
     min_isr: OnceLock<MinIsr<'a>>,
-    live_brokers: OnceLock<HashSet<i32, foldhash::fast::RandomState>>,
+    unfenced_brokers: OnceLock<HashSet<i32, foldhash::fast::RandomState>>,
     broker_load: OnceLock<HashMap<i32, BrokerLoad>>,
     server_properties: &'a [ServerProperties],
     configs: OnceLock<BrokerConfigs<'a>>,
@@ -38,15 +38,15 @@ pub(super) struct BrokerLoad {
 impl<'a> DerivedState<'a> {
     /// Computes nothing yet.
     pub fn new(state: &'a State) -> Self {
-        Self::with_files(state, &[])
+        Self::with_server_properties(state, &[])
     }
 
     /// `files` supply the static configs that brokers did not report.
-    pub(crate) fn with_files(state: &'a State, files: &'a [ServerProperties]) -> Self {
+    pub(crate) fn with_server_properties(state: &'a State, files: &'a [ServerProperties]) -> Self {
         Self {
             state,
             min_isr: OnceLock::new(),
-            live_brokers: OnceLock::new(),
+            unfenced_brokers: OnceLock::new(),
             broker_load: OnceLock::new(),
             server_properties: files,
             configs: OnceLock::new(),
@@ -71,7 +71,8 @@ impl<'a> DerivedState<'a> {
     /// The same state, replayed from the oldest files. The first call reads the log again.
     pub(super) fn full_replay(&self) -> Option<&State> {
         let image = self.state.image();
-        let reopen = || image.log().reopen(Some(image.provenance().offset), BaseSnapshot::EarliestWithDeleted).ok();
+        let reopen =
+            || image.log().reopen(Some(image.provenance().offset), BaseSnapshot::EarliestWithDeletedFiles).ok();
         self.full_replay.as_ref()?.get_or_init(|| Some(State::read(reopen()?.into()))).as_ref()
     }
 
@@ -128,8 +129,8 @@ impl<'a> DerivedState<'a> {
     }
 
     /// Whether a broker is registered and not fenced.
-    pub(super) fn is_live(&self, broker: i32) -> bool {
-        let live = self.live_brokers.get_or_init(|| {
+    pub(super) fn is_broker_unfenced(&self, broker: i32) -> bool {
+        let live = self.unfenced_brokers.get_or_init(|| {
             let brokers = self.state.image().cluster().brokers().values();
             brokers.filter(|b| !b.fenced).map(|b| b.id).collect()
         });
@@ -143,7 +144,7 @@ impl<'a> DerivedState<'a> {
             let mut all: HashMap<i32, BrokerLoad> = HashMap::new();
             for partition in image.topics().iter().flat_map(|topic| topic.partitions()) {
                 all.entry(partition.leader().0).or_default().leaders += 1;
-                for replica in image.partition(partition).replicas.iter() {
+                for replica in image.partition_view(partition).replicas.iter() {
                     all.entry(replica).or_default().replicas += 1;
                 }
             }

@@ -42,7 +42,7 @@ pub(crate) fn find_data_in_image<'a>(image: &'a Image, id: &Id) -> Option<Object
         }
         Id::Feature(name) if **name == *KRAFT_VERSION => {
             let record = image.quorum().kraft_version().map(|(_, record)| record);
-            ObjectData::FeatureLevel(image.kraft_level(), record)
+            ObjectData::FeatureLevel(image.kraft_version_level(), record)
         }
         Id::Feature(name) => {
             ObjectData::FeatureLevel(Some(image.features().level(name)), image.features().record(name))

@@ -33,9 +33,9 @@ pub(crate) use lookup::{find_data, find_data_in_image, ids_in_image, static_conf
 pub use object::Object;
 pub(crate) use object::ObjectData;
 pub use selector::Selector;
-pub(crate) use selector::{SELECTOR_HELP, selected_paths, suggestions};
+pub(crate) use selector::{SELECTOR_HELP, selected_paths, suggest_selectors};
 pub(crate) use side_file::SideFile;
-pub(crate) use subject::{ObjectKey, Subject, TopicNames};
+pub(crate) use subject::{ObjectKey, RecordSubject, TopicNames};
 pub use value::Value;
 pub(crate) use value::{Fields, NamedValue, ValueSink, WriteValue, directory_name, version_range};
 pub(crate) use value_writer::{ValueFormat, ValueWriter};

@@ -160,7 +160,7 @@ impl<'a> Object<'a> {
     #[inline]
     pub(crate) fn partition_view(&self) -> Option<&PartitionView<'a>> {
         let partition = self.partition()?;
-        Some(self.partition.get_or_init(|| self.records().partition(partition)))
+        Some(self.partition.get_or_init(|| self.records().partition_view(partition)))
     }
 
     /// The broker with its records decoded.

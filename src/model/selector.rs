@@ -2,10 +2,10 @@
 //! `/image/topics/byName/orders/3`.
 
 use super::subject::AclPattern;
-use super::{Id, Kind, Object, Subject, TopicNames, entity_name, find_data_in_image, ids, ids_in_image};
+use super::{Id, Kind, Object, RecordSubject, TopicNames, entity_name, find_data_in_image, ids, ids_in_image};
 use crate::base::ids::Uuid;
 use crate::base::text::path::{Component, split};
-use crate::base::text::{Pattern, edit_distance};
+use crate::base::text::{GlobPattern, distance_if_similar};
 use crate::image::{Image, KRAFT_VERSION, METADATA_VERSION, State};
 use crate::kafka::codes::{AclPatternType, AclResourceType, ConfigResourceType};
 use crate::record::Text;
@@ -56,12 +56,12 @@ pub enum Selector {
 #[derive(Clone, Debug, PartialEq)]
 pub struct NamePattern {
     text: String,
-    pattern: Option<Pattern>,
+    pattern: Option<GlobPattern>,
 }
 
 impl NamePattern {
     fn parse(text: &str) -> Self {
-        Self { text: text.to_owned(), pattern: Pattern::new(text) }
+        Self { text: text.to_owned(), pattern: GlobPattern::new(text) }
     }
 
     fn matches(&self, name: &str) -> bool {
@@ -184,7 +184,7 @@ impl FromStr for Selector {
         let Some(kind) = Kind::from_name(&kind.to_ascii_lowercase()) else {
             let known = Kind::ALL.iter().filter(|kind| kind.appears_in_diffs()).map(|kind| kind.name());
             let all = known.clone().chain(["user", "client"]);
-            let near = all.filter_map(|known| Some((edit_distance(kind, known)?, known))).min();
+            let near = all.filter_map(|known| Some((distance_if_similar(kind, known)?, known))).min();
             return Err(SelectorError(match near {
                 Some((_, near)) => format!("there is no kind {kind}; did you mean {near}:{name}?"),
                 None => format!("there is no kind {kind}; use one of {}", known.format(", ")),
@@ -243,7 +243,7 @@ fn normalize_resource_type(typed: &str) -> String {
 }
 
 /// The kind of the object that `subject` belongs to, if any.
-fn owner_kind(subject: &Subject<'_>) -> Option<Kind> {
+fn owner_kind(subject: &RecordSubject<'_>) -> Option<Kind> {
     match (subject.kind?, &subject.id) {
         (_, Some(Id::Config(resource, _))) => match ConfigResourceType(resource.kind) {
             ConfigResourceType::TOPIC => Some(Kind::Topic),
@@ -259,7 +259,7 @@ fn owner_kind(subject: &Subject<'_>) -> Option<Kind> {
 
 impl Selector {
     /// Whether the selector matches `subject`.
-    pub(crate) fn matches(&self, subject: &Subject<'_>) -> bool {
+    pub(crate) fn matches(&self, subject: &RecordSubject<'_>) -> bool {
         let Some(kind) = subject.kind else { return *self == Self::All };
         let topic = || subject.topic.map(Text::to_str);
         let is_topic = |name: &NamePattern| {
@@ -352,7 +352,7 @@ impl Selector {
         let kinds = Kind::ALL.iter().filter(|kind| self.can_match(**kind));
         kinds.flat_map(|kind| ids_in_image(image, *kind)).filter(|id| {
             let object = find_data_in_image(image, id).map(|data| Object::new(image.log(), id.clone(), data));
-            object.is_some_and(|object| self.matches(&object.subject_as(id.clone())))
+            object.is_some_and(|object| self.matches(&object.subject_with_id(id.clone())))
         })
     }
 }
@@ -377,12 +377,12 @@ pub(crate) fn selected_paths(selector: &Selector, state: &State) -> Vec<String> 
         Selector::All | Selector::Kind(_) | Selector::Path(_) => &[],
     };
     let objects = kinds.iter().flat_map(|kind| ids(state, *kind)).filter_map(|id| Object::find(state, id));
-    let found = objects.filter(|object| selector.matches(&object.subject_as(object.id().clone())));
+    let found = objects.filter(|object| selector.matches(&object.subject_with_id(object.id().clone())));
     found.map(|object| object.id().path(object.id().topic_name(image))).collect()
 }
 
 /// Suggests up to three similar objects for a selector with no match, in unescaped selector syntax.
-pub(crate) fn suggestions(selector: &Selector, image: &Image, names: &TopicNames<'_>) -> Vec<String> {
+pub(crate) fn suggest_selectors(selector: &Selector, image: &Image, names: &TopicNames<'_>) -> Vec<String> {
     const MAX_SUGGESTIONS: usize = 3;
     let topics = || names.iter().map(|(_, name)| name.to_str().into_owned());
     let (kind, wanted, known): (_, _, Vec<String>) = match selector {
@@ -420,7 +420,7 @@ pub(crate) fn suggestions(selector: &Selector, image: &Image, names: &TopicNames
         }
         _ => return Vec::new(),
     };
-    let near = known.into_iter().filter_map(|known| Some((edit_distance(&wanted, &known)?, known)));
+    let near = known.into_iter().filter_map(|known| Some((distance_if_similar(&wanted, &known)?, known)));
     near.sorted().dedup().take(MAX_SUGGESTIONS).map(|(_, name)| format!("{kind}:{name}")).collect()
 }
 

@@ -12,7 +12,7 @@ use std::collections::HashMap;
 
 /// The subject of a record.
 #[derive(Clone, Debug, Default)]
-pub struct Subject<'l> {
+pub struct RecordSubject<'l> {
     /// `None` if the record has no subject.
     pub kind: Option<Kind>,
     /// The object, where the record names one.
@@ -102,11 +102,11 @@ impl Id {
     /// known.
     pub(crate) fn notation(&self, topic: Option<&str>) -> String {
         let topic = topic.map(|name| Text::new(name.as_bytes()));
-        Subject { kind: Some(self.kind()), id: Some(self.clone()), topic, ..Subject::default() }.notation()
+        RecordSubject { kind: Some(self.kind()), id: Some(self.clone()), topic, ..RecordSubject::default() }.notation()
     }
 }
 
-impl Subject<'_> {
+impl RecordSubject<'_> {
     /// The subject in selector syntax, unescaped: `partition:orders-3`. Empty if there is no subject.
     pub(crate) fn notation(&self) -> String {
         let Some(kind) = self.kind else { return String::new() };
@@ -146,18 +146,19 @@ impl Subject<'_> {
 
 impl Object<'_> {
     /// Describes the object for a selector to match, under `id`, which is its current or former id.
-    pub(crate) fn subject_as(&self, id: Id) -> Subject<'_> {
-        let Subject { principal_or_leader: owner, acl_pattern, .. } = match (self.data(), &id) {
-            (ObjectData::EpochLeader(leader), _) => {
-                Subject { principal_or_leader: Some(leader.leader.to_string().into()), ..Subject::default() }
-            }
+    pub(crate) fn subject_with_id(&self, id: Id) -> RecordSubject<'_> {
+        let RecordSubject { principal_or_leader: owner, acl_pattern, .. } = match (self.data(), &id) {
+            (ObjectData::EpochLeader(leader), _) => RecordSubject {
+                principal_or_leader: Some(leader.leader.to_string().into()),
+                ..RecordSubject::default()
+            },
             (_, Id::Acl(_) | Id::Token(_)) => {
                 self.record().map(|record| TopicNames::default().record_subject(record)).unwrap_or_default()
             }
-            _ => Subject::default(),
+            _ => RecordSubject::default(),
         };
         let topic = self.topic().map(|topic| Text::new(topic.name().as_bytes()));
-        Subject { kind: Some(id.kind()), topic, id: Some(id), principal_or_leader: owner, acl_pattern }
+        RecordSubject { kind: Some(id.kind()), topic, id: Some(id), principal_or_leader: owner, acl_pattern }
     }
 }
 
@@ -206,35 +207,35 @@ impl<'l> TopicNames<'l> {
     }
 
     /// Builds the subject for `id`, resolving its topic name.
-    pub(crate) fn subject(&self, id: Id) -> Subject<'l> {
+    pub(crate) fn subject(&self, id: Id) -> RecordSubject<'l> {
         let topic = id.topic().and_then(|topic| self.name(topic));
-        Subject { kind: Some(id.kind()), topic, id: Some(id), ..Subject::default() }
+        RecordSubject { kind: Some(id.kind()), topic, id: Some(id), ..RecordSubject::default() }
     }
 
     /// The subject of a control record written in `epoch`.
     #[deny(clippy::wildcard_enum_match_arm, reason = "every record type must be handled")]
-    pub(crate) fn control_subject(&self, record: &ControlRecord<'l>, epoch: Epoch) -> Subject<'l> {
+    pub(crate) fn control_subject(&self, record: &ControlRecord<'l>, epoch: Epoch) -> RecordSubject<'l> {
         match record {
-            ControlRecord::LeaderChange(change) => Subject {
+            ControlRecord::LeaderChange(change) => RecordSubject {
                 principal_or_leader: Some(change.leader_id.to_string().into()),
                 ..self.subject(Id::EpochLeader(epoch))
             },
             ControlRecord::KRaftVersion(_) => self.subject(Id::Feature(KRAFT_VERSION.into())),
-            ControlRecord::Voters(_) => Subject { kind: Some(Kind::Voter), ..Subject::default() },
-            ControlRecord::SnapshotHeader(_) | ControlRecord::SnapshotFooter(_) => Subject::default(),
+            ControlRecord::Voters(_) => RecordSubject { kind: Some(Kind::Voter), ..RecordSubject::default() },
+            ControlRecord::SnapshotHeader(_) | ControlRecord::SnapshotFooter(_) => RecordSubject::default(),
             ControlRecord::Abort { .. } | ControlRecord::Commit { .. } | ControlRecord::Unknown { .. } => {
-                Subject::default()
+                RecordSubject::default()
             }
         }
     }
 
     /// The subject of a metadata record.
     #[deny(clippy::wildcard_enum_match_arm, reason = "every record type must be handled")]
-    pub(crate) fn record_subject(&self, record: &MetadataRecord<'l>) -> Subject<'l> {
+    pub(crate) fn record_subject(&self, record: &MetadataRecord<'l>) -> RecordSubject<'l> {
         use MetadataRecord as R;
         let with_owner =
-            |id: Id, owner: Text<'l>| Subject { principal_or_leader: Some(owner.to_str()), ..self.subject(id) };
-        let kind = |kind| Subject { kind: Some(kind), ..Subject::default() };
+            |id: Id, owner: Text<'l>| RecordSubject { principal_or_leader: Some(owner.to_str()), ..self.subject(id) };
+        let kind = |kind| RecordSubject { kind: Some(kind), ..RecordSubject::default() };
         match record {
             R::RegisterBroker(r) => self.subject(Id::Broker(r.broker_id)),
             R::UnregisterBroker(r) => self.subject(Id::Broker(r.broker_id)),
@@ -243,10 +244,10 @@ impl<'l> TopicNames<'l> {
             R::BrokerRegistrationChange(r) => self.subject(Id::Broker(r.broker_id)),
             R::RegisterController(r) => self.subject(Id::Controller(r.controller_id)),
             R::UnregisterController(r) => self.subject(Id::Controller(r.controller_id)),
-            R::Topic(r) => Subject { topic: Some(r.name), ..self.subject(Id::Topic(r.topic_id)) },
+            R::Topic(r) => RecordSubject { topic: Some(r.name), ..self.subject(Id::Topic(r.topic_id)) },
             R::RemoveTopic(r) => self.subject(Id::Topic(r.topic_id)),
-            R::ClearElr(r) => Subject { topic: Some(r.topic_name), ..kind(Kind::Topic) },
-            R::MirrorTopicStateChange(r) => Subject { topic: Some(r.topic_name), ..kind(Kind::Topic) },
+            R::ClearElr(r) => RecordSubject { topic: Some(r.topic_name), ..kind(Kind::Topic) },
+            R::MirrorTopicStateChange(r) => RecordSubject { topic: Some(r.topic_name), ..kind(Kind::Topic) },
             R::Partition(r) => self.subject(Id::Partition(r.topic_id, r.partition_id)),
             R::PartitionChange(r) => self.subject(Id::Partition(r.topic_id, r.partition_id)),
             R::Config(r) => {
@@ -260,7 +261,7 @@ impl<'l> TopicNames<'l> {
                 let (kind, pattern) = (AclResourceType(r.resource_type), AclPatternType(r.pattern_type));
                 let acl_pattern =
                     Some(AclPattern { resource_type: kind, pattern_type: pattern, name: r.resource_name });
-                Subject { acl_pattern, ..with_owner(Id::Acl(r.id), r.principal) }
+                RecordSubject { acl_pattern, ..with_owner(Id::Acl(r.id), r.principal) }
             }
             R::RemoveAccessControlEntry(r) => self.subject(Id::Acl(r.id)),
             R::DelegationToken(r) => with_owner(Id::Token(r.token_id.to_str().into()), r.owner),
@@ -269,7 +270,7 @@ impl<'l> TopicNames<'l> {
             R::ProducerIds(_) => self.subject(Id::ProducerIds),
             R::ZkMigrationState(_) => self.subject(Id::ZkMigration),
             R::BeginTransaction(_) | R::EndTransaction(_) | R::AbortTransaction(_) => kind(Kind::Transaction),
-            R::AccessControl(_) | R::NoOp(_) => Subject::default(),
+            R::AccessControl(_) | R::NoOp(_) => RecordSubject::default(),
         }
     }
 }

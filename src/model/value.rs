@@ -78,13 +78,13 @@ pub(crate) trait ValueSink {
     fn ints(&mut self, numbers: Array<'_, i32>);
     fn text(&mut self, text: &str);
     fn secret(&mut self, text: &str);
-    /// Begins a list; [`ValueSink::end`] ends it.
-    fn list(&mut self);
+    /// Begins a list; [`ValueSink::end_collection`] ends it.
+    fn begin_list(&mut self);
 
     /// Begins a group of named values. Call `name` before each value.
-    fn fields(&mut self);
+    fn begin_fields(&mut self);
     fn name(&mut self, name: &str);
-    fn end(&mut self);
+    fn end_collection(&mut self);
 }
 
 /// A type that can be written as a field value.
@@ -98,20 +98,20 @@ impl dyn ValueSink + '_ {
     }
 
     /// Writes a list.
-    pub(crate) fn all<T: WriteValue>(&mut self, items: impl Iterator<Item = T>) {
-        self.list();
+    pub(crate) fn put_all<T: WriteValue>(&mut self, items: impl Iterator<Item = T>) {
+        self.begin_list();
         items.for_each(|item| item.put(self));
-        self.end();
+        self.end_collection();
     }
 
     /// Writes a group of named values.
-    pub(crate) fn named(&mut self, values: impl Iterator<Item = (impl AsRef<str>, impl Borrow<Value>)>) {
-        self.fields();
+    pub(crate) fn put_named(&mut self, values: impl Iterator<Item = (impl AsRef<str>, impl Borrow<Value>)>) {
+        self.begin_fields();
         for (name, value) in values {
             self.name(name.as_ref());
             self.put(value.borrow());
         }
-        self.end();
+        self.end_collection();
     }
 
     pub(crate) fn text_or_secret(&mut self, text: &str, is_secret: bool) {
@@ -156,12 +156,12 @@ impl_write_value! {
     String, Cow<'_, str> => |text, sink| sink.text(&text);
     Text<'_> => |text, sink| sink.text(&text.to_str());
     Array<'_, i32> => |numbers, sink| sink.ints(numbers);
-    Fields, &Fields => |fields, sink| sink.named(fields.0.iter().map(|field| (&field.name, &field.value)));
+    Fields, &Fields => |fields, sink| sink.put_named(fields.0.iter().map(|field| (&field.name, &field.value)));
 }
 
 impl<T: WriteValue> WriteValue for Vec<T> {
     fn put(self, sink: &mut dyn ValueSink) {
-        sink.all(self.into_iter());
+        sink.put_all(self.into_iter());
     }
 }
 
@@ -179,7 +179,7 @@ impl WriteValue for &Value {
         match self {
             Value::Text(text) => sink.text(text),
             Value::Secret(text) => sink.secret(text),
-            Value::List(list) => sink.all(list.iter()),
+            Value::List(list) => sink.put_all(list.iter()),
             Value::Fields(fields) => fields.put(sink),
             scalar => sink.scalar(scalar),
         }
@@ -231,11 +231,11 @@ impl ValueSink for ValueBuilder {
         self.add(Value::Secret(text.to_owned()));
     }
 
-    fn list(&mut self) {
+    fn begin_list(&mut self) {
         self.open_collections.push(Value::List(Vec::new()));
     }
 
-    fn fields(&mut self) {
+    fn begin_fields(&mut self) {
         self.open_collections.push(Value::Fields(Fields::default()));
     }
 
@@ -243,7 +243,7 @@ impl ValueSink for ValueBuilder {
         self.pending_names.push(name.to_owned());
     }
 
-    fn end(&mut self) {
+    fn end_collection(&mut self) {
         if let Some(collection) = self.open_collections.pop() {
             self.add(collection);
         }

@@ -195,11 +195,11 @@ impl ValueSink for ValueWriter<'_> {
         self.text(if self.reveal { text } else { secrets::REDACTED });
     }
 
-    fn list(&mut self) {
+    fn begin_list(&mut self) {
         self.open_collection(false);
     }
 
-    fn fields(&mut self) {
+    fn begin_fields(&mut self) {
         self.open_collection(true);
     }
 
@@ -210,7 +210,7 @@ impl ValueSink for ValueWriter<'_> {
         self.after_name_bits |= 1;
     }
 
-    fn end(&mut self) {
+    fn end_collection(&mut self) {
         if self.format == ValueFormat::Json {
             self.out.push(if self.is_map_bits & 1 == 1 { '}' } else { ']' });
         } else if self.has_elements_bits & 1 == 0 {

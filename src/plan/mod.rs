@@ -254,7 +254,7 @@ impl Assessment {
     /// Whether steps by hand cannot bring the cluster back with all its data, but new metadata may.
     pub fn needs_recovery(&self) -> bool {
         let blocks_every_start = |cause: &Cause| {
-            Code::FATAL_CONFIGS.contains(&cause.problem.code) && cause.problem.severity == Severity::Error
+            Code::FATAL_CONFIG_CODES.contains(&cause.problem.code) && cause.problem.severity == Severity::Error
         };
         if self.cluster.partly_applied_plan().is_some() {
             return false;

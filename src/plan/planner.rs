@@ -44,10 +44,10 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
     if needs_repair && !planner.startable.is_empty() && !planner.has_swapped_disks() {
         planner.plan_repair();
     } else {
-        planner.plan_plain_start();
+        planner.plan_start_without_repair();
     }
     planner.replace_lost_voters();
-    planner.exclude_masked_sources();
+    planner.stop_before_masked_copy();
     planner.add_fixes();
     planner.plan
 }
@@ -65,13 +65,13 @@ struct Planner<'a> {
 }
 
 /// How the nodes come up after the edits.
-struct Restart {
+struct RestartOrder {
     /// The nodes that have to be down before the first edit.
     to_stop: Vec<NodeIndex>,
     /// The voters to start first. Any leader that they elect has all that can be kept.
-    first_voters: Vec<NodeIndex>,
+    voters_to_start_first: Vec<NodeIndex>,
     /// The nodes that drop their log once there is a leader, and fetch it again.
-    refetching: Vec<NodeIndex>,
+    to_refetch: Vec<NodeIndex>,
 }
 
 impl Planner<'_> {
@@ -93,7 +93,7 @@ impl Planner<'_> {
     }
 
     /// Ends the plan before it copies masked metadata. Half a repair may be unsafe, so its earlier edits go too.
-    fn exclude_masked_sources(&mut self) {
+    fn stop_before_masked_copy(&mut self) {
         let nodes = &self.cluster.nodes;
         let source = |step: &Step| match &step.action {
             Action::ReplaceVoter { source, .. } => Some(*source),
@@ -113,7 +113,7 @@ impl Planner<'_> {
     }
 
     /// Makes the rest of the plan depend on the voters that are not here.
-    fn ask_for_absent_voters(&mut self) {
+    fn require_audit_of_absent_voters(&mut self) {
         self.plan.safety = Safety::Unknown;
         self.push(Action::AuditWithVoters { voters: self.cluster.absent_voters() }, None);
     }
@@ -128,12 +128,12 @@ impl Planner<'_> {
     }
 
     /// The current nodes that have a voter's node id, whatever their disk.
-    fn controllers(&self) -> Vec<NodeIndex> {
+    fn startable_voters(&self) -> Vec<NodeIndex> {
         self.startable_where(|node| self.cluster.nodes[node].id().is_some_and(|id| self.voters.ids.contains(&id)))
     }
 
     /// The current nodes, without controllers that were removed from the voters.
-    fn active_members(&self) -> Vec<NodeIndex> {
+    fn nodes_to_start(&self) -> Vec<NodeIndex> {
         let removed = self.diagnosis.causes.iter().filter(|cause| cause.problem.code == Code::REMOVED_CONTROLLER);
         let removed: Vec<NodeIndex> = removed.flat_map(|cause| cause.nodes.iter().copied()).collect();
         self.startable_where(|node| !removed.contains(&node) && !self.cluster.nodes[node].uses_zookeeper())
@@ -159,7 +159,7 @@ impl Planner<'_> {
     }
 
     /// The metadata needs no repair, but a start may still cost partitions.
-    fn plan_plain_start(&mut self) {
+    fn plan_start_without_repair(&mut self) {
         let best = self.cluster.best_node();
         self.plan.loss = self.add_replica_loss(best.state(), Loss::default());
         if !self.forbid_lossy_start(best.state())
@@ -167,8 +167,8 @@ impl Planner<'_> {
             && self.diagnosis.worst_severity().is_none()
         {
             let is_stopped = matches!(self.diagnosis.situation, Situation::Stopped { .. });
-            if is_stopped && self.controllers().len() >= self.voters.majority() {
-                self.push(Action::Start { nodes: self.active_members() }, None);
+            if is_stopped && self.startable_voters().len() >= self.voters.majority() {
+                self.push(Action::Start { nodes: self.nodes_to_start() }, None);
             }
         }
     }
@@ -197,7 +197,7 @@ impl Planner<'_> {
                 .newest_usable_node()
                 .is_some_and(|node| self.predict_metadata_loss(&election, node).0.is_empty());
             if intact.len() < self.voters.majority() || !is_complete {
-                return self.rely_on_absent_voters(&election, &broken);
+                return self.plan_with_absent_voters(&election, &broken);
             }
         }
         if election.newest_usable_node().is_none()
@@ -253,7 +253,7 @@ impl Planner<'_> {
         let (cluster, source) = (election.cluster, election.newest_usable_node());
         let standalone = self.nodes_with(Code::StandaloneVoter);
         let has_diverged = |node: NodeIndex| {
-            let side = cluster.history_of(node).nodes[0];
+            let side = cluster.lineage_of(node).nodes[0];
             let is_tail =
                 cluster.forks.iter().any(|fork| fork.kind == ForkKind::UncommittedTail && fork.nodes[1] == side);
             !cluster.agrees_with_best(node) && !is_tail
@@ -262,13 +262,13 @@ impl Planner<'_> {
             !election.has_usable_log(node)
                 || has_diverged(node)
                 || standalone.contains(&node)
-                || source.is_some_and(|source| election.cannot_follow(node, source))
+                || source.is_some_and(|source| election.fails_to_fetch_from(node, source))
         })
     }
 
     /// The plan if the voters that are not here can have a leader without the damaged nodes. That they have one is not
     /// enough: it may lack records that only these nodes have.
-    fn rely_on_absent_voters(&mut self, election: &Election<'_>, broken: &[NodeIndex]) {
+    fn plan_with_absent_voters(&mut self, election: &Election<'_>, broken: &[NodeIndex]) {
         let affected = self.startable_where(|node| {
             let (own, end) = (&self.cluster.nodes[node], election.startups[node].log_end.1);
             let repaired = &election.cluster.nodes[node];
@@ -284,13 +284,13 @@ impl Planner<'_> {
         let all: Vec<NodeIndex> =
             self.cluster.node_indexes().filter(|node| affected.contains(node) || edited.contains(node)).collect();
         if all.is_empty() {
-            return self.plan_plain_start();
+            return self.plan_start_without_repair();
         }
         self.push(Action::Stop { nodes: self.startable_copies(&all) }, None);
         self.back_up(&all);
         let mut condition = None;
         if !affected.is_empty() {
-            self.ask_for_absent_voters();
+            self.require_audit_of_absent_voters();
             let known = self.cluster.nodes.iter().map(|node| last_known_offset(node));
             condition = Some(
                 known.max().flatten().map_or(Condition::HasLeader, |offset| Condition::LeaderHasOffset { offset }),
@@ -305,7 +305,8 @@ impl Planner<'_> {
     /// Whether an edit removes a voter's quorum-state. It could then vote twice in one epoch.
     fn loses_quorum_state(&self, node: NodeIndex) -> bool {
         let removes_it = |edit: &FileEdit| edit.moved_paths().iter().any(|path| path.ends_with("quorum-state"));
-        let is_voter = self.voters.ids.len() != 1 && (self.voters.ids.is_empty() || self.controllers().contains(&node));
+        let is_voter =
+            self.voters.ids.len() != 1 && (self.voters.ids.is_empty() || self.startable_voters().contains(&node));
         is_voter && self.simulation.edits().iter().any(|(own, edit)| *own == node && removes_it(edit))
     }
 
@@ -336,10 +337,10 @@ impl Planner<'_> {
     }
 
     /// Makes sure that a majority of the voters can elect a leader with the log of `source`.
-    fn prepare_restart(&mut self, election: &Election<'_>, source: NodeIndex, has_fork: bool) -> Restart {
-        let mut refetching = self.nodes_needing_refetch(election);
+    fn prepare_restart(&mut self, election: &Election<'_>, source: NodeIndex, has_fork: bool) -> RestartOrder {
+        let mut to_refetch = self.nodes_needing_refetch(election);
         let mut intact = election.voting_nodes();
-        intact.retain(|node| !refetching.contains(node) && election.cluster.nodes[*node].has_records());
+        intact.retain(|node| !to_refetch.contains(node) && election.cluster.nodes[*node].has_records());
         let is_complete = |node: &NodeIndex| election.first_missing_offset(*node, source).is_none();
         let majority = self.voters.majority();
         // A voter that has forgotten its vote joins later, if the others can do without it.
@@ -361,32 +362,32 @@ impl Planner<'_> {
                 || first.iter().any(|&node| self.loses_quorum_state(node));
             let is_stopped = |node: &NodeIndex| {
                 has_fork
-                    || refetching.contains(node)
+                    || to_refetch.contains(node)
                     || edited.contains(node)
-                    || self.controllers().contains(node) && (must_stop_all || !first.contains(node))
+                    || self.startable_voters().contains(node) && (must_stop_all || !first.contains(node))
             };
             let stopped: Vec<NodeIndex> = self.cluster.node_indexes().filter(is_stopped).collect();
-            return Restart { to_stop: self.startable_copies(&stopped), first_voters: first, refetching };
+            return RestartOrder { to_stop: self.startable_copies(&stopped), voters_to_start_first: first, to_refetch };
         }
         // Checked with Kafka 4.4.0: voters on new disks with a copy of a broker's log elect a leader, and lose nothing.
-        let first = self.controllers();
+        let first = self.startable_voters();
         for &node in &first {
             self.fix_meta_properties(node, true);
             let dirs = election.cluster.nodes[source].metadata_dir().zip(election.cluster.nodes[node].metadata_dir());
-            if let Some((from, to)) = dirs.filter(|_| refetching.contains(&node) || !is_complete(&node)) {
+            if let Some((from, to)) = dirs.filter(|_| to_refetch.contains(&node) || !is_complete(&node)) {
                 self.simulate_edit(node, FileEdit::CopyLog { from, to });
             }
         }
-        refetching.retain(|node| !first.contains(node));
-        Restart { to_stop: self.startable.clone(), first_voters: first, refetching }
+        to_refetch.retain(|node| !first.contains(node));
+        RestartOrder { to_stop: self.startable.clone(), voters_to_start_first: first, to_refetch }
     }
 
     /// A voter without its quorum-state must not hear from the others that it is their leader.
     // Checked with Kafka 4.4.0: it stops, with "leader ... is inconsistent with current leader".
-    fn remove_stale_quorum_state(&mut self, restart: &mut Restart) {
+    fn remove_stale_quorum_state(&mut self, restart: &mut RestartOrder) {
         let leader_of =
             |node: NodeIndex| Some(self.simulation.node(node).log.side_files().quorum_state.as_ref()?.leader_id);
-        let first = restart.first_voters.iter().copied();
+        let first = restart.voters_to_start_first.iter().copied();
         let leader_unknown_ids = first.clone().filter(|&node| leader_of(node).is_none());
         let leader_unknown_ids: Vec<_> = leader_unknown_ids.filter_map(|node| self.cluster.nodes[node].id()).collect();
         let followers: Vec<NodeIndex> =
@@ -395,16 +396,16 @@ impl Planner<'_> {
             let paths =
                 self.simulation.node(node).metadata_dir().map(|dir| dir.join("quorum-state")).into_iter().collect();
             self.simulate_edit(node, FileEdit::MoveAway { paths });
-            restart.to_stop = self.startable_copies(&[restart.to_stop.clone(), self.controllers()].concat());
+            restart.to_stop = self.startable_copies(&[restart.to_stop.clone(), self.startable_voters()].concat());
         }
     }
 
     /// Checks the restart for the worst leader that could win, and adds its steps.
-    fn simulate_restart(&mut self, restart: &Restart) {
+    fn simulate_restart(&mut self, restart: &RestartOrder) {
         let edited = self.simulation.cluster();
         let election = Election::new(&edited);
         let mut running = election.voting_nodes();
-        running.retain(|node| restart.first_voters.contains(node) && election.has_usable_log(*node));
+        running.retain(|node| restart.voters_to_start_first.contains(node) && election.has_usable_log(*node));
         let leaders = election.possible_leaders(&running);
         // With too few voters here, the others have to join.
         let leader =
@@ -423,8 +424,8 @@ impl Planner<'_> {
             loss = Loss::default();
         }
         self.plan.loss = self.add_replica_loss(&surviving, loss);
-        let mut remaining_nodes = self.active_members();
-        remaining_nodes.retain(|node| !restart.first_voters.contains(node));
+        let mut remaining_nodes = self.nodes_to_start();
+        remaining_nodes.retain(|node| !restart.voters_to_start_first.contains(node));
         let is_refused = self.forbid_lossy_start(&surviving);
         let has_work = !self.simulation.edits().is_empty()
             || !restart.to_stop.is_empty()
@@ -440,7 +441,7 @@ impl Planner<'_> {
                 |node: &NodeIndex| saves_all || self.diagnosis.problems().any(|cause| cause.nodes.contains(node));
             self.back_up(&self.cluster.node_indexes().filter(needs_backup).collect::<Vec<_>>());
             if self.has_unknown_voters() && (stops_all || self.diagnosis.has_code(Code::EmptyVoter)) {
-                self.ask_for_absent_voters();
+                self.require_audit_of_absent_voters();
             }
         }
         let is_copy = |(_, edit): &(NodeIndex, FileEdit)| matches!(edit, FileEdit::CopyLog { .. });
@@ -454,18 +455,18 @@ impl Planner<'_> {
             Safety::Unknown => Some(absent),
             Safety::Safe => None,
         };
-        self.push_edits(&restart.refetching, condition.as_ref());
+        self.push_edits(&restart.to_refetch, condition.as_ref());
         // A broker that reaches a controller with the wrong log truncates its own, so the controllers go first.
-        let waits_for_leader = !restart.refetching.is_empty()
+        let waits_for_leader = !restart.to_refetch.is_empty()
             || !remaining_nodes.is_empty() && copies_log
-            || remaining_nodes.iter().any(|node| self.controllers().contains(node));
-        let first = if waits_for_leader { restart.first_voters.clone() } else { self.active_members() };
+            || remaining_nodes.iter().any(|node| self.startable_voters().contains(node));
+        let first = if waits_for_leader { restart.voters_to_start_first.clone() } else { self.nodes_to_start() };
         self.push(Action::Start { nodes: first }, condition.clone());
         if waits_for_leader {
             let offset = election.startups[leader].log_end.1.plus(-1);
             let command = AdminCommand::DescribeQuorum.command(&admin_endpoints(surviving.image()));
             self.push(Action::WaitForLeader { offset, command }, condition.clone());
-            self.push_drop_log_steps(&restart.refetching, condition.clone());
+            self.push_drop_log_steps(&restart.to_refetch, condition.clone());
             self.push(Action::Start { nodes: remaining_nodes }, condition);
         }
         self.handled_nodes = self.startable.clone();
@@ -495,7 +496,7 @@ impl Planner<'_> {
         let (node, startup) = (&election.cluster.nodes[leader], &election.startups[leader]);
         let end = startup.applied_end();
         let as_kafka = (!startup.events.is_empty()).then(|| node.log.reopen_as_kafka().ok()).flatten();
-        let read = |log: Log| State::read(Arc::new(log.up_to(Some(end.plus(-1)))));
+        let read = |log: Log| State::read(Arc::new(log.with_cutoff(Some(end.plus(-1)))));
         let surviving = as_kafka.map_or_else(|| node.state().clone(), read);
         let mut loss = Loss::default();
         loss.add_lost_records(self.cluster, &surviving, end);
@@ -570,15 +571,15 @@ impl Planner<'_> {
     fn replace_lost_voters(&mut self) {
         let absent = self.cluster.absent_voters();
         // That no controller is here raises no alarm, but those who have lost them all need the way back.
-        let has_only_observers = self.diagnosis.has_code(Code::TooFewVoters) && self.controllers().is_empty();
+        let has_only_observers = self.diagnosis.has_code(Code::TooFewVoters) && self.startable_voters().is_empty();
         let is_needed = has_only_observers || !self.nodes_with(Code::TooFewVoters).is_empty();
         if !is_needed || absent.is_empty() || self.plan.safety == Safety::DoNotStart {
             return;
         }
         if self.plan.has_only_fixes() {
-            self.ask_for_absent_voters();
+            self.require_audit_of_absent_voters();
         }
-        let missing = self.voters.majority().saturating_sub(self.controllers().len());
+        let missing = self.voters.majority().saturating_sub(self.startable_voters().len());
         for &voter in absent.iter().take(missing).filter(|_| self.cluster.best_node().has_records()) {
             let directory_id = self.voters.directories.get(&voter).copied();
             let action = Action::ReplaceVoter { voter, directory_id, source: self.cluster.best_node_index };

@@ -5,18 +5,18 @@ use crate::base::problem::{Code, Problem, Severity, StartupEffect};
 use crate::diagnosis::Cause;
 use crate::evidence::{Node, NodeIndex};
 use crate::log::FileKind;
-use crate::predict::Startup;
+use crate::predict::StartupPrediction;
 use std::path::{Path, PathBuf};
 
 /// Each try reads the node again, and a directory can have thousands of bad files.
-const MAX_TRIES: usize = 12;
+const MAX_EDITS_PER_NODE: usize = 12;
 
 /// Applies the edits that remove one of a node's problems without costing it a readable record.
 pub(super) fn repair_node(mut simulation: Simulation, node: NodeIndex, causes: &[Cause]) -> Simulation {
     let own = causes.iter().filter(|cause| cause.needs_action() && cause.nodes.contains(&node));
     let mut edits: Vec<FileEdit> = Vec::new();
     for edit in own.flat_map(Cause::problems).filter_map(|problem| propose_edit(problem, simulation.node(node))) {
-        if !edits.contains(&edit) && edits.len() < MAX_TRIES {
+        if !edits.contains(&edit) && edits.len() < MAX_EDITS_PER_NODE {
             edits.push(edit);
         }
     }
@@ -76,7 +76,7 @@ fn loses_nothing(before: &Node, after: &Node) -> bool {
     let is_complete = after.log.find_missing_records().is_none_or(|problem| problem.code == Code::MissingEnd);
     after.contiguous_end() >= before.contiguous_end()
         && !after.defects().counts().any(is_new)
-        && (is_complete || !Startup::predict(after).is_log_unusable())
+        && (is_complete || !StartupPrediction::predict(after).is_log_unusable())
 }
 
 /// The last resort for a log on which no node starts: going back to the snapshot before it.
@@ -87,5 +87,5 @@ pub(super) fn fall_back_to_snapshot(simulation: &Simulation, node: NodeIndex) ->
     let paths: Vec<PathBuf> =
         newer.chain(log.segments().iter().map(|file| &file.path)).map(|path| path.to_path_buf()).collect();
     let next = simulation.with_edit(node, FileEdit::MoveAway { paths })?;
-    (!Startup::predict(next.node(node)).is_log_unusable()).then_some(next)
+    (!StartupPrediction::predict(next.node(node)).is_log_unusable()).then_some(next)
 }

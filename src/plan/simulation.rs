@@ -25,7 +25,7 @@ impl Simulation {
             overlay: Some(Arc::new(overlay.clone())),
             ..self.nodes[node].log.options().clone()
         };
-        let files = |path| options(&self.overlay).storage(path).ok();
+        let files = |path| options(&self.overlay).open_storage(path).ok();
         let mut next = self.clone();
         match &edit {
             FileEdit::MoveAway { paths } => paths.iter().for_each(|path| next.overlay.remove(path)),

@@ -2,7 +2,7 @@
 // Kafka: KafkaRaftClient.handleVoteRequest grants a vote to any candidate whose log is at least as new as its own. It
 // compares the log that a node has now, whatever it once acknowledged (KAFKA-14205).
 
-use super::Startup;
+use super::StartupPrediction;
 use crate::base::ids::Offset;
 use crate::evidence::{Cluster, NodeIndex, Voters, first_difference, state_changing_records};
 use crate::history::activity::Shutdown;
@@ -18,13 +18,13 @@ pub struct Election<'a> {
     /// According to the copy to keep.
     pub voters: Voters,
     /// How each node starts, by [`NodeIndex`].
-    pub startups: Vec<Startup>,
+    pub startups: Vec<StartupPrediction>,
 }
 
 impl<'a> Election<'a> {
     /// Predicts the start of every node.
     pub fn new(cluster: &'a Cluster) -> Self {
-        let startups = cluster.nodes.iter().map(|node| Startup::predict(node)).collect();
+        let startups = cluster.nodes.iter().map(|node| StartupPrediction::predict(node)).collect();
         Self { cluster, voters: cluster.voters(), startups }
     }
 
@@ -68,14 +68,14 @@ impl<'a> Election<'a> {
     /// lacks is idle records, elections, or the last records of an orderly shutdown.
     pub(crate) fn first_missing_offset(&self, node: NodeIndex, source: NodeIndex) -> Option<Offset> {
         let (own, log) = (&self.cluster.nodes[node], &self.cluster.nodes[source].log);
-        let fork = (!self.cluster.history_of(source).nodes.contains(&node)).then(|| first_difference(log, &own.log));
+        let fork = (!self.cluster.lineage_of(source).nodes.contains(&node)).then(|| first_difference(log, &own.log));
         let (from, end) = (self.startups[node].log_end.1, self.startups[source].log_end.1);
         let from = fork.flatten().map_or(from, |fork| fork.min(from));
         if from >= end {
             return None;
         }
         let has_records_from = match log.segments().first().map(|file| file.kind) {
-            Some(FileKind::Segment { base_offset: base }) => base <= from && log.log_end() >= Some(end),
+            Some(FileKind::Segment { base_offset: base }) => base <= from && log.segments_end() >= Some(end),
             _ => false,
         };
         let is_shutdown =
@@ -83,8 +83,8 @@ impl<'a> Election<'a> {
         let matters = |record: Record<'_>| {
             !(is_shutdown
                 && DecodedRecord::decode(log, &record)
-                    .record_even_if_trailing()
-                    .is_some_and(|record| Shutdown::explains_record(record)))
+                    .record_ignoring_trailing_bytes()
+                    .is_some_and(|record| Shutdown::may_have_caused(record)))
         };
         let lacks_changes = || state_changing_records(log, from).take_while(|record| record.offset < end).any(matters);
         (!own.has_records() || !has_records_from || lacks_changes()).then_some(from)
@@ -92,7 +92,7 @@ impl<'a> Election<'a> {
 
     /// Whether a node stops when it fetches from `leader`, because its log ends inside one of the leader's batches.
     // Kafka: UnifiedLog.appendAsFollower refuses a batch that begins before the log's end: "Unexpected offset in append".
-    pub(crate) fn cannot_follow(&self, node: NodeIndex, leader: NodeIndex) -> bool {
+    pub(crate) fn fails_to_fetch_from(&self, node: NodeIndex, leader: NodeIndex) -> bool {
         let end = self.startups[node].log_end.1;
         let batch = self.cluster.nodes[leader].log.batch_at_offset(end).filter(|_| self.cluster.agrees_with_best(node));
         batch.is_some_and(|batch| batch.header.base_offset < end)

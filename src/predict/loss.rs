@@ -1,6 +1,6 @@
 //! What a cluster loses if it goes on from a given log: records, objects, and replicas on the brokers' disks.
 
-use super::replicas::{DirClass, DirFate, DiskReport};
+use super::replicas::{DirClass, DirStartupAction, ReplicaInventory};
 use crate::base::ids::Offset;
 use crate::base::problem::{Code, Severity};
 use crate::evidence::log_dirs::{DirSuffix, StateWithDeletedTopics};
@@ -76,7 +76,7 @@ impl Loss {
         let mut objects = BTreeSet::new();
         for (index, node) in cluster.nodes.iter().enumerate() {
             let is_dropped = cluster.forks.iter().any(|fork| {
-                let side = cluster.history_of(index).nodes[0];
+                let side = cluster.lineage_of(index).nodes[0];
                 fork.kind == ForkKind::UncommittedTail && fork.nodes[1] == side
                     || matches!(fork.kind, ForkKind::Reset | ForkKind::Reformatted) && fork.rejected == Some(side)
             });
@@ -135,7 +135,8 @@ impl Loss {
         let is_in_kraft =
             |node: &Node| !node.uses_zookeeper() || node.has_kraft_config() && !cluster.best_node().has_records();
         let nodes = cluster.startable_nodes().into_iter().filter(|&node| is_in_kraft(&cluster.nodes[node]));
-        let reports: Vec<_> = nodes.map(|node| (node, DiskReport::new(&cluster.nodes[node], Some(image)))).collect();
+        let reports: Vec<_> =
+            nodes.map(|node| (node, ReplicaInventory::new(&cluster.nodes[node], Some(image)))).collect();
         let empty_leaders = reports.iter().filter(|(node, _)| emptied.contains(node));
         let last_copies: BTreeSet<_> = empty_leaders.flat_map(|(_, report)| &report.lost_last_replicas).collect();
         for &(node, ref report) in &reports {
@@ -147,8 +148,8 @@ impl Loss {
                 let follows_empty_leader = id.is_some_and(|id| last_copies.contains(&(id, partition)));
                 let fate = match dir.suffix {
                     Some(DirSuffix::Delete) if !is_live && dir.has_messages() => ReplicaFate::Deleted,
-                    _ if classification.fate == DirFate::RenamesToStray && is_obsolete => continue,
-                    _ if classification.fate == DirFate::RenamesToStray => ReplicaFate::RenamedToStray,
+                    _ if classification.fate == DirStartupAction::RenamesToStray && is_obsolete => continue,
+                    _ if classification.fate == DirStartupAction::RenamesToStray => ReplicaFate::RenamedToStray,
                     None if follows_empty_leader && !dir.has_lost_messages => ReplicaFate::Truncated,
                     _ => continue,
                 };
@@ -166,7 +167,7 @@ fn has_allocated_lost_ids(node: &Node, from: Offset, surviving: &State) -> bool 
     let next_producer_id = |state: &State| state.image().next_producer_id().map(|(next, _)| next);
     next_producer_id(node.state()) > next_producer_id(surviving)
         || state_changing_records(&node.log, from).any(|record| {
-            matches!(DecodedRecord::decode(&node.log, &record).record_even_if_trailing(),
+            matches!(DecodedRecord::decode(&node.log, &record).record_ignoring_trailing_bytes(),
                 Some(MetadataRecord::PartitionChange(change)) if change.leader.value() != NO_LEADER_CHANGE)
         })
 }
@@ -190,7 +191,7 @@ pub(crate) fn lost_objects(node: &Node, from: Offset, other: Option<&State>) -> 
     let mut objects = BTreeSet::new();
     for record in state_changing_records(log, from) {
         let decoded = DecodedRecord::decode(log, &record);
-        let Some(subject) = decoded.record_even_if_trailing().map(|record| names.record_subject(record)) else {
+        let Some(subject) = decoded.record_ignoring_trailing_bytes().map(|record| names.record_subject(record)) else {
             continue;
         };
         let has =

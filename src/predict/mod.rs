@@ -14,4 +14,4 @@ pub mod upgrade;
 pub use election::Election;
 pub(crate) use loss::lost_objects;
 pub use loss::{Loss, ReplicaFate, ReplicaLoss};
-pub use startup::{Startup, StartupEvent};
+pub use startup::{StartupEvent, StartupPrediction};

@@ -43,7 +43,7 @@ pub(super) fn find_reapplied_record(log: &Log) -> Option<StartupEvent> {
         .segments()
         .iter()
         .flat_map(|file| log.file_batches(file))
-        .filter(Batch::is_applicable)
+        .filter(Batch::may_be_applied)
         .take_while(|batch| batch.header.base_offset < end)
         .last()
         .filter(|batch| end <= batch.header.last_offset() && !batch.header.is_control())?;

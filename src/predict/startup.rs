@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 /// How a node's start goes.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Startup {
+pub struct StartupPrediction {
     /// In order. Empty if Kafka would load everything.
     pub events: Vec<StartupEvent>,
     /// The end of its log after Kafka's recovery, which is what it stands for election with.
@@ -59,7 +59,7 @@ impl StartupEvent {
     }
 }
 
-impl Startup {
+impl StartupPrediction {
     /// Predicts the next start of a node from its files.
     pub fn predict(node: &Node) -> Self {
         let recovery = node.log.simulate_recovery().and_then(Result::ok);
@@ -253,7 +253,7 @@ fn latest_snapshot(log: &Log) -> Option<(Epoch, Offset, Arc<Path>)> {
 
 /// The event for a snapshot that ends at `end`, and is ahead of what recovery leaves of the log.
 fn dropped_log_event(log: &Log, end: Offset, snapshot: &Path) -> StartupEvent {
-    let lost = log.log_end().filter(|log_end| *log_end > end).map(|log_end| DataLoss::from_offsets(end..log_end));
+    let lost = log.segments_end().filter(|log_end| *log_end > end).map(|log_end| DataLoss::from_offsets(end..log_end));
     let location = Location::file(snapshot);
     let name = file_name(&location);
     let description =

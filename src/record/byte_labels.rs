@@ -177,7 +177,7 @@ impl<'a> Labeler<'a> {
 
     /// Adds the fields decoded before the error. Returns the position in the value where they end.
     fn add_fields_before_error(&mut self, value: &'a [u8], start: usize) -> usize {
-        let mut seen = FieldSpans::default();
+        let mut seen = TopLevelFieldSpans::default();
         let _ = super::read_with(value, &mut seen);
         let mut end = 0;
         for (name, span) in seen.complete {
@@ -292,11 +292,11 @@ fn shift(span: Range<usize>, by: usize) -> Range<usize> {
 
 /// The fields read so far. A completed field replaces the fields nested in it.
 #[derive(Default)]
-struct FieldSpans {
+struct TopLevelFieldSpans {
     complete: Vec<(&'static str, Range<usize>)>,
 }
 
-impl SpanSink for FieldSpans {
+impl SpanSink for TopLevelFieldSpans {
     fn field(&mut self, name: &'static str, start: usize, end: usize) {
         while self.complete.last().is_some_and(|(_, inner)| inner.start >= start) {
             self.complete.pop();

@@ -70,12 +70,12 @@ impl<'a> Frame<'a> {
             let (api_key, version) = (i16::from(api_key), i16::from(version));
             return Ok(Self { api_key, version, body, body_start: 3 });
         }
-        let (api_key, version, body_start) = Self::parse_long(value)?;
+        let (api_key, version, body_start) = Self::parse_varints(value)?;
         Ok(Self { api_key, version, body: value.get(body_start..).unwrap_or_default(), body_start })
     }
 
     #[cold]
-    fn parse_long(value: &'a [u8]) -> Result<(i16, i16, usize), FrameError> {
+    fn parse_varints(value: &'a [u8]) -> Result<(i16, i16, usize), FrameError> {
         let mut cursor = Cursor::new(value);
         let mut number = |field| {
             let n = cursor.uvarint().map_err(|error| FrameError::Malformed(field, error))?;

@@ -125,7 +125,7 @@ fn read_exact_type<'a, R: Decode<'a>>(value: &'a [u8], api_key: i16, highest: i1
 /// Decodes one broker list from a PartitionRecord value: replicas (0), ISR (1), removing (2) or adding (3). Later
 /// fields are not read. Returns `None` for any other value.
 #[inline]
-pub(crate) fn read_broker_list(value: &[u8], list_index: usize) -> Option<Array<'_, i32>> {
+pub(crate) fn read_partition_broker_list(value: &[u8], list_index: usize) -> Option<Array<'_, i32>> {
     let frame = Frame::parse(value).ok()?;
     let known = 0..=PartitionRecord::HIGHEST_VERSION;
     if frame.api_key != PartitionRecord::API_KEY || !known.contains(&frame.version) || list_index > 3 {
@@ -184,14 +184,14 @@ mod tests {
             };
             let lists = [full.replicas, full.isr, full.removing_replicas, full.adding_replicas];
             for (list_index, list) in lists.into_iter().enumerate() {
-                let alone = read_broker_list(&value, list_index).unwrap();
+                let alone = read_partition_broker_list(&value, list_index).unwrap();
                 assert_eq!(alone.to_vec(), list.to_vec(), "{list_index}");
             }
-            assert_eq!(read_broker_list(&value, 1).unwrap().to_vec(), [1]);
-            assert_eq!(read_broker_list(&value, 4), None);
+            assert_eq!(read_partition_broker_list(&value, 1).unwrap().to_vec(), [1]);
+            assert_eq!(read_partition_broker_list(&value, 4), None);
         }
         let change = record("PartitionChangeRecord", 0).to_bytes().unwrap();
-        assert_eq!(read_broker_list(&change, 0), None);
+        assert_eq!(read_partition_broker_list(&change, 0), None);
     }
 
     #[test]

@@ -49,7 +49,7 @@ macro_rules! record_structs {
             fn read<S: SpanSink>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> CursorResult<Self> {
                 const KNOWN_TAGS: u32 = 0 $($(| (1 << $tag))?)*;
                 $(let mut $field = record_structs!(
-                    @before_tags version, value::field(cursor, version, spans, $schema_name)?
+                    @before_tags version, value::read_field(cursor, version, spans, $schema_name)?
                     $(, since $since else $default)?
                     $(, tag $(since $tag_since)? else $tag_default)?
                 );)*

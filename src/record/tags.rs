@@ -1,6 +1,6 @@
 //! Tagged fields at the end of a struct. Known ones are decoded into the typed record; unknown ones are kept as bytes.
 
-use super::value::{Decode, SpanSink, field};
+use super::value::{Decode, SpanSink, read_field};
 use crate::base::bytes::{Cursor, CursorError, CursorErrorKind, CursorResult};
 use std::fmt;
 
@@ -60,7 +60,7 @@ impl TagReader {
         let position = cursor.position();
         let left = cursor.uvarint()?;
         // Each field takes at least two bytes: tag and size.
-        cursor.require(u64::from(left).saturating_mul(2), position)?;
+        cursor.require_remaining(u64::from(left).saturating_mul(2), position)?;
         Ok(Self { remaining_tags: left, start: cursor.position(), known_mask: known, unknown_count: 0 })
     }
 
@@ -108,7 +108,7 @@ impl<'a> Tag<'a> {
         name: &'static str,
     ) -> CursorResult<T> {
         let (position, size) = (self.value.position(), self.value.remaining());
-        match field(&mut self.value, version, spans, name) {
+        match read_field(&mut self.value, version, spans, name) {
             Ok(value) if self.value.remaining() == 0 => Ok(value),
             result => Err(tagged_value_error(self.number, position, size, result.map(|_| self.value.remaining()))),
         }

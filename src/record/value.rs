@@ -66,7 +66,7 @@ pub trait Decode<'a>: Sized {
     fn read<S: SpanSink>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> CursorResult<Self>;
 }
 
-macro_rules! fixed {
+macro_rules! impl_decode_fixed_size {
     ($($type:ty, $size:literal, $read:ident;)*) => {$(
         impl<'a> Decode<'a> for $type {
             const SIZE: Option<usize> = Some($size);
@@ -79,7 +79,7 @@ macro_rules! fixed {
     )*};
 }
 
-fixed! {
+impl_decode_fixed_size! {
     i8, 1, i8;
     i16, 2, i16;
     u16, 2, u16;
@@ -105,7 +105,7 @@ pub(super) fn compact_length(cursor: &mut Cursor<'_>) -> CursorResult<Option<u32
 }
 
 /// Implements [`Decode`] for a type by reading it as an `Option` and refusing null.
-macro_rules! not_null {
+macro_rules! impl_decode_not_null {
     (#[$inline:meta] $type:ty $(, for $item:ident)?) => {
         impl<'a $(, $item: Decode<'a>)?> Decode<'a> for $type {
             #[$inline]
@@ -118,9 +118,9 @@ macro_rules! not_null {
     };
 }
 
-not_null! { #[inline] &'a [u8] }
-not_null! { #[inline] Text<'a> }
-not_null! { #[inline(always)] Array<'a, T>, for T }
+impl_decode_not_null! { #[inline] &'a [u8] }
+impl_decode_not_null! { #[inline] Text<'a> }
+impl_decode_not_null! { #[inline(always)] Array<'a, T>, for T }
 
 impl<'a> Decode<'a> for Option<&'a [u8]> {
     #[inline]
@@ -199,7 +199,7 @@ impl<'a> Decode<'a> for Option<Text<'a>> {
             return Ok(None);
         };
         if length > MAX_STRING_BYTES {
-            return Err(CursorError { position, kind: CursorErrorKind::LongString(length) });
+            return Err(CursorError { position, kind: CursorErrorKind::StringTooLong(length) });
         }
         let text = Text(cursor.take(length as usize)?);
         if S::CHECKS_UTF8 && !text.is_valid_utf8() {
@@ -296,7 +296,7 @@ impl<'a, T: Decode<'a>> Decode<'a> for Option<Array<'a, T>> {
             cursor.take(usize::try_from(wanted).unwrap_or(usize::MAX))?
         } else {
             // Every item takes at least one byte, so the remaining input bounds the loop.
-            cursor.require(len.into(), position)?;
+            cursor.require_remaining(len.into(), position)?;
             let start = cursor.position();
             for _ in 0..len {
                 T::read(cursor, version, spans)?;
@@ -402,7 +402,7 @@ impl<T> Field<T> {
 
 /// Reads a field and reports its position to `spans`.
 #[inline(always)]
-pub(super) fn field<'a, T: Decode<'a>, S: SpanSink>(
+pub(super) fn read_field<'a, T: Decode<'a>, S: SpanSink>(
     cursor: &mut Cursor<'a>,
     version: i16,
     spans: &mut S,
@@ -448,7 +448,7 @@ mod tests {
         bytes[0] = 0x81; // one more
         bytes.push(b'x');
         let fault = <Text<'_>>::read(&mut Cursor::new(&bytes), 0, &mut ()).unwrap_err();
-        assert_eq!(fault, CursorError { position: 0, kind: CursorErrorKind::LongString(32768) });
+        assert_eq!(fault, CursorError { position: 0, kind: CursorErrorKind::StringTooLong(32768) });
         let null = <Text<'_>>::read(&mut Cursor::new(&[0]), 0, &mut ()).unwrap_err();
         assert_eq!(null, CursorError { position: 0, kind: CursorErrorKind::UnexpectedNull });
     }

@@ -6,7 +6,7 @@
 
 #![allow(clippy::disallowed_methods, reason = "this changes the real disk, so it has to see the real disk")]
 
-use super::disk::{META_PROPERTIES, checksums, combine_checksums, listing_checksum, summarize, unreadable};
+use super::disk::{META_PROPERTIES, combine_checksums, entry_checksums, listing_checksum, summarize, unreadable};
 use super::notes::{Reason, Refusal};
 use super::{DiskPlan, RecoveryPlan};
 use crate::base::bytes::crc32c;
@@ -72,12 +72,12 @@ impl Lock {
         let file = OpenOptions::new().write(true).create_new(is_new).open(&path).map_err(fail)?;
         if let Err(error) = fcntl_lock(&file, FlockOperation::NonBlockingLockExclusive) {
             let message = format!("{} is locked, so Kafka is running there ({error})", dir.display());
-            return Err(Reason::Running
+            return Err(Reason::KafkaRunning
                 .refuse(message, "stop all nodes, keep them from restarting, and run `kraftlens recover` again"));
         }
         if is_new {
             // After a kill it stays, and Kafka has to be able to open it.
-            copy_owner(&file, dir, &dir.join(META_PROPERTIES), 0o666).map_err(fail)?;
+            copy_owner_and_mode(&file, dir, &dir.join(META_PROPERTIES), 0o666).map_err(fail)?;
         }
         Ok(Self { _file: file, created: is_new.then_some(path) })
     }
@@ -94,7 +94,7 @@ fn exists(path: &Path) -> bool {
 }
 
 /// Gives a new file the owner and mode of `model`, or else of the log directory, limited to the bits of `mask`.
-fn copy_owner(file: &File, dir: &Path, template: &Path, mask: u32) -> io::Result<()> {
+fn copy_owner_and_mode(file: &File, dir: &Path, template: &Path, mask: u32) -> io::Result<()> {
     let (own, known) = (file.metadata()?, template.metadata());
     let is_known = known.is_ok();
     let wanted: Metadata = known.or_else(|_| dir.metadata())?;
@@ -113,7 +113,7 @@ fn check_not_bundled(dir: &Path) -> Result<(), Refusal> {
         absolute.ancestors().map(|parent| parent.join(BUNDLE_MANIFEST)).chain([dir.join(BUNDLED_PARTITIONS_DIR)]);
     let Some(sign) = signs.find(|path| exists(path)) else { return Ok(()) };
     let message = format!("{} is in an unpacked bundle, as {} shows", dir.display(), sign.display());
-    Err(Reason::Changed.refuse(message, "run this on the node itself, on the directories that log.dirs names"))
+    Err(Reason::DiskMismatch.refuse(message, "run this on the node itself, on the directories that log.dirs names"))
 }
 
 fn read_checksums(dir: &Path) -> Result<BTreeMap<String, u32>, Refusal> {
@@ -122,9 +122,11 @@ fn read_checksums(dir: &Path) -> Result<BTreeMap<String, u32>, Refusal> {
     // Any directory at all would pass for an empty disk.
     if let Some(name) = dir.unexpected_dirs.iter().find(|name| dir.is_empty() && ***name != *"lost+found") {
         let message = format!("{} is not a log directory: it contains {name}", dir.path.display());
-        return Err(Reason::Changed.refuse(message, "give the directories that log.dirs and metadata.log.dir name"));
+        return Err(
+            Reason::DiskMismatch.refuse(message, "give the directories that log.dirs and metadata.log.dir name")
+        );
     }
-    checksums(&dir, &summarize(&dir, &options)?, &options)
+    entry_checksums(&dir, &summarize(&dir, &options)?, &options)
 }
 
 impl DiskRepair<'_> {
@@ -165,7 +167,7 @@ impl DiskRepair<'_> {
     }
 
     /// Checks that taking back the steps so far would give the directory that the plan was made for.
-    fn check(&self, plan: &RecoveryPlan, mut sums: BTreeMap<String, u32>) -> Result<(), Refusal> {
+    fn check_matches_plan(&self, plan: &RecoveryPlan, mut sums: BTreeMap<String, u32>) -> Result<(), Refusal> {
         let (old, moved_in) = (self.backup.join("old"), self.completed_moves_into_dir());
         let links = [self.dir.join(METADATA_DIR), self.backup.clone(), self.backup.join("new"), old.clone()];
         if let Some(link) = links.iter().find(|path| path.is_symlink()) {
@@ -177,7 +179,7 @@ impl DiskRepair<'_> {
         if moved_in.contains_key(METADATA_DIR) && sums.get(METADATA_DIR) != Some(&repaired_checksum) {
             let message = format!("this plan was applied to {}, and Kafka has started on it since", self.dir.display());
             let hint = "going back now would lose data; if the cluster is still broken, stop it and run `kraftlens recover` again";
-            return Err(Reason::Started.refuse(message, hint));
+            return Err(Reason::AlreadyStarted.refuse(message, hint));
         }
         let moved: Vec<_> = moved_in.iter().filter_map(|(name, from)| Some((from, sums.remove(name)?))).collect();
         let renamed = moved.into_iter().filter(|(from, _)| from.parent() == Some(&self.dir));
@@ -195,7 +197,7 @@ impl DiskRepair<'_> {
             );
             let hint =
                 "check --node; if a node has run since, undo this plan on the others and run `kraftlens recover` again";
-            return Err(Reason::Changed.refuse(message, hint));
+            return Err(Reason::DiskMismatch.refuse(message, hint));
         }
         Ok(())
     }
@@ -208,11 +210,11 @@ impl DiskRepair<'_> {
         let permissions_template = sibling.filter(|_| !exists(&metadata)).unwrap_or(metadata);
         let create_dir = |path: &Path| {
             fs::create_dir_all(path)?;
-            copy_owner(&File::open(path)?, &self.dir, &permissions_template, 0o2777)
+            copy_owner_and_mode(&File::open(path)?, &self.dir, &permissions_template, 0o2777)
         };
         let write = |path: &Path, content: &[u8], template: &Path, mask: u32| {
             let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path)?;
-            copy_owner(&file, &self.dir, template, mask)?;
+            copy_owner_and_mode(&file, &self.dir, template, mask)?;
             file.write_all(content)?;
             file.sync_all()
         };
@@ -299,7 +301,7 @@ impl<'a> NodeRepair<'a> {
             let config = ServerProperties::read(&dir.join("../server.properties")).ok().filter(|_| sums.is_empty());
             if let Some(other) = config.and_then(|file| file.node_id()).filter(|other| *other != node) {
                 let message = format!("the server.properties beside {} is that of node {other}", dir.display());
-                return Err(Reason::Changed.refuse(message, "check --node"));
+                return Err(Reason::DiskMismatch.refuse(message, "check --node"));
             }
             let repair = |(index, disk): &(usize, &'a DiskPlan)| DiskRepair {
                 plan: disk,
@@ -320,7 +322,7 @@ impl<'a> NodeRepair<'a> {
                 return Err(Reason::Inconsistent.refuse(message, "format them, and run `kraftlens recover` again"));
             }
             let chosen = repair(&best[0]);
-            chosen.check(plan, sums)?;
+            chosen.check_matches_plan(plan, sums)?;
             unmatched_disks.retain(|(index, _)| *index != best[0].0);
             disk_repairs.push(chosen);
         }
@@ -328,7 +330,7 @@ impl<'a> NodeRepair<'a> {
     }
 
     /// Each log directory, with its part of the plan and its backup directory.
-    pub fn targets(&self) -> impl Iterator<Item = (&Path, &DiskPlan, &Path)> {
+    pub fn disk_repairs(&self) -> impl Iterator<Item = (&Path, &DiskPlan, &Path)> {
         self.disk_repairs.iter().map(|repair| (&*repair.dir, repair.plan, &*repair.backup))
     }
 

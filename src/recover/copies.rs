@@ -27,9 +27,9 @@ pub(super) struct MetadataCopy<'a> {
     /// The point up to which no record is missing.
     complete_until: LogEnd,
     /// The topics on the disks that its log deletes. Only known for heads.
-    pub deleted: BTreeMap<Uuid, TopicDefinition>,
+    pub deleted_topics: BTreeMap<Uuid, TopicDefinition>,
     /// How many of the topics on the disks it has or deletes.
-    known_topics: usize,
+    known_disk_topics: usize,
 }
 
 /// All copies of the metadata.
@@ -40,7 +40,7 @@ pub(super) struct MetadataCopies<'a> {
     pub superseded: Vec<MetadataCopy<'a>>,
     pub split_brain: Option<SplitBrain<'a>>,
     topics_on_disks: usize,
-    is_chosen: bool,
+    has_explicit_source: bool,
     highest_epoch: Epoch,
 }
 
@@ -48,7 +48,7 @@ pub(super) struct MetadataCopies<'a> {
 pub(super) struct SplitBrain<'a> {
     cluster: &'a Cluster,
     /// The last state that they share, if a log still has it.
-    common: Option<State>,
+    last_common_state: Option<State>,
 }
 
 impl SplitBrain<'_> {
@@ -61,12 +61,12 @@ impl SplitBrain<'_> {
     }
 
     pub(super) fn last_common_epoch(&self, topic: Uuid, partition: i32) -> Option<Epoch> {
-        Some(self.common.as_ref()?.image().topics().by_id(topic)?.partition(partition)?.leader_epoch())
+        Some(self.last_common_state.as_ref()?.image().topics().by_id(topic)?.partition(partition)?.leader_epoch())
     }
 }
 
 /// Whether a defect keeps records out of a node's state, or is a record that was left out.
-fn affects_state(node: &Node, defect: &Defect) -> bool {
+fn leaves_state_incomplete(node: &Node, defect: &Defect) -> bool {
     let file = defect.location.file.as_deref();
     let is_in_base = file.is_some() && file == node.log.snapshot().map(|snapshot| &*snapshot.path);
     let last = defect.lost.as_ref().and_then(|lost| lost.offsets).map(|(_, last)| last);
@@ -79,8 +79,8 @@ fn affects_state(node: &Node, defect: &Defect) -> bool {
 }
 
 /// The defects that cost a node records, and the records that it has but cannot apply.
-fn losses_and_conflicts(node: &Node) -> (Vec<&Defect>, Vec<&Defect>) {
-    let defects = node.defects().stored().iter().filter(|defect| affects_state(node, defect));
+fn lost_and_skipped_records(node: &Node) -> (Vec<&Defect>, Vec<&Defect>) {
+    let defects = node.defects().stored().iter().filter(|defect| leaves_state_incomplete(node, defect));
     defects.partition(|defect| defect.code < Code::UnknownTopic)
 }
 
@@ -91,14 +91,14 @@ impl<'a> MetadataCopy<'a> {
                 || defect.code != Code::StateBeforeUnknown
                     && defect.location.file.as_deref().is_some_and(|file| node.log.has_segment(file))
         };
-        let complete_until = if has_damaged_header || !losses_and_conflicts(node).0.iter().all(is_in_segment) {
+        let complete_until = if has_damaged_header || !lost_and_skipped_records(node).0.iter().all(is_in_segment) {
             (Epoch(-1), Offset(0))
         } else {
             let end = node.contiguous_end();
             let epoch = node.log.batch_at_offset(end.plus(-1)).map(|batch| batch.header.epoch);
             (epoch.max(node.log.snapshot().and_then(|file| file.kind.epoch())).unwrap_or(Epoch(-1)), end)
         };
-        Self { node, has_damaged_header, complete_until, deleted: BTreeMap::new(), known_topics: 0 }
+        Self { node, has_damaged_header, complete_until, deleted_topics: BTreeMap::new(), known_disk_topics: 0 }
     }
 
     pub(super) fn image(&self) -> &'a Image {
@@ -106,25 +106,25 @@ impl<'a> MetadataCopy<'a> {
     }
 
     /// Whether both come from one cluster's life, and not from before and after formatting.
-    fn is_related(&self, other: &Self) -> bool {
+    fn shares_history(&self, other: &Self) -> bool {
         let shares_topic = self.image().topics().iter().any(|own| other.image().topics().by_id(own.id()).is_some());
         shares_topic || overlap(&self.node.log, &other.node.log).common_records > 0
     }
 
     /// Whether `other` has all that this copy has.
-    pub(super) fn precedes(&self, other: &Self) -> bool {
+    pub(super) fn is_superseded_by(&self, other: &Self) -> bool {
         let end = self.node.log_end();
         let has_same_damage = self.complete_until == other.complete_until && self.complete_until.1 > Offset(0);
         (end <= other.complete_until || has_same_damage && end <= other.node.log_end())
             && first_difference(&self.node.log, &other.node.log).is_none()
-            && self.is_related(other)
+            && self.shares_history(other)
     }
 
-    fn find_topics(&mut self, dirs: &PartitionDirs<'_>) {
+    fn match_disk_topics(&mut self, dirs: &PartitionDirs<'_>) {
         let image = self.image();
         let unknown = dirs.by_topic.keys().filter(|id| image.topics().by_id(**id).is_none()).count();
         if let Some(Ok(log)) =
-            (unknown > 0).then(|| self.node.log.reopen(None, BaseSnapshot::EarliestWithDeleted).map(Arc::new))
+            (unknown > 0).then(|| self.node.log.reopen(None, BaseSnapshot::EarliestWithDeletedFiles).map(Arc::new))
         {
             State::read_with_changes(Arc::clone(&log), &mut |_, change| {
                 if let Change::TopicRemoved { before, configs } = change
@@ -132,11 +132,11 @@ impl<'a> MetadataCopy<'a> {
                     && image.topics().by_id(before.id()).is_none()
                 {
                     let definition = TopicDefinition::new(RecordResolver::from_log(&log), before, configs.as_deref());
-                    self.deleted.insert(before.id(), definition);
+                    self.deleted_topics.insert(before.id(), definition);
                 }
             });
         }
-        self.known_topics = dirs.by_topic.len() - unknown + self.deleted.len();
+        self.known_disk_topics = dirs.by_topic.len() - unknown + self.deleted_topics.len();
     }
 
     fn refuse_unknown_records(&self) -> Result<(), Refusal> {
@@ -179,29 +179,29 @@ impl<'a> MetadataCopies<'a> {
             return Err(Reason::UnusedOption.refuse(message, "give the directory of one node or backup, as in PATH"));
         }
         all.sort_by_cached_key(|copy| {
-            let damage = Reverse(losses_and_conflicts(copy.node).1.len());
+            let damage = Reverse(lost_and_skipped_records(copy.node).1.len());
             Reverse((is_chosen(copy), copy.complete_until, damage, copy.node.log_end()))
         });
         let (mut branch_tips, mut superseded) = (Vec::<MetadataCopy<'_>>::new(), Vec::new());
         for mut copy in all {
-            if branch_tips.iter().any(|head| copy.precedes(head)) {
+            if branch_tips.iter().any(|head| copy.is_superseded_by(head)) {
                 superseded.push(copy);
             } else {
                 copy.refuse_unknown_records()?;
-                copy.find_topics(dirs);
+                copy.match_disk_topics(dirs);
                 branch_tips.push(copy);
             }
         }
-        branch_tips.sort_by_key(|copy| Reverse((is_chosen(copy), copy.known_topics)));
+        branch_tips.sort_by_key(|copy| Reverse((is_chosen(copy), copy.known_disk_topics)));
         let split_brain = evidence.clusters.iter().find_map(|cluster| {
             let forks = cluster.forks.iter().filter(|fork| matches!(fork.kind, ForkKind::SplitBrain | ForkKind::Reset));
             let last = forks.map(|fork| fork.last_common).min()?;
             let reopen = |node: &Arc<Node>| node.log.reopen(Some(last?), BaseSnapshot::Newest).ok();
-            let common = cluster.nodes.iter().find_map(reopen).map(|log| State::read(Arc::new(log)));
-            Some(SplitBrain { cluster, common })
+            let last_common_state = cluster.nodes.iter().find_map(reopen).map(|log| State::read(Arc::new(log)));
+            Some(SplitBrain { cluster, last_common_state })
         });
-        let (topics_on_disks, is_chosen) = (dirs.by_topic.len(), options.source.is_some());
-        Ok(Self { branch_tips, superseded, split_brain, topics_on_disks, is_chosen, highest_epoch })
+        let (topics_on_disks, has_explicit_source) = (dirs.by_topic.len(), options.source.is_some());
+        Ok(Self { branch_tips, superseded, split_brain, topics_on_disks, has_explicit_source, highest_epoch })
     }
 
     pub(super) fn source(&self) -> Option<&MetadataCopy<'a>> {
@@ -214,18 +214,18 @@ impl<'a> MetadataCopies<'a> {
 
     /// The states of the source, and of the other heads that know a topic on the disks.
     pub(super) fn relevant_images(&self) -> impl Iterator<Item = &'a Image> {
-        let others = self.branch_tips.iter().skip(1).filter(|copy| copy.known_topics > 0);
+        let others = self.branch_tips.iter().skip(1).filter(|copy| copy.known_disk_topics > 0);
         self.source().into_iter().chain(others).map(MetadataCopy::image)
     }
 
     /// Whether the metadata of the topics on the disks is gone, as after formatting all nodes.
-    pub(super) fn source_has_no_disk_topic(&self) -> bool {
-        self.source().is_none_or(|source| source.known_topics == 0 && self.topics_on_disks > 0)
+    pub(super) fn source_lacks_all_disk_topics(&self) -> bool {
+        self.source().is_none_or(|source| source.known_disk_topics == 0 && self.topics_on_disks > 0)
     }
 
     /// Whether the disks have topics that the source knows nothing of.
-    pub(super) fn source_lacks_disk_topics(&self) -> bool {
-        self.source().is_none_or(|source| source.known_topics < self.topics_on_disks)
+    pub(super) fn source_lacks_any_disk_topic(&self) -> bool {
+        self.source().is_none_or(|source| source.known_disk_topics < self.topics_on_disks)
     }
 
     /// The end offset and the epoch of the new snapshot.
@@ -243,14 +243,14 @@ impl<'a> MetadataCopies<'a> {
     pub(super) fn describe(&self) -> Option<SourceCopy> {
         let source = self.source()?;
         let why = match self.branch_tips.get(1) {
-            _ if self.is_chosen => "--source names it",
-            Some(next) if next.known_topics < source.known_topics => "no other copy knows as many topics",
+            _ if self.has_explicit_source => "--source names it",
+            Some(next) if next.known_disk_topics < source.known_disk_topics => "no other copy knows as many topics",
             Some(_) => "no other copy is complete up to a later epoch and offset",
             None if self.superseded.is_empty() => "it is the only copy",
             None => "it has all that the other copies have",
         };
         let reason =
-            format!("{why}; it knows {} of the {} topics on the disks", source.known_topics, self.topics_on_disks);
+            format!("{why}; it knows {} of the {} topics on the disks", source.known_disk_topics, self.topics_on_disks);
         let last = source.image().provenance();
         let path = source.node.path().display().to_string();
         Some(SourceCopy { path, offset: last.offset, epoch: last.epoch, time: last.time, reason })
@@ -259,7 +259,7 @@ impl<'a> MetadataCopies<'a> {
     /// Announces what the source cannot read or apply.
     pub(super) fn note_damage(&self, notes: &mut Notes) {
         let Some(source) = self.source() else { return };
-        let (losses, conflicts) = losses_and_conflicts(source.node);
+        let (losses, conflicts) = lost_and_skipped_records(source.node);
         for (code, defects) in [(NoteCode::MissingRecords, losses), (NoteCode::SkippedRecord, conflicts)] {
             defects.into_iter().for_each(|defect| notes.add(code, &defect.location, &defect.summary));
         }
@@ -273,9 +273,9 @@ impl<'a> MetadataCopies<'a> {
         let Some((source, others)) = self.branch_tips.split_first() else { return false };
         let mut has_config = false;
         for other in others {
-            let is_related = source.is_related(other);
+            let shares_history = source.shares_history(other);
             let from = first_difference(&source.node.log, &other.node.log).unwrap_or(source.complete_until.1);
-            let from = if is_related { from.min(source.complete_until.1) } else { Offset(0) };
+            let from = if shares_history { from.min(source.complete_until.1) } else { Offset(0) };
             let origin = |copy: &MetadataCopy<'_>, record: Option<_>| copy.node.log.origin(record?);
             let Ok(()) = diff(source.node.state(), other.node.state(), &Selection::default(), &mut |difference| {
                 let is_reported = match difference.id {
@@ -288,7 +288,7 @@ impl<'a> MetadataCopies<'a> {
                 let code = if difference.action == Action::Removed {
                     let own = origin(source, difference.before_record);
                     let is_own_change = own.is_some_and(|own| own.offset >= from && !own.in_snapshot);
-                    (is_related && !is_own_change).then_some(NoteCode::NotInOtherCopy)
+                    (shares_history && !is_own_change).then_some(NoteCode::NotInOtherCopy)
                 } else {
                     let is_old = origin(other, difference.after_record).is_some_and(|own| own.offset < from);
                     let is_restored = matches!(&difference.id, Id::Config(resource, _)
@@ -297,7 +297,7 @@ impl<'a> MetadataCopies<'a> {
                     (!is_old && !is_restored).then_some(NoteCode::OnlyInOtherCopy)
                 };
                 if let Some(code) = code.filter(|_| is_reported) {
-                    has_config |= is_related && difference.kind() == Kind::Config;
+                    has_config |= shares_history && difference.kind() == Kind::Config;
                     notes.add(code, difference.notation(), other.node.path().display());
                 }
                 Ok::<(), Infallible>(())

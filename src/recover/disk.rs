@@ -4,7 +4,7 @@ use super::notes::{NoteCode, Notes, Reason, Refusal};
 use crate::base::bytes::crc32c;
 use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::evidence::log_dirs::{
-    IdentityError, LogDir, PartitionDir, PartitionSummary, TopicIdFile, UNFINISHED_REPAIR_FILE,
+    LogDir, MetaPropertiesError, PartitionDir, PartitionSummary, TopicIdFile, UNFINISHED_REPAIR_FILE,
 };
 use crate::evidence::{Evidence, Node};
 use crate::log::{BACKUP_DIR_PREFIX, LogOptions, METADATA_DIR};
@@ -61,7 +61,7 @@ impl Replica<'_> {
 
     /// The offsets before its first segment, if something other than Kafka removed them.
     // Checked with Kafka 4.4.0: retention and DeleteRecords cut the list of epochs along with the log.
-    pub(super) fn lost_start(&self) -> Option<Range<Offset>> {
+    pub(super) fn lost_prefix(&self) -> Option<Range<Offset>> {
         self.log.epochs.first().map(|(_, start)| *start..self.log.start_offset).filter(|lost| !lost.is_empty())
     }
 
@@ -116,7 +116,7 @@ pub(super) fn read_disks(evidence: &Evidence) -> Result<Vec<Disk<'_>>, Refusal> 
 
 /// Whether some of a directory's entries may be in a backup directory, where a repair would not see them.
 fn has_unfinished_repair(dir: &Path, options: &LogOptions) -> bool {
-    let Ok(files) = options.storage(dir) else { return false };
+    let Ok(files) = options.open_storage(dir) else { return false };
     let is_backup =
         |path: &&PathBuf| path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(BACKUP_DIR_PREFIX));
     let entries = files.list(dir).unwrap_or_default();
@@ -124,10 +124,10 @@ fn has_unfinished_repair(dir: &Path, options: &LogOptions) -> bool {
 }
 
 pub(super) fn summarize(dir: &LogDir, options: &LogOptions) -> Result<Vec<PartitionSummary>, Refusal> {
-    if let Err(IdentityError::Unreadable(reason)) = &dir.identity {
+    if let Err(MetaPropertiesError::Unreadable(reason)) = &dir.identity {
         return Err(unreadable(&dir.path.join(META_PROPERTIES), reason));
     }
-    let files = options.storage(&dir.path).map_err(|error| unreadable(&dir.path, error.kind()))?;
+    let files = options.open_storage(&dir.path).map_err(|error| unreadable(&dir.path, error.kind()))?;
     let read = |partition: &PartitionDir| {
         let summary = match &partition.topic_id {
             TopicIdFile::Unreadable(reason) => Err(reason.to_string()),
@@ -166,12 +166,12 @@ pub(super) fn index_partitions<'a>(disks: &'a [Disk<'a>], notes: &mut Notes) -> 
 }
 
 /// A checksum for each entry of a log directory that a plan depends on. A bundle gives the same as its directory.
-pub(super) fn checksums(
+pub(super) fn entry_checksums(
     dir: &LogDir,
     summaries: &[PartitionSummary],
     options: &LogOptions,
 ) -> Result<BTreeMap<String, u32>, Refusal> {
-    let files = options.storage(&dir.path).map_err(|error| unreadable(&dir.path, error.kind()))?;
+    let files = options.open_storage(&dir.path).map_err(|error| unreadable(&dir.path, error.kind()))?;
     let partitions = dir.partitions.iter().zip(summaries);
     let mut sums: BTreeMap<String, u32> = partitions
         .map(|(dir, log)| {

@@ -16,7 +16,7 @@ mod snapshot;
 mod topics;
 mod verify;
 
-pub use notes::{Note, NoteCode, NoteItem, Reason, Refusal, Section};
+pub use notes::{Note, NoteCode, NoteItem, NoteSection, Reason, Refusal};
 pub use plan_file::{DiskPlan, RecoveryPlan};
 
 use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};
@@ -54,7 +54,7 @@ pub struct Recovery {
     /// The copy that it starts from; `None` if no metadata is left.
     pub source: Option<SourceCopy>,
     /// The size of the repaired cluster.
-    pub outcome: Repaired,
+    pub outcome: RepairedCluster,
     /// By section, losses first.
     pub notes: Vec<Note>,
     /// What `apply` needs.
@@ -82,7 +82,7 @@ pub struct SourceCopy {
 #[derive(Debug, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-pub struct Repaired {
+pub struct RepairedCluster {
     /// The level of metadata.version.
     pub metadata_version: i16,
     /// Whether the voters are in the metadata (KIP-853).
@@ -111,7 +111,7 @@ pub enum Alternative {
 impl Recovery {
     /// Whether anything is or may be lost.
     pub fn has_losses(&self) -> bool {
-        self.notes.iter().any(|note| note.section == Section::Lost)
+        self.notes.iter().any(|note| note.section == NoteSection::Lost)
     }
 
     /// A way without this repair that loses nothing, according to the diagnosis of the same files.
@@ -159,7 +159,7 @@ pub fn recover(evidence: &Evidence, backups: &Evidence, options: &RecoverOptions
     let topics = topics::reconcile_with_disks(&copies, &dirs, &mut nodes, options, &mut notes)?;
     let content = snapshot::SnapshotContent { copies: &copies, nodes: &nodes, topics: &topics, features: &features };
     let snapshot = content.write(snapshot_id, options, &mut notes)?;
-    let outcome = Repaired {
+    let outcome = RepairedCluster {
         metadata_version: features.level.level,
         is_dynamic: !nodes.voter_endpoints.is_empty(),
         voters: nodes.controllers.clone(),
@@ -168,7 +168,7 @@ pub fn recover(evidence: &Evidence, backups: &Evidence, options: &RecoverOptions
         partitions: topics.iter().map(|topic| topic.partitions.len()).sum(),
     };
     let plan = nodes.into_plan(snapshot_id, features.level.level, snapshot)?;
-    verify::check(&plan, &outcome, &mut notes)?;
+    verify::check_repaired_state(&plan, &outcome, &mut notes)?;
     let notes = notes.finish();
     Ok(Recovery { source: copies.describe(), outcome, notes, plan })
 }

@@ -2,9 +2,9 @@
 
 use super::RecoverOptions;
 use super::copies::MetadataCopies;
-use super::disk::{Disk, META_PROPERTIES, Replica, checksums, combine_checksums};
+use super::disk::{Disk, META_PROPERTIES, Replica, combine_checksums, entry_checksums};
 use super::notes::{NoteCode, Notes, Reason, Refusal};
-use super::plan_file::{DiskPlan, EPOCH_FILE, OFFSET_FILES, RecoveryPlan};
+use super::plan_file::{DiskPlan, EPOCH_CHECKPOINT_FILE, OFFSET_CHECKPOINT_FILES, RecoveryPlan};
 use crate::base::bytes::crc32c;
 use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
 use crate::base::text::join_and;
@@ -19,7 +19,7 @@ use std::ops::Range;
 use std::path::Path;
 
 /// The lowest metadata.version of a dynamic quorum: 3.9-IV0.
-const DYNAMIC_QUORUM_LEVEL: i16 = 21;
+const MIN_DYNAMIC_QUORUM_LEVEL: i16 = 21;
 
 /// A listener's name, host and port.
 pub(super) type Endpoint = (String, String, u16);
@@ -28,7 +28,7 @@ pub(super) type Endpoint = (String, String, u16);
 pub(super) struct Nodes<'a> {
     pub disks: &'a [Disk<'a>],
     /// The indexes of each node's disks.
-    by_id: BTreeMap<i32, Range<usize>>,
+    disk_ranges: BTreeMap<i32, Range<usize>>,
     /// For each disk, its directory id after the repair and the changes to it.
     pub directory_ids: Vec<Uuid>,
     plans: Vec<DiskPlan>,
@@ -48,13 +48,13 @@ impl<'a> Nodes<'a> {
         options: &RecoverOptions,
         notes: &mut Notes,
     ) -> Result<Self, Refusal> {
-        let mut by_id: BTreeMap<i32, Range<usize>> = BTreeMap::new();
+        let mut disk_ranges: BTreeMap<i32, Range<usize>> = BTreeMap::new();
         for (index, disk) in disks.iter().enumerate() {
-            by_id.entry(disk.node_id).or_insert(index..index).end = index + 1;
+            disk_ranges.entry(disk.node_id).or_insert(index..index).end = index + 1;
         }
         let mut nodes = Self {
             disks,
-            by_id,
+            disk_ranges,
             directory_ids: Vec::new(),
             plans: Vec::new(),
             cluster_id: choose_cluster_id(disks, copies)?,
@@ -63,8 +63,8 @@ impl<'a> Nodes<'a> {
             voter_endpoints: BTreeMap::new(),
         };
         nodes.assign_roles(copies, options, notes)?;
-        for (id, range) in nodes.by_id.clone() {
-            let metadata_disk = nodes.check_disks(id, copies.image())?;
+        for (id, range) in nodes.disk_ranges.clone() {
+            let metadata_disk = nodes.choose_metadata_disk(id, copies.image())?;
             for index in range {
                 nodes.plan_disk(index, index == metadata_disk, level, snapshot_id, notes)?;
             }
@@ -74,7 +74,7 @@ impl<'a> Nodes<'a> {
     }
 
     fn disks_of(&self, id: i32) -> &'a [Disk<'a>] {
-        self.by_id.get(&id).map_or(&[], |range| &self.disks[range.clone()])
+        self.disk_ranges.get(&id).map_or(&[], |range| &self.disks[range.clone()])
     }
 
     pub(super) fn config(&self, id: i32) -> Option<&'a ServerProperties> {
@@ -87,8 +87,8 @@ impl<'a> Nodes<'a> {
     }
 
     /// The directory ids of a broker's `log.dirs`.
-    pub(super) fn data_dirs(&self, id: i32) -> Vec<Uuid> {
-        let range = self.by_id.get(&id).cloned().unwrap_or_default();
+    pub(super) fn data_dir_ids(&self, id: i32) -> Vec<Uuid> {
+        let range = self.disk_ranges.get(&id).cloned().unwrap_or_default();
         let is_alone = range.len() == 1;
         let has_own_disk = |index: usize| self.plans[index].has_metadata && self.disks[index].dir.partitions.is_empty();
         let ids = range.filter(|&index| is_alone || !has_own_disk(index)).map(|index| self.directory_ids[index]);
@@ -112,9 +112,9 @@ impl<'a> Nodes<'a> {
             brokers.extend(image.cluster().brokers().keys());
             voters.extend(image.quorum().voter_ids().iter().map(|id| id.0));
         }
-        let configured = self.by_id.keys().filter_map(|id| self.config(*id)?.static_voters().ok());
+        let configured = self.disk_ranges.keys().filter_map(|id| self.config(*id)?.static_voters().ok());
         voters.extend(configured.flatten().collect::<Vec<_>>());
-        let is_missing = |id: &&i32| !self.by_id.contains_key(id) && !options.lost.contains(id);
+        let is_missing = |id: &&i32| !self.disk_ranges.contains_key(id) && !options.lost.contains(id);
         let missing: Vec<&i32> = brokers.union(&voters).filter(is_missing).collect();
         if !missing.is_empty() {
             let message = format!("the log directories of these nodes are not here: {}", missing.iter().join(", "));
@@ -123,14 +123,14 @@ impl<'a> Nodes<'a> {
             return Err(Reason::Incomplete.refuse(message, hint));
         }
         for id in &options.lost {
-            if self.by_id.contains_key(id) {
+            if self.disk_ranges.contains_key(id) {
                 let message = format!("node {id} is declared lost, but its log directory is here");
                 return Err(Reason::UnusedOption.refuse(message, "leave out the option or the directory"));
             }
             let is_known = brokers.contains(id) || voters.contains(id);
             notes.add(NoteCode::LostNode, format!("node {id}"), if is_known { "" } else { "no metadata has this id" });
         }
-        for &id in self.by_id.keys() {
+        for &id in self.disk_ranges.keys() {
             let roles = self.config(id).and_then(|file| file.get("process.roles"));
             let has_partitions = self.disks_of(id).iter().any(|disk| !disk.dir.partitions.is_empty());
             let is_broker = roles.map_or(has_partitions || brokers.contains(&id), |roles| roles.contains("broker"));
@@ -151,7 +151,7 @@ impl<'a> Nodes<'a> {
     }
 
     /// Checks that a node's disks are all here, and only once. Returns the index of the one for the metadata.
-    fn check_disks(&self, id: i32, image: Option<&Image>) -> Result<usize, Refusal> {
+    fn choose_metadata_disk(&self, id: i32, image: Option<&Image>) -> Result<usize, Refusal> {
         let (disks, config) = (self.disks_of(id), self.config(id));
         let paths = join_and(&disks.iter().map(|disk| disk.dir.path.display()).collect::<Vec<_>>());
         if disks.iter().any(|disk| disk.node.uses_zookeeper()) {
@@ -199,7 +199,7 @@ impl<'a> Nodes<'a> {
             disks.iter().map(shared).enumerate().max_set_by_key(|(_, shared)| *shared).into_iter().exactly_one().ok()
         };
         let index = with_log.first().copied().or((disks.len() == 1).then_some(0)).or_else(|| Some(disk_by_config()?.0));
-        index.map(|index| self.by_id[&id].start + index).ok_or_else(|| {
+        index.map(|index| self.disk_ranges[&id].start + index).ok_or_else(|| {
             let message = format!("nothing shows which of {paths} is for the metadata of node {id}");
             Reason::NeedsOption
                 .refuse(message, format!("give its --server-properties, or create an empty {METADATA_DIR} there"))
@@ -217,20 +217,20 @@ impl<'a> Nodes<'a> {
         let Disk { node_id, node, dir, summaries } = &self.disks[index];
         let name = dir.path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let old_id = dir.directory_id().filter(|id| !id.is_reserved());
-        let new_id = || derive_id(&format!("{} {node_id} {index} {snapshot_id:?}", self.cluster_id));
+        let new_id = || derive_directory_id(&format!("{} {node_id} {index} {snapshot_id:?}", self.cluster_id));
         let directory_id = old_id.or_else(|| (level >= levels::DIRECTORIES).then(new_id));
-        let is_right = dir.properties().is_some_and(|file| {
+        let has_right_identity = dir.properties().is_some_and(|file| {
             (file.cluster_id.as_ref(), file.node_id, file.directory_id)
                 == (Some(&self.cluster_id), Some(NodeId(*node_id)), directory_id)
         });
         let mut files = BTreeMap::new();
-        if !is_right {
+        if !has_right_identity {
             let line = directory_id.map_or_else(String::new, |id| format!("directory.id={id}\n"));
             let text = format!("version=1\ncluster.id={}\nnode.id={node_id}\n{line}", self.cluster_id);
             notes.add(NoteCode::Identity, dir.path.display(), text.lines().skip(1).join(", "));
             files.insert(META_PROPERTIES.to_owned(), text);
         }
-        let checksum = combine_checksums(&checksums(dir, summaries, node.log.options())?);
+        let checksum = combine_checksums(&entry_checksums(dir, summaries, node.log.options())?);
         self.directory_ids.push(directory_id.unwrap_or(Uuid::ZERO));
         self.plans.push(DiskPlan { node: *node_id, name, checksum, has_metadata, files, ..DiskPlan::default() });
         Ok(())
@@ -244,7 +244,7 @@ impl<'a> Nodes<'a> {
         notes: &mut Notes,
     ) -> Result<(), Refusal> {
         let lists = self
-            .by_id
+            .disk_ranges
             .keys()
             .filter_map(|id| self.config(*id))
             .map(|file| (file, file.static_voters().unwrap_or_default().into_iter().collect::<BTreeSet<i32>>()));
@@ -271,7 +271,7 @@ impl<'a> Nodes<'a> {
             }
             return Ok(());
         }
-        if level < DYNAMIC_QUORUM_LEVEL {
+        if level < MIN_DYNAMIC_QUORUM_LEVEL {
             let message = format!("a quorum without {STATIC_VOTERS_KEY} needs metadata.version 3.9 or later");
             return Err(Reason::WouldNotStart.refuse(message, "set the voters in each server.properties"));
         }
@@ -304,7 +304,7 @@ impl<'a> Nodes<'a> {
     /// Replaces a partition's list of epochs by one that only says that `epoch` wrote its last message.
     pub(super) fn replace_epoch_checkpoint(&mut self, replica: &Replica<'_>, epoch: Epoch) {
         let text = format!("0\n1\n{epoch} {}\n", replica.log.end_offset.plus(-1));
-        self.plans[replica.disk_index].files.insert(format!("{}/{EPOCH_FILE}", replica.dir.name), text);
+        self.plans[replica.disk_index].files.insert(format!("{}/{EPOCH_CHECKPOINT_FILE}", replica.dir.name), text);
     }
 
     /// Gives a directory its plain name again.
@@ -338,9 +338,9 @@ fn remove_checkpoints_of_replaced_dirs(disk: &Disk<'_>, plan: &mut DiskPlan) -> 
     let set_aside: BTreeSet<&String> = plan.set_aside.iter().collect();
     let replaced: BTreeSet<String> =
         plan.renames().map(|(_, name)| name).filter(|name| set_aside.contains(name)).collect();
-    for name in OFFSET_FILES.into_iter().filter(|_| !replaced.is_empty()) {
+    for name in OFFSET_CHECKPOINT_FILES.into_iter().filter(|_| !replaced.is_empty()) {
         let path = disk.dir.path.join(name);
-        let Ok(files) = disk.node.log.options().storage(&path) else { continue };
+        let Ok(files) = disk.node.log.options().open_storage(&path) else { continue };
         let (bytes, _) = files.head(&path, u64::MAX).map_err(|error| super::disk::unreadable(&path, error))?;
         let text = String::from_utf8_lossy(&bytes);
         let kept: Vec<&str> =
@@ -389,7 +389,7 @@ fn controller_endpoints(file: &ServerProperties) -> Vec<Endpoint> {
 }
 
 /// A directory id that depends only on `seed`, so that planning twice gives one plan.
-fn derive_id(seed: &str) -> Uuid {
+fn derive_directory_id(seed: &str) -> Uuid {
     let mut bytes = [0; 16];
     for (index, chunk) in bytes.chunks_mut(4).enumerate() {
         chunk.copy_from_slice(&crc32c(seed.repeat(index + 1).as_bytes()).to_be_bytes());

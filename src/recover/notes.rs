@@ -8,7 +8,7 @@ use std::fmt::Display;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-pub enum Section {
+pub enum NoteSection {
     /// The repaired cluster does not have it, or may not.
     Lost,
     /// It may come back although somebody removed it.
@@ -34,7 +34,7 @@ macro_rules! note_codes {
         impl NoteCode {
             fn note(self, items: Vec<NoteItem>) -> Note {
                 match self {
-                    $(Self::$code => Note { section: Section::$section, code: self, message: $message, items },)*
+                    $(Self::$code => Note { section: NoteSection::$section, code: self, message: $message, items },)*
                 }
             }
         }
@@ -88,7 +88,7 @@ note_codes! {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Note {
     /// What kind of news it is.
-    pub section: Section,
+    pub section: NoteSection,
     /// What it is about.
     pub code: NoteCode,
     /// The same for people.
@@ -146,11 +146,11 @@ pub enum Reason {
     /// The plan file is damaged, or is something else.
     BadPlan,
     /// Another process has locked a log directory.
-    Running,
+    KafkaRunning,
     /// The directories are not as the plan found them.
-    Changed,
+    DiskMismatch,
     /// Kafka has started on the new files.
-    Started,
+    AlreadyStarted,
     /// A file cannot be written or moved.
     WriteFailed,
 }

@@ -15,10 +15,10 @@ use std::collections::{BTreeMap, BTreeSet};
 const MAGIC: &str = "kraftlens recovery plan 1";
 
 /// The file in a partition directory that lists where each leader epoch begins.
-pub(super) const EPOCH_FILE: &str = "leader-epoch-checkpoint";
+pub(super) const EPOCH_CHECKPOINT_FILE: &str = "leader-epoch-checkpoint";
 
 /// The files in which a broker keeps an offset for each partition.
-pub(super) const OFFSET_FILES: [&str; 4] = [
+pub(super) const OFFSET_CHECKPOINT_FILES: [&str; 4] = [
     "cleaner-offset-checkpoint",
     "log-start-offset-checkpoint",
     "recovery-point-offset-checkpoint",
@@ -65,7 +65,7 @@ pub struct DiskPlan {
 }
 
 /// The name without its suffix; `None` for anything but a partition directory.
-fn plain_name(name: &str) -> Option<String> {
+fn name_without_suffix(name: &str) -> Option<String> {
     let DirName::Partition { topic, partition, .. } = DirName::parse(name) else { return None };
     (!name.contains(['/', '\\', '\0'])).then(|| format!("{topic}-{partition}"))
 }
@@ -73,17 +73,21 @@ fn plain_name(name: &str) -> Option<String> {
 impl DiskPlan {
     /// The present and the new name of each directory in `restore`.
     pub fn renames(&self) -> impl Iterator<Item = (&str, String)> {
-        self.restore.iter().filter_map(|name| Some((name.as_str(), plain_name(name)?)))
+        self.restore.iter().filter_map(|name| Some((name.as_str(), name_without_suffix(name)?)))
     }
 
     fn is_valid(&self) -> bool {
         let (mut sources, mut targets) = (BTreeSet::new(), BTreeSet::new());
         let is_replaceable = |name: &String| match name.split_once('/') {
-            Some((dir, file)) => file == EPOCH_FILE && plain_name(dir).is_some(),
-            None => name == META_PROPERTIES || OFFSET_FILES.contains(&&**name),
+            Some((dir, file)) => file == EPOCH_CHECKPOINT_FILE && name_without_suffix(dir).is_some(),
+            None => name == META_PROPERTIES || OFFSET_CHECKPOINT_FILES.contains(&&**name),
         };
         self.files.keys().all(is_replaceable)
-            && self.set_aside.iter().chain(&self.restore).all(|name| plain_name(name).is_some() && sources.insert(name))
+            && self
+                .set_aside
+                .iter()
+                .chain(&self.restore)
+                .all(|name| name_without_suffix(name).is_some() && sources.insert(name))
             && self.renames().all(|(from, to)| from != to && targets.insert(to))
     }
 }

@@ -4,7 +4,7 @@ use super::copies::{EPOCH_MARGIN, MetadataCopies};
 use super::disk::{Replica, TopicDirs};
 use super::nodes::Nodes;
 use super::notes::{NoteCode, Notes};
-use super::topics::{GROUP_OFFSETS, TopicDefinition, highest_logged_epoch};
+use super::topics::{CONSUMER_OFFSETS_TOPIC, TopicDefinition, highest_logged_epoch};
 use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::evidence::log_dirs::DirSuffix;
 use crate::image::PartitionView;
@@ -45,15 +45,15 @@ pub(super) struct ReplicaPlacer<'a, 'b, 'c> {
     /// Whether the metadata proves nothing about where replicas belong.
     pub is_outdated: bool,
     /// Whether some copy of the metadata has the topic, and so its configs.
-    pub is_known: bool,
+    pub is_in_metadata: bool,
 }
 
 impl ReplicaPlacer<'_, '_, '_> {
-    pub(super) fn place(&mut self, topic: &mut TopicDefinition, dirs: &TopicDirs<'_>) {
+    pub(super) fn place_topic(&mut self, topic: &mut TopicDefinition, dirs: &TopicDirs<'_>) {
         let last = topic.partitions.keys().chain(dirs.keys()).max().copied().unwrap_or(0);
         for number in 0..=last {
             let subject = format!("partition:{}-{number}", topic.name);
-            if self.is_known && !topic.partitions.contains_key(&number) {
+            if self.is_in_metadata && !topic.partitions.contains_key(&number) {
                 self.notes.add(NoteCode::AdoptedPartition, &subject, "");
             }
             let assignment =
@@ -70,7 +70,7 @@ impl ReplicaPlacer<'_, '_, '_> {
         subject: &str,
     ) -> Assignment {
         let old = topic.partitions.get(&number).cloned().unwrap_or_default();
-        let plain_name = &subject["partition:".len()..];
+        let name_without_suffix = &subject["partition:".len()..];
         let rank =
             |replica: &Replica<'_>| old.replicas.iter().position(|id| *id == replica.broker()).unwrap_or(usize::MAX);
         let mut all = all.to_vec();
@@ -107,7 +107,7 @@ impl ReplicaPlacer<'_, '_, '_> {
                 self.notes.add(NoteCode::IncompleteReplica, replica.path().display(), "");
                 self.nodes.set_aside(replica);
             } else if is_wanted && used.iter().all(|other| other.broker() != replica.broker()) {
-                if *replica.dir.name != *plain_name {
+                if *replica.dir.name != *name_without_suffix {
                     self.notes.add(NoteCode::RestoredDirectory, replica.path().display(), "");
                     self.nodes.restore(replica);
                 }
@@ -131,7 +131,7 @@ impl ReplicaPlacer<'_, '_, '_> {
             None => replicas.clone(),
         };
         loses_messages |= self.note_missing_messages(topic, &old, &used, subject);
-        if loses_messages && topic.name == GROUP_OFFSETS {
+        if loses_messages && topic.name == CONSUMER_OFFSETS_TOPIC {
             self.notes.add(NoteCode::GroupOffsets, subject, "it loses messages");
         }
         if !old.replicas.is_empty() && (replicas != old.replicas || old.is_reassigning) {
@@ -144,7 +144,7 @@ impl ReplicaPlacer<'_, '_, '_> {
         }
         let directory = |id: &i32| match used.iter().find(|own| own.broker() == *id) {
             Some(replica) => self.nodes.directory_ids[replica.disk_index],
-            None => self.nodes.data_dirs(*id).into_iter().exactly_one().unwrap_or(Uuid::UNASSIGNED),
+            None => self.nodes.data_dir_ids(*id).into_iter().exactly_one().unwrap_or(Uuid::UNASSIGNED),
         };
         let epoch =
             all.iter().filter_map(Replica::highest_epoch).chain(highest_logged_epoch(self.copies, topic, number)).max();
@@ -193,8 +193,8 @@ impl ReplicaPlacer<'_, '_, '_> {
             return true;
         };
         // A topic that only the disks know may have been compacted.
-        let gaps = gaps(topic, leader).iter().rev().filter(|_| self.is_known).cloned();
-        let missing: Vec<_> = leader.lost_start().into_iter().chain(gaps).collect();
+        let gaps = gaps(topic, leader).iter().rev().filter(|_| self.is_in_metadata).cloned();
+        let missing: Vec<_> = leader.lost_prefix().into_iter().chain(gaps).collect();
         if !missing.is_empty() {
             let ranges = missing.iter().map(|range| format!("{} to {}", range.start, range.end.plus(-1))).join(", ");
             self.notes.add(NoteCode::MissingSegments, subject, format!("offsets {ranges}"));
@@ -275,7 +275,7 @@ fn gaps<'a>(topic: &TopicDefinition, replica: &Replica<'a>) -> &'a [Range<Offset
 // Checked with Kafka 4.4.0: a leader without a middle segment serves the rest, and nothing reports the gap.
 fn differs_by_lost_segments(topic: &TopicDefinition, replica: &Replica<'_>, leader: &Replica<'_>) -> bool {
     let starts_later = |one: &Replica<'_>, other: &Replica<'_>| {
-        one.lost_start().is_some() && one.log.start_offset > other.log.start_offset
+        one.lost_prefix().is_some() && one.log.start_offset > other.log.start_offset
     };
     let leader_lacks = |gap: &Range<Offset>| {
         let covers = |own: &Range<Offset>| own.start <= gap.start && gap.end <= own.end;

@@ -9,7 +9,7 @@ use crate::base::ids::{Epoch, Offset, Timestamp};
 use crate::image::{Image, METADATA_VERSION};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::features::{self, ELR_VERSION, FEATURES, KRAFT_VERSION};
-use crate::kafka::levels::{self, Level, LevelText};
+use crate::kafka::levels::{self, Level, MetadataVersionText};
 use crate::log::writer::SnapshotWriter;
 use crate::model::Id;
 use crate::record::{Fields, RecordBuilder, fields, record};
@@ -43,7 +43,7 @@ pub(super) fn feature_levels(
     };
     // A log that was begun after the loss has feature levels too, but not those of the data.
     let is_replaced =
-        copies.source_has_no_disk_topic() || options.release.is_some() && copies.source_lacks_disk_topics();
+        copies.source_lacks_all_disk_topics() || options.release.is_some() && copies.source_lacks_any_disk_topic();
     let image = copies.image().filter(|image| image.features().metadata_version().is_some() && !is_replaced);
     let (number, others): (i16, BTreeMap<String, i16>) = match (image, &options.release) {
         (Some(image), None) => {
@@ -72,7 +72,7 @@ pub(super) fn feature_levels(
     let is_released = number >= levels::MIN_LEVEL_FOR_4X && levels::releases().any(|(_, latest)| latest >= number);
     let level = levels::level(number)
         .filter(|_| is_released)
-        .ok_or_else(|| unsupported(format!("metadata.version {}", LevelText(number))))?;
+        .ok_or_else(|| unsupported(format!("metadata.version {}", MetadataVersionText(number))))?;
     if let Some(name) = others.keys().find(|name| !features::feature(name).is_some_and(|feature| feature.is_released()))
     {
         return Err(unsupported(format!("the feature {name}")));
@@ -81,11 +81,11 @@ pub(super) fn feature_levels(
         return Err(unsupported("a migration from ZooKeeper under way".to_owned()));
     }
     if image.is_none() {
-        notes.add(NoteCode::FeatureLevels, format!("feature:{METADATA_VERSION}"), LevelText(number));
+        notes.add(NoteCode::FeatureLevels, format!("feature:{METADATA_VERSION}"), MetadataVersionText(number));
         others.iter().for_each(|(name, level)| notes.add(NoteCode::FeatureLevels, format!("feature:{name}"), level));
     }
     if !TESTED_LEVELS.contains(&number) {
-        notes.add(NoteCode::UnprovenLevel, format!("feature:{METADATA_VERSION}"), LevelText(number));
+        notes.add(NoteCode::UnprovenLevel, format!("feature:{METADATA_VERSION}"), MetadataVersionText(number));
     }
     Ok(FeatureLevels { level, others, is_guess: image.is_none() })
 }
@@ -176,9 +176,9 @@ impl SnapshotContent<'_> {
         let mut new =
             record("RegisterBrokerRecord", level.broker_record_version).set("BrokerId", id).set("Fenced", false);
         if level.level >= levels::DIRECTORIES {
-            new = new.set("LogDirs", self.nodes.data_dirs(id));
+            new = new.set("LogDirs", self.nodes.data_dir_ids(id));
         }
-        let old = self.copies.image().and_then(|image| image.broker(image.cluster().brokers().get(&id)?));
+        let old = self.copies.image().and_then(|image| image.broker_view(image.cluster().brokers().get(&id)?));
         let Some(old) = old.map(|view| view.registration) else {
             let others = self.features.others.iter().map(|(name, level)| range(name, 0, *level));
             let features: Vec<Fields> = others.chain([range(METADATA_VERSION, level.level, level.level)]).collect();

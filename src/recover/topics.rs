@@ -18,11 +18,11 @@ use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-pub(super) const GROUP_OFFSETS: &str = "__consumer_offsets";
-const COMPACTED_TOPICS: [&str; 2] = [GROUP_OFFSETS, "__transaction_state"];
+pub(super) const CONSUMER_OFFSETS_TOPIC: &str = "__consumer_offsets";
+const COMPACTED_TOPICS: [&str; 2] = [CONSUMER_OFFSETS_TOPIC, "__transaction_state"];
 const UNCLEAN_ELECTION: &str = "unclean.leader.election.enable";
 const CLEANUP_POLICY: &str = "cleanup.policy";
-const RETENTION: [&str; 2] = ["retention.ms", "retention.bytes"];
+const RETENTION_KEYS: [&str; 2] = ["retention.ms", "retention.bytes"];
 /// More partitions than this without any trace mean a misnamed directory, not lost disks.
 const MAX_MISSING_PARTITIONS: usize = 100_000;
 
@@ -72,7 +72,7 @@ impl TopicDefinition {
         topic: &Topic,
         configs: Option<&BTreeMap<Arc<str>, RecordRef>>,
     ) -> Self {
-        let partitions = topic.partitions().iter().map(|own| (own.id(), Assignment::new(&records.partition(own))));
+        let partitions = topic.partitions().iter().map(|own| (own.id(), Assignment::new(&records.partition_view(own))));
         let configs = read_configs(records, configs);
         Self { name: topic.name().to_string(), id: topic.id(), configs, partitions: partitions.collect() }
     }
@@ -90,7 +90,7 @@ impl TopicDefinition {
         format!("topic:{}", self.name)
     }
 
-    fn is_set(&self, key: &str, value: &str) -> Option<bool> {
+    fn config_equals(&self, key: &str, value: &str) -> Option<bool> {
         self.configs.get(key).map(|own| own.trim().eq_ignore_ascii_case(value))
     }
 }
@@ -125,7 +125,7 @@ pub(super) fn reconcile_with_disks(
 ) -> Result<Vec<TopicDefinition>, Refusal> {
     dirs.without_id.iter().filter(|replica| replica.dir.suffix.is_none()).for_each(|replica| nodes.set_aside(replica));
     let wanted = collect_candidates(copies, dirs, nodes, options, notes)?;
-    let wanted = resolve_names(wanted, nodes, options, notes)?;
+    let wanted = resolve_name_conflicts(wanted, nodes, options, notes)?;
     check_supported(&wanted, nodes)?;
     let is_set = |key: &str| {
         wanted.iter().any(|own| own.topic.configs.contains_key(key))
@@ -157,23 +157,24 @@ pub(super) fn reconcile_with_disks(
     let allows_unclean = may_elect_unclean(copies.image(), nodes);
     let mut topics = Vec::new();
     for CandidateTopic { mut topic, origin, dirs } in wanted {
-        let (is_outdated, is_known) = (is_outdated || origin != TopicOrigin::Source, origin != TopicOrigin::Disks);
-        ReplicaPlacer { copies, nodes, notes, is_outdated, is_known }.place(&mut topic, dirs);
-        let old_retention = RETENTION.map(|key| (key, topic.configs.get(key).cloned()));
+        let (is_outdated, is_in_metadata) =
+            (is_outdated || origin != TopicOrigin::Source, origin != TopicOrigin::Disks);
+        ReplicaPlacer { copies, nodes, notes, is_outdated, is_in_metadata }.place_topic(&mut topic, dirs);
+        let old_retention = RETENTION_KEYS.map(|key| (key, topic.configs.get(key).cloned()));
         for key in options.drop_configs.iter().filter(|key| topic.configs.remove(*key).is_some()) {
             notes.add(NoteCode::DroppedConfig, format!("config:TOPIC:{}/{key}", topic.name), "");
         }
         if origin == TopicOrigin::Disks {
             let is_compacted = COMPACTED_TOPICS.contains(&&*topic.name);
             topic.configs.insert(CLEANUP_POLICY.into(), if is_compacted { "compact" } else { "delete" }.into());
-            topic.configs.extend(RETENTION.map(|key| (key.into(), "-1".into())));
+            topic.configs.extend(RETENTION_KEYS.map(|key| (key.into(), "-1".into())));
             notes.add(
                 NoteCode::AdoptedTopic,
                 topic.subject(),
                 counted(topic.partitions.len(), "partition", "partitions"),
             );
-        } else if disables_retention && topic.is_set(CLEANUP_POLICY, "compact") != Some(true) {
-            topic.configs.extend(RETENTION.map(|key| (key.into(), "-1".into())));
+        } else if disables_retention && topic.config_equals(CLEANUP_POLICY, "compact") != Some(true) {
+            topic.configs.extend(RETENTION_KEYS.map(|key| (key.into(), "-1".into())));
             let mut old = old_retention.iter().filter(|(_, value)| value.as_deref() != Some("-1")).peekable();
             if old.peek().is_some() {
                 let old = old.map(|(key, value)| format!("{key} was {}", value.as_deref().unwrap_or("not set")));
@@ -181,7 +182,7 @@ pub(super) fn reconcile_with_disks(
             }
         }
         let has_lagging = topic.partitions.values().any(|own| own.isr.len() < own.replicas.len());
-        if has_lagging && topic.is_set(UNCLEAN_ELECTION, "true").unwrap_or(allows_unclean) {
+        if has_lagging && topic.config_equals(UNCLEAN_ELECTION, "true").unwrap_or(allows_unclean) {
             topic.configs.insert(UNCLEAN_ELECTION.into(), "false".into());
             notes.add(NoteCode::UncleanElectionOff, topic.subject(), "");
         }
@@ -268,7 +269,7 @@ fn find_definition(copies: &MetadataCopies<'_>, id: Uuid) -> Option<(TopicDefini
     if let Some(topic) = TopicDefinition::from_image(copies.image()?, id) {
         return Some((topic, TopicOrigin::Source, false));
     }
-    let deleted = copies.branch_tips.iter().find_map(|copy| Some((copy.deleted.get(&id)?.clone(), true)));
+    let deleted_topics = copies.branch_tips.iter().find_map(|copy| Some((copy.deleted_topics.get(&id)?.clone(), true)));
     let elsewhere = || {
         let copy = copies
             .branch_tips
@@ -276,15 +277,17 @@ fn find_definition(copies: &MetadataCopies<'_>, id: Uuid) -> Option<(TopicDefini
             .chain(&copies.superseded)
             .find(|copy| copy.image().topics().by_id(id).is_some())?;
         // A copy that continues this one and lacks the topic has deleted it, even if that record has expired.
-        let is_deleted =
-            copies.branch_tips.iter().any(|head| head.image().topics().by_id(id).is_none() && copy.precedes(head));
+        let is_deleted = copies
+            .branch_tips
+            .iter()
+            .any(|head| head.image().topics().by_id(id).is_none() && copy.is_superseded_by(head));
         Some((TopicDefinition::from_image(copy.image(), id)?, is_deleted))
     };
-    deleted.or_else(elsewhere).map(|(topic, is_deleted)| (topic, TopicOrigin::OtherCopy, is_deleted))
+    deleted_topics.or_else(elsewhere).map(|(topic, is_deleted)| (topic, TopicOrigin::OtherCopy, is_deleted))
 }
 
 /// Keeps one topic of each name.
-fn resolve_names<'a>(
+fn resolve_name_conflicts<'a>(
     all: Vec<CandidateTopic<'a>>,
     nodes: &mut Nodes<'_>,
     options: &RecoverOptions,
@@ -322,7 +325,8 @@ fn resolve_names<'a>(
 
 fn check_supported(all: &[CandidateTopic<'_>], nodes: &Nodes<'_>) -> Result<(), Refusal> {
     let is_tiered = |own: &CandidateTopic<'_>| {
-        own.topic.is_set("remote.storage.enable", "true") == Some(true) || own.topic.name == "__remote_log_metadata"
+        own.topic.config_equals("remote.storage.enable", "true") == Some(true)
+            || own.topic.name == "__remote_log_metadata"
     };
     if all.iter().any(is_tiered)
         || nodes
@@ -356,7 +360,7 @@ fn check_supported(all: &[CandidateTopic<'_>], nodes: &Nodes<'_>) -> Result<(), 
 
 /// Announces what shows that the cluster lived on after its metadata ends.
 fn note_outdated_metadata(copies: &MetadataCopies<'_>, all: &[CandidateTopic<'_>], notes: &mut Notes) {
-    if copies.source_has_no_disk_topic() {
+    if copies.source_lacks_all_disk_topics() {
         notes.add(NoteCode::NoMetadata, "cluster", "");
         notes.add(NoteCode::BrokerList, "cluster", "");
         return;

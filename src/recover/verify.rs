@@ -1,7 +1,7 @@
 //! Reads the new snapshot back and diagnoses it, before anybody can apply it.
 
 use super::notes::{NoteCode, Notes, Reason, Refusal};
-use super::{RecoveryPlan, Repaired};
+use super::{RecoveryPlan, RepairedCluster};
 use crate::base::problem::{Code, Severity};
 use crate::diagnosis::{DiagnoseOptions, Scope, diagnose};
 use crate::evidence::Evidence;
@@ -22,7 +22,11 @@ impl RecoveryPlan {
     }
 }
 
-pub(super) fn check(plan: &RecoveryPlan, expected: &Repaired, notes: &mut Notes) -> Result<(), Refusal> {
+pub(super) fn check_repaired_state(
+    plan: &RecoveryPlan,
+    expected: &RepairedCluster,
+    notes: &mut Notes,
+) -> Result<(), Refusal> {
     let refuse = |why: &dyn std::fmt::Display, hint| {
         Reason::WouldNotStart.refuse(format!("the repair would not work: {why}"), hint)
     };
@@ -48,7 +52,7 @@ pub(super) fn check(plan: &RecoveryPlan, expected: &Repaired, notes: &mut Notes)
     let is_transient = |code| [Code::UNDER_REPLICATED_PARTITION, Code::UNDER_MIN_ISR, Code::AT_MIN_ISR].contains(&code);
     for cause in diagnosis.problems().filter(|cause| cause.scope == Scope::State) {
         if let Some(problem) =
-            cause.problems().find(|own| Code::FATAL_CONFIGS.contains(&own.code) && own.severity == Severity::Error)
+            cause.problems().find(|own| Code::FATAL_CONFIG_CODES.contains(&own.code) && own.severity == Severity::Error)
         {
             return Err(refuse(
                 &problem.summary,

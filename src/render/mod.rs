@@ -17,7 +17,7 @@ pub(crate) use pages::nodes::describe_agreement;
 pub(crate) use pages::plan::{fix_rows, loss_rows, step_rows};
 pub(crate) use pages::preflight::preflight;
 pub(crate) use pages::problem::{evidence_rows, partition_filter_for};
-pub(crate) use pages::summary::{cluster_label, describe_collisions, not_seen_row, roles};
+pub(crate) use pages::summary::{cluster_label, describe_collisions, evidence_gaps_row, roles};
 pub(crate) use wrap::wrap_text;
 
 use crate::base::problem::Severity;

@@ -10,7 +10,7 @@ pub(crate) fn wrap_text(text: &str, width: usize) -> Vec<String> {
     }
     let tokens: Vec<&str> = text.split(' ').collect();
     let (mut rest, mut lines) = (tokens.as_slice(), Vec::new());
-    while let Some((unit, after)) = rest.split_at_checked(backtick_span(rest).max(1)) {
+    while let Some((unit, after)) = rest.split_at_checked(code_span_token_count(rest).max(1)) {
         match wrap_command(&unit.join(" "), width).as_slice() {
             [one] => push_word(one, width, &mut lines),
             several => lines.extend_from_slice(several),
@@ -52,7 +52,7 @@ fn push_word(word: &str, width: usize, lines: &mut Vec<String>) {
 }
 
 /// How many of the first words are in backticks.
-fn backtick_span(tokens: &[&str]) -> usize {
+fn code_span_token_count(tokens: &[&str]) -> usize {
     /// Bounds the search in text from a hostile file.
     const MAX_TOKENS: usize = 64;
     match tokens {

@@ -1,7 +1,7 @@
 //! Uniform access to files on disk, in archives, and with changes that exist only in memory.
 
 use super::archive::{Archive, ArchiveOptions, FilePermissions, is_archive};
-use super::{BudgetLease, BufferId, Bytes, MemoryBudget, STDIN, Source, is_device, read_or_map};
+use super::{BudgetLease, BufferId, Bytes, MemoryBudget, STDIN, SourceBuffers, is_device, read_or_map};
 use crate::base::error::{Error, Location, Result};
 use crate::base::problem::{Code, Defect, Defects};
 use std::borrow::Cow;
@@ -15,14 +15,14 @@ use std::time::SystemTime;
 
 /// A read-only file system.
 #[derive(Clone, Debug, Default)]
-pub(crate) enum Files {
+pub(crate) enum Storage {
     /// The real file system.
     #[default]
     Disk,
     /// The members of an archive, named as if it were a directory: `backup.tar.gz/node1/meta.properties`.
     Archive(Arc<Archive>),
     /// Other files, with some changes in memory.
-    Overlay(Arc<Files>, Arc<Overlay>),
+    Overlay(Arc<Storage>, Arc<Overlay>),
 }
 
 /// Where the content of a path is, once overlays are resolved.
@@ -33,7 +33,7 @@ enum ResolvedPath<'a> {
     Missing,
 }
 
-impl Files {
+impl Storage {
     /// Selects the disk, unless the path is an archive or a pipe, or is inside one. Fails if the path does not exist.
     pub(crate) fn for_path(path: &Path, archives: &ArchiveCache, options: ArchiveOptions) -> Result<Self> {
         let is_container = |path: &Path| {
@@ -93,7 +93,13 @@ impl Files {
     }
 
     /// Loads a file into `source`, mapping a large one if `mmap` is set. Damage to an archive member is a defect.
-    pub(crate) fn open(&self, source: &Source, path: &Path, mmap: bool, defects: &mut Defects) -> Result<BufferId> {
+    pub(crate) fn open(
+        &self,
+        source: &SourceBuffers,
+        path: &Path,
+        mmap: bool,
+        defects: &mut Defects,
+    ) -> Result<BufferId> {
         let content = match self.resolve(path) {
             ResolvedPath::Disk(path) => read_or_map(&path, mmap).map(|bytes| (bytes, None)),
             ResolvedPath::Member(archive, path) => archive.bytes(&path, None),
@@ -176,7 +182,7 @@ impl Files {
     }
 
     /// Whether the path no longer exists, even as a dangling symlink.
-    pub(crate) fn is_deleted(&self, path: &Path) -> bool {
+    pub(crate) fn is_missing(&self, path: &Path) -> bool {
         self.stat(path).is_none() && !self.is_link(path)
     }
 
@@ -328,7 +334,7 @@ pub struct Overlay(BTreeMap<PathBuf, OverlayEntry>);
 #[derive(Clone, Debug)]
 enum OverlayEntry {
     Removed,
-    CopyOf(Files, PathBuf),
+    CopyOf(Storage, PathBuf),
     Content(Arc<[u8]>),
 }
 
@@ -338,7 +344,7 @@ impl Overlay {
     }
 
     /// Makes `path` a copy of the file or directory `original` in `files`.
-    pub(crate) fn copy_from(&mut self, path: &Path, files: Files, original: &Path) {
+    pub(crate) fn copy_from(&mut self, path: &Path, files: Storage, original: &Path) {
         self.set(path, OverlayEntry::CopyOf(files, original.into()));
     }
 
@@ -356,7 +362,7 @@ impl Overlay {
         path.ancestors().find_map(|ancestor| Some((self.0.get(ancestor)?, path.strip_prefix(ancestor).ok()?)))
     }
 
-    fn resolve<'a>(&'a self, base: &'a Files, path: Cow<'a, Path>) -> ResolvedPath<'a> {
+    fn resolve<'a>(&'a self, base: &'a Storage, path: Cow<'a, Path>) -> ResolvedPath<'a> {
         match self.find(&path) {
             None => base.resolve(path),
             Some((OverlayEntry::CopyOf(files, original), rest)) => {

@@ -1,6 +1,6 @@
 //! An append-only buffer for a file that grows while it is read. Existing bytes never move.
 
-use super::{BufferId, Bytes, MAX_SEGMENT_SIZE, Source, fill};
+use super::{BufferId, Bytes, MAX_SEGMENT_SIZE, SourceBuffers, fill};
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::path::Path;
@@ -29,18 +29,18 @@ impl GrowingFile {
     }
 
     /// Creates an empty buffer for [`Self::append_to`].
-    pub(crate) fn new_buffer(&self, source: &Source) -> io::Result<BufferId> {
+    pub(crate) fn new_buffer(&self, source: &SourceBuffers) -> io::Result<BufferId> {
         let size = usize::try_from(self.size_at_open).unwrap_or(usize::MAX);
         Ok(source.push(Bytes::Growing(GrowingBuffer::new(MAX_SEGMENT_SIZE, size)?)))
     }
 
-    /// Reads the bytes that `buffer` lacks, and adds as many of them as `ready` returns. Fails with `StorageFull` if
+    /// Reads the bytes that `buffer` lacks, and adds as many of them as `complete_length` returns. Fails with `StorageFull` if
     /// the buffer has no room.
     pub(crate) fn append_to(
         &mut self,
-        source: &Source,
+        source: &SourceBuffers,
         buffer: BufferId,
-        ready: impl FnOnce(&[u8]) -> usize,
+        complete_length: impl FnOnce(&[u8]) -> usize,
     ) -> io::Result<usize> {
         let from = source.bytes(buffer).len() as u64;
         let missing = usize::try_from(self.size_at_open.saturating_sub(from)).unwrap_or(usize::MAX);
@@ -48,7 +48,7 @@ impl GrowingFile {
         match source.buffers.get(buffer.0 as usize) {
             Some(Bytes::Growing(growing)) if growing.remaining() >= missing => growing.append(missing, |spare| {
                 let read = fill(&mut self.file, spare)?;
-                Ok(ready(&spare[..read]))
+                Ok(complete_length(&spare[..read]))
             }),
             _ => Err(io::ErrorKind::StorageFull.into()),
         }

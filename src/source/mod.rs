@@ -3,7 +3,7 @@
 //! It is append-only, so slices stay valid as more buffers are added, and higher layers can refer to records by 8-byte
 //! handles ([`RecordRef`]).
 //!
-//! All input goes through [`Files`]: `clippy.toml` forbids the file system calls elsewhere.
+//! All input goes through [`Storage`]: `clippy.toml` forbids the file system calls elsewhere.
 
 #![allow(clippy::disallowed_methods, reason = "this is the module that reads files")]
 
@@ -18,7 +18,7 @@ pub(crate) use archive::{
     Archive, ArchiveOptions, BUNDLE_COMMENT, FilePermissions, OVER_LIMIT_REASON, RetainDecision, TOPIC_DATA_REASON,
 };
 pub(crate) use budget::{BudgetLease, MemoryBudget};
-pub(crate) use files::{ArchiveCache, DirEntry, EntryKind, FileReader, Files, Overlay};
+pub(crate) use files::{ArchiveCache, DirEntry, EntryKind, FileReader, Overlay, Storage};
 pub(crate) use growing::GrowingFile;
 
 use crate::base::ids::Position;
@@ -97,11 +97,11 @@ impl std::fmt::Debug for Bytes {
 
 /// All bytes read so far.
 #[derive(Debug, Default)]
-pub struct Source {
+pub struct SourceBuffers {
     buffers: boxcar::Vec<Bytes>,
 }
 
-impl Source {
+impl SourceBuffers {
     /// Adds bytes that come from inside a file, such as decompressed records.
     pub(crate) fn add(&self, bytes: Vec<u8>) -> BufferId {
         self.push(Bytes::Owned(bytes.into()))
@@ -227,7 +227,7 @@ mod tests {
 
     #[test]
     fn slices_stay_valid_while_buffers_are_added() {
-        let source = Source::default();
+        let source = SourceBuffers::default();
         let first = source.add(vec![1, 2, 3]);
         let slice = source.bytes(first);
         for n in 0..1000 {

@@ -108,7 +108,7 @@ impl HeadlessApp {
     /// Presses keys, such as `3j<Enter>`, and draws the next frame without waiting for background tasks.
     pub fn press(&mut self, keys: &str) -> &mut Self {
         for key in parse_keys(keys) {
-            self.model.press(key);
+            self.model.handle_key(key);
         }
         let Ok(_) = self.screen.draw(|frame| frame::draw(&self.model, Theme::Color, frame));
         self
@@ -211,7 +211,7 @@ impl FuzzDriver {
 
 fn screen(model: &Model) -> Buffer {
     let mut buffer = Buffer::empty(Rect::new(0, 0, model.size.0, model.size.1));
-    let cursor = frame::paint(model, &mut buffer);
+    let cursor = frame::draw_to_buffer(model, &mut buffer);
     assert!(cursor.is_none_or(|cursor| buffer.area.contains(cursor.into())));
     buffer
 }

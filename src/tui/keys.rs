@@ -102,7 +102,7 @@ pub(crate) enum Command {
     Follow,
     /// Shows a tab, by its index.
     SelectTab(usize),
-    GoTo,
+    OpenPrompt,
     /// To the next or previous panel.
     CycleFocus(bool),
     Back,
@@ -162,7 +162,7 @@ pub(super) const BINDINGS: &[Binding] = {
     use InputRequest as I;
     use Key as K;
     &[
-        bind(Go, &[K::Char(':')], C::GoTo, "go to", "go to a topic, a view or a time; cd, ls, cat, find"),
+        bind(Go, &[K::Char(':')], C::OpenPrompt, "go to", "go to a topic, a view or a time; cd, ls, cat, find"),
         bind(Go, &[K::Tab], C::CycleFocus(true), "next panel", "the next panel, or the details"),
         bind(Go, &[K::BackTab], C::CycleFocus(false), "previous panel", "the previous panel"),
         bind(Go, &[K::Esc], C::Back, "back", "clear the filter, close the details, or go back"),

@@ -74,7 +74,7 @@ pub(super) fn content_area(panel: Rect) -> Rect {
 
 impl Layout {
     /// The areas of the panels, and then of the fillers.
-    pub(super) fn areas(&self) -> impl Iterator<Item = Rect> {
+    pub(super) fn panel_areas(&self) -> impl Iterator<Item = Rect> {
         self.panels.iter().chain(&self.filler_panels).copied()
     }
 
@@ -99,13 +99,13 @@ impl Layout {
         let filler_heights: Vec<u16> = request.filler_lines.iter().copied().map(bordered_height).collect();
         let (area, detail, spare) = split_body(body, wanted.iter().sum(), filler_heights.iter().sum(), request);
         let panels = if request.is_dashboard {
-            dashboard(area, &wanted, request.active_panel)
+            layout_dashboard(area, &wanted, request.active_panel)
         } else {
-            stack(area, &wanted, request.active_panel)
+            layout_stacked(area, &wanted, request.active_panel)
         };
         let filler_panels = split_rows(
             spare,
-            distribute(&filler_heights, 0, (0..filler_heights.len()).collect(), 0, spare.height),
+            allocate_heights(&filler_heights, 0, (0..filler_heights.len()).collect(), 0, spare.height),
             &filler_heights,
         );
         Some(Self { header, tabs, banner, body, panels, detail, filler_panels, time_bar: time, footer: keys })
@@ -156,17 +156,17 @@ fn split_rows(area: Rect, mut heights: Vec<u16>, wanted: &[u16]) -> Vec<Rect> {
 }
 
 /// Panels one below the other. Where room is short the active one comes first, and others shrink to their title.
-fn stack(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
+fn layout_stacked(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
     let titles = u16::from(usize::from(area.height) >= wanted.len() + usize::from(MIN_PANEL_HEIGHT) - 1);
     let order = std::iter::once(active).chain(0..wanted.len());
     let others = wanted.iter().enumerate().filter(|(index, _)| *index != active);
     let left_by_others = area.height.saturating_sub(others.map(|(_, lines)| *lines.min(&MIN_PANEL_HEIGHT)).sum());
     let first = left_by_others.max(area.height / 3).max(MIN_PANEL_HEIGHT + 2).min(area.height * 2 / 3);
-    split_rows(area, distribute(wanted, titles, order.collect(), first, area.height), wanted)
+    split_rows(area, allocate_heights(wanted, titles, order.collect(), first, area.height), wanted)
 }
 
 /// The overview, whose panels are brokers, controllers, problems, cluster facts, events, topics and the strip of time.
-fn dashboard(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
+fn layout_dashboard(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
     /// A row has the index and the share of the width of each of its panels.
     type Row = &'static [(usize, u16)];
     // The rows from top to bottom, and the order in which they get room.
@@ -178,9 +178,9 @@ fn dashboard(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
     let tallest = |row: &Row| row.iter().map(|(panel, _)| wanted[*panel]).max().unwrap_or(0);
     let row_of = |index: usize| rows.iter().position(|row| row.iter().any(|(panel, _)| *panel == index));
     let needs: Vec<u16> = rows.iter().map(tallest).collect();
-    let mut heights = distribute(&needs, 0, priority.to_vec(), MIN_PANEL_HEIGHT + 1, area.height);
+    let mut heights = allocate_heights(&needs, 0, priority.to_vec(), MIN_PANEL_HEIGHT + 1, area.height);
     if let Some(hidden) = row_of(active).filter(|row| heights[*row] == 0) {
-        heights = distribute(&needs, 0, [&[hidden], priority].concat(), MIN_PANEL_HEIGHT - 1, area.height);
+        heights = allocate_heights(&needs, 0, [&[hidden], priority].concat(), MIN_PANEL_HEIGHT - 1, area.height);
     }
     let mut panels = vec![Rect::ZERO; wanted.len()];
     // The strip of time, which is last, has no use for more lines.
@@ -194,7 +194,7 @@ fn dashboard(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
 
 /// Shares lines among rows that start at `minimum` each. The first in `order` gets up to `first` lines, and the others
 /// a useful height if that fits. Then the short rows are completed, and the long ones grow in turn.
-fn distribute(wanted: &[u16], minimum: u16, order: Vec<usize>, first: u16, available: u16) -> Vec<u16> {
+fn allocate_heights(wanted: &[u16], minimum: u16, order: Vec<usize>, first: u16, available: u16) -> Vec<u16> {
     let mut heights = vec![minimum; wanted.len()];
     let grow = |heights: &mut [u16], row: usize, goal: u16| {
         let remaining = available.saturating_sub(heights.iter().sum());

@@ -128,7 +128,7 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<Exit, BrowseE
         let started = Instant::now();
         while let Some(event) = next {
             let effect = match event {
-                Event::Key(key) => model.press(key),
+                Event::Key(key) => model.handle_key(key),
                 Event::Action(action) => model.update(action),
                 Event::Paste(text) => paste(&mut model, &text),
                 Event::Loaded(Err(error)) if model.browser().is_none() => return Err(BrowseError::Load(error)),

@@ -21,7 +21,7 @@ pub(crate) enum Executor {
 
 impl Executor {
     /// Sleeps between polls. Returns false if there is no event loop to poll for.
-    pub(super) fn pause(&self, time: Duration) -> bool {
+    pub(super) fn sleep_if_background(&self, time: Duration) -> bool {
         let has_loop = matches!(self, Self::Background(_));
         if has_loop {
             std::thread::sleep(time);

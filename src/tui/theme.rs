@@ -45,15 +45,15 @@ pub(super) const CHANGED: Style = TITLE.add_modifier(Modifier::UNDERLINED);
 pub(crate) enum PaneFocus {
     Unfocused,
     /// The details of its selection have the focus.
-    OnDetails,
+    DetailsFocused,
     Focused,
 }
 
 /// The selected row, which keeps the color of its state.
-pub(super) fn selection(status: Status, focus: PaneFocus) -> Style {
+pub(super) fn selection_style(status: Status, focus: PaneFocus) -> Style {
     match focus {
         PaneFocus::Unfocused => return TEXT,
-        PaneFocus::OnDetails => return TITLE,
+        PaneFocus::DetailsFocused => return TITLE,
         PaneFocus::Focused => {}
     }
     let color = status.row_style().fg.unwrap_or(Color::Cyan);

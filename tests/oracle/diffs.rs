@@ -113,12 +113,12 @@ fn sample_moments() -> Vec<Vec<(PathBuf, i64)>> {
         let segments = log.segments().iter();
         let mut ends: BTreeSet<i64> = segments
             .flat_map(|file| log.file_batches(file))
-            .filter(|batch| !batch.header.is_control() && batch.is_applicable())
+            .filter(|batch| !batch.header.is_control() && batch.may_be_applied())
             .map(|batch| batch.header.last_offset().0)
             .filter(|last| reach.iter().any(|r| (r.first.0..=r.last.0).contains(last)))
             .map(|last| last + 1)
             .collect();
-        ends.extend(log.end().map(|end| end.0));
+        ends.extend(log.end_offset().map(|end| end.0));
         let dir = state.image().log().files()[0].path.parent().unwrap();
         let dir = dir.to_path_buf();
         all.push(ends.into_iter().map(|end| (dir.clone(), end)).collect());
@@ -169,7 +169,7 @@ fn snapshot_diffs_match_kafka_trees() {
         .collect();
     let end = |path: &PathBuf| {
         let state = open(path, None);
-        (path.clone(), state.image().log().end().unwrap().0.max(1))
+        (path.clone(), state.image().log().end_offset().unwrap().0.max(1))
     };
     let moments: Vec<_> = files.iter().map(end).collect();
     let all = observe(&moments, false);

@@ -13,8 +13,8 @@ use kraftlens::internal::kafka::releases::Release;
 use kraftlens::internal::log::writer::segment_name;
 use kraftlens::internal::log::{Log, LogOptions};
 use kraftlens::internal::predict::upgrade::{
-    BlockingNode, ClusterOverrides, FeatureChange, FeatureState, FeatureVerdict, KafkaVariant, RangeSource, Refusal,
-    Request, UpgradeType, VoterSource, decide,
+    BlockingNode, ClusterFeatures, ClusterOverrides, FeatureChange, FeatureVerdict, KafkaVariant, RangeSource, Refusal,
+    Request, UpgradeType, VoterSource, decide_feature_updates,
 };
 use kraftlens::internal::record::{Fields, RecordBuilder, fields, record};
 use std::collections::{BTreeMap, BTreeSet};
@@ -281,14 +281,14 @@ fn preflight_matches_kafka() {
         // Others lack metadata.version on purpose, to see what Kafka answers then.
         let other = errors.find(|f| !matches!(f.code, Code::UnwritableState | Code::NoMetadataVersion));
         assert!(other.is_none(), "seed {seed}: {other:?}");
-        let mut cluster = FeatureState::from_image(state.image(), &generated.overrides);
+        let mut cluster = ClusterFeatures::from_image(state.image(), &generated.overrides);
         if matches!(cluster.active_controller.source, RangeSource::Brokers | RangeSource::Controllers) {
             // The Kafka that is asked runs its own release.
             let overrides = ClusterOverrides {
                 release: levels::releases().last().map(|(release, _)| release),
                 ..generated.overrides.clone()
             };
-            cluster = FeatureState::from_image(state.image(), &overrides);
+            cluster = ClusterFeatures::from_image(state.image(), &overrides);
         }
         assert_eq!(cluster.active_controller.id(), Some(generated.leader), "seed {seed}");
         let software = match cluster.active_controller.source {
@@ -329,7 +329,7 @@ fn preflight_matches_kafka() {
         let (nodes, last) = answer.rsplit_once('\t').unwrap_or(("", answer));
         let nodes = nodes.split('\t').filter(|node| !node.is_empty());
         let expected = (nodes.map(str::to_owned).collect(), reason(last).to_owned());
-        let mut verdicts = decide(cluster, changes, KafkaVariant::Stock);
+        let mut verdicts = decide_feature_updates(cluster, changes, KafkaVariant::Stock);
         // That is decided by the Raft client, for which the judge has a stand-in.
         for verdict in &mut verdicts {
             verdict.refusals.retain(|refusal| !matches!(refusal, Refusal::VoterTooOld { .. }));

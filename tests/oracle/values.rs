@@ -76,7 +76,7 @@ fn is_draft(value: &[u8]) -> bool {
 }
 
 fn value(random: &mut Random) -> Vec<u8> {
-    let schemas = Schemas::builtin().all_metadata();
+    let schemas = Schemas::builtin().all_builtin_metadata();
     let schema = random.pick(schemas).as_ref();
     let version = random.within(schema.versions.lowest().into(), schema.versions.highest().into());
     let fields = fields(random, &schema.layout, version as i16);

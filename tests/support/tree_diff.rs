@@ -41,7 +41,7 @@ pub(crate) type TreeNodes = BTreeMap<String, Option<String>>;
 pub(crate) fn our_tree(state: &State) -> TreeNodes {
     let mut lines = TreeNodes::new();
     Tree::new(state, Secrets::Revealed)
-        .kafka_lines(&mut |line| {
+        .for_each_kafka_line(&mut |line| {
             lines.insert(line.path, line.text);
             Ok::<_, Infallible>(())
         })

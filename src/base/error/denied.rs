@@ -43,7 +43,7 @@ impl PermissionDenied {
     fn inspect(path: &Path) -> Self {
         let found = path
             .ancestors()
-            .find_map(|part| Some((part, owner(&part.metadata().ok()?))))
+            .find_map(|part| Some((part, owner_and_mode(&part.metadata().ok()?))))
             .filter(|(part, _)| !part.as_os_str().is_empty());
         let Some((part, owner)) = found else {
             return Self { blocking_ancestor: None, owner_and_mode: None };
@@ -69,7 +69,7 @@ impl fmt::Display for PermissionDenied {
     }
 }
 
-fn owner(metadata: &std::fs::Metadata) -> Option<(Owner, u32)> {
+fn owner_and_mode(metadata: &std::fs::Metadata) -> Option<(Owner, u32)> {
     use std::os::unix::fs::MetadataExt as _;
     let uid = metadata.uid();
     let users = std::fs::read_to_string("/etc/passwd").unwrap_or_default();

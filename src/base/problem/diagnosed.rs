@@ -233,7 +233,7 @@ pub struct AffectedObjects {
     /// The first few objects.
     pub objects: Vec<AffectedObject>,
     /// Whether the problem's summary already describes the only object.
-    pub is_in_summary: bool,
+    pub is_described_by_summary: bool,
 }
 
 /// An object that a problem affects. Names from the input are not escaped.

@@ -4,7 +4,7 @@ use super::Code;
 
 /// A problem's cause, how Kafka reacts, and what to do, all in complete sentences.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Help {
+pub(crate) struct CodeHelp {
     pub meaning: &'static str,
     pub kafka_behavior: &'static str,
     pub advice: &'static str,
@@ -12,11 +12,11 @@ pub(crate) struct Help {
     pub quorum_advice: &'static str,
 }
 
-const fn help(meaning: &'static str, kafka: &'static str, advice: &'static str) -> Help {
-    Help { meaning, kafka_behavior: kafka, advice, quorum_advice: "" }
+const fn help(meaning: &'static str, kafka: &'static str, advice: &'static str) -> CodeHelp {
+    CodeHelp { meaning, kafka_behavior: kafka, advice, quorum_advice: "" }
 }
 
-impl Help {
+impl CodeHelp {
     const fn quorum_advice(self, quorum_advice: &'static str) -> Self {
         Self { quorum_advice, ..self }
     }
@@ -60,7 +60,7 @@ const REFUSES_TO_START: &str = "Kafka refuses to start.";
 
 impl Code {
     /// The detailed explanation; `None` for audit rules, which provide their own.
-    pub(crate) fn help(self) -> Option<Help> {
+    pub(crate) fn help(self) -> Option<CodeHelp> {
         Some(match self {
             Self::CrcMismatch => help(BYTES_CHANGED, KAFKA_TRUNCATES, SAVE_COPY).quorum_advice(FETCH_FROM_LEADER),
             Self::TruncatedBatch => help(

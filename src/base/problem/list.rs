@@ -9,22 +9,22 @@ use std::path::Path;
 pub(crate) type DefectsByFile<'a> = HashMap<Option<&'a Path>, Vec<&'a Defect>>;
 
 /// What the readers found.
-pub type Defects = BoundedList<Defect>;
+pub type Defects = BoundedProblemList<Defect>;
 
 /// What a diagnosis found.
-pub(crate) type Problems = BoundedList<Problem>;
+pub(crate) type Problems = BoundedProblemList<Problem>;
 
-/// Defects or problems in the order found. At most [`Self::MAX_STORED`] per code and severity are stored, or fewer if they use too
+/// Defects or problems in the order found. At most [`Self::MAX_STORED_PER_CODE`] per code and severity are stored, or fewer if they use too
 /// much memory. The rest are only counted.
 #[derive(Clone, Debug)]
-pub struct BoundedList<T> {
+pub struct BoundedProblemList<T> {
     stored: Vec<T>,
     counts: std::collections::BTreeMap<(Code, Severity), u64>,
     /// The size of the stored problems.
     stored_bytes: usize,
 }
 
-impl<T> Default for BoundedList<T> {
+impl<T> Default for BoundedProblemList<T> {
     fn default() -> Self {
         Self { stored: Vec::new(), counts: Default::default(), stored_bytes: 0 }
     }
@@ -32,8 +32,8 @@ impl<T> Default for BoundedList<T> {
 
 impl Defects {
     /// The same list as problems.
-    pub(crate) fn convert<T: From<Defect>>(self) -> BoundedList<T> {
-        BoundedList {
+    pub(crate) fn convert<T: From<Defect>>(self) -> BoundedProblemList<T> {
+        BoundedProblemList {
             stored: self.stored.into_iter().map(T::from).collect(),
             counts: self.counts,
             stored_bytes: self.stored_bytes,
@@ -41,23 +41,23 @@ impl Defects {
     }
 }
 
-impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
+impl<T: BorrowMut<Defect> + PartialEq> BoundedProblemList<T> {
     /// How many problems of one code and severity are stored, so that hostile input cannot fill the memory.
-    pub(crate) const MAX_STORED: u64 = 1000;
+    pub(crate) const MAX_STORED_PER_CODE: u64 = 1000;
     /// The memory budget for stored problems: 2 MiB. A diagnosis and its table hold several copies of each.
     const MAX_STORED_BYTES: usize = 2 << 20;
     /// This many problems per code and severity are stored even over budget, so that no code is crowded out.
-    const MIN_STORED: u64 = 10;
+    const GUARANTEED_PER_CODE: u64 = 10;
     /// The maximum size in bytes of a problem stored over budget.
-    const MAX_OVER_BUDGET_SIZE: usize = 2 << 10;
+    const MAX_GUARANTEED_BYTES: usize = 2 << 10;
 
     pub(crate) fn push(&mut self, problem: T) {
         let count = self.counts.entry(problem.borrow().code_and_severity()).or_default();
         *count += 1;
         let bytes = problem.borrow().memory_size();
         let fits = self.stored_bytes + bytes <= Self::MAX_STORED_BYTES;
-        let is_guaranteed = *count <= Self::MIN_STORED && bytes <= Self::MAX_OVER_BUDGET_SIZE;
-        if *count <= Self::MAX_STORED && (fits || is_guaranteed) {
+        let is_guaranteed = *count <= Self::GUARANTEED_PER_CODE && bytes <= Self::MAX_GUARANTEED_BYTES;
+        if *count <= Self::MAX_STORED_PER_CODE && (fits || is_guaranteed) {
             self.stored_bytes += bytes;
             self.stored.push(problem);
         }
@@ -180,7 +180,7 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
     }
 }
 
-impl<T: BorrowMut<Defect> + PartialEq> FromIterator<T> for BoundedList<T> {
+impl<T: BorrowMut<Defect> + PartialEq> FromIterator<T> for BoundedProblemList<T> {
     fn from_iter<I: IntoIterator<Item = T>>(all: I) -> Self {
         let mut problems = Self::default();
         all.into_iter().for_each(|problem| problems.push(problem));

@@ -105,7 +105,7 @@ pub struct Defect {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DefectDetail {
     /// Because of this snapshot Kafka drops a log with records that the snapshot lacks.
-    DropsRecords,
+    SnapshotDropsLog,
     /// The snapshot's contents are older than its name claims.
     RenamedSnapshot,
     /// The defect only affects the earlier state that was asked for.
@@ -117,7 +117,7 @@ pub enum DefectDetail {
     /// `quorum-state` lists other voters than the log.
     VotersDiffer,
     /// The snapshot lacks a controller's registration that the log has.
-    LacksControllerRecord,
+    SnapshotLacksController,
 }
 
 /// The data lost to a defect.

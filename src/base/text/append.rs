@@ -14,7 +14,7 @@ pub(crate) trait Append {
 
 /// Looks up a number from 0 to 2047 (most ids and epochs). Returns it padded to four characters, with its digit count.
 #[inline(always)]
-pub(crate) fn lookup_small_number(number: impl TryInto<usize>) -> Option<(&'static str, usize)> {
+pub(crate) fn lookup_padded_digits(number: impl TryInto<usize>) -> Option<(&'static str, usize)> {
     const COUNT: usize = 2048;
     const fn digits(n: usize) -> usize {
         1 + (n >= 10) as usize + (n >= 100) as usize + (n >= 1000) as usize
@@ -43,7 +43,7 @@ impl Append for String {
 
     #[inline(always)]
     fn number(&mut self, number: impl itoa::Integer + TryInto<usize> + Copy) -> &mut Self {
-        let Some((padded, digits)) = lookup_small_number(number) else {
+        let Some((padded, digits)) = lookup_padded_digits(number) else {
             return append_large_number(self, number);
         };
         let end = self.len() + digits;

@@ -3,7 +3,7 @@
 
 /// A pattern for one component.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Pattern(Vec<Token>);
+pub struct GlobPattern(Vec<Token>);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Token {
@@ -13,7 +13,7 @@ enum Token {
     Alternatives(Vec<Vec<Token>>),
 }
 
-impl Pattern {
+impl GlobPattern {
     /// Parses a component. Returns `None` for a literal name: one without wildcards, or with a nested or unclosed
     /// group.
     pub fn new(component: &str) -> Option<Self> {
@@ -71,13 +71,13 @@ impl Pattern {
         let name: Vec<char> = name.chars().collect();
         let mut ends = vec![false; name.len() + 1];
         ends[0] = true;
-        advance(&self.0, ends, &name, is_prefix)[name.len()]
+        advance_match_ends(&self.0, ends, &name, is_prefix)[name.len()]
     }
 }
 
 /// Advances the set of possible match positions through `parts`. Each part takes linear time, so no pattern is
 /// exponential.
-fn advance(tokens: &[Token], mut ends: Vec<bool>, name: &[char], is_prefix: bool) -> Vec<bool> {
+fn advance_match_ends(tokens: &[Token], mut ends: Vec<bool>, name: &[char], is_prefix: bool) -> Vec<bool> {
     for token in tokens {
         if is_prefix && ends.last() == Some(&true) {
             break;
@@ -86,7 +86,7 @@ fn advance(tokens: &[Token], mut ends: Vec<bool>, name: &[char], is_prefix: bool
             Token::Alternatives(alternatives) => {
                 let mut any = vec![false; ends.len()];
                 for alternative in alternatives {
-                    let alternative_ends = advance(alternative, ends.clone(), name, is_prefix);
+                    let alternative_ends = advance_match_ends(alternative, ends.clone(), name, is_prefix);
                     for (end, reached) in any.iter_mut().zip(alternative_ends) {
                         *end |= reached;
                     }
@@ -137,7 +137,7 @@ mod tests {
             ("{cl*,ac?s}x", "cluster", false),
         ];
         for (pattern, name, expected) in table {
-            let read = Pattern::new(pattern).expect(pattern);
+            let read = GlobPattern::new(pattern).expect(pattern);
             assert_eq!(read.matches(name), expected, "{pattern} {name}");
         }
     }
@@ -147,21 +147,21 @@ mod tests {
         for (pattern, prefix, expected) in
             [("pay*", "pa", true), ("pay*", "payments", true), ("*-dlq", "pay", true), ("pay?", "payments", false)]
         {
-            assert_eq!(Pattern::new(pattern).unwrap().matches_prefix(prefix), expected, "{pattern} {prefix}");
+            assert_eq!(GlobPattern::new(pattern).unwrap().matches_prefix(prefix), expected, "{pattern} {prefix}");
         }
     }
 
     #[test]
     fn literal_names_are_not_patterns() {
         for plain in ["abc", "a\\b", "{a", "{a,{b}}", "a,b", "x}", "{a,b"] {
-            assert_eq!(Pattern::new(plain), None, "{plain}");
+            assert_eq!(GlobPattern::new(plain), None, "{plain}");
         }
     }
 
     // Backtracking would take some 2^100 steps here.
     #[test]
     fn hostile_patterns_do_not_backtrack() {
-        let pattern = Pattern::new(&format!("{}b", "*a".repeat(100))).unwrap();
+        let pattern = GlobPattern::new(&format!("{}b", "*a".repeat(100))).unwrap();
         assert!(!pattern.matches(&"a".repeat(2000)));
     }
 }

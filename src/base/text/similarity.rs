@@ -1,7 +1,7 @@
 //! Name similarity, for "did you mean" suggestions.
 
 /// The case-insensitive edit distance; `None` if the names are too different.
-pub(crate) fn edit_distance(a: &str, b: &str) -> Option<usize> {
+pub(crate) fn distance_if_similar(a: &str, b: &str) -> Option<usize> {
     const MAX_CHARS: usize = 64;
     let normalize = |text: &str| text.to_lowercase().chars().take(MAX_CHARS).collect::<String>();
     let (a, b) = (normalize(a), normalize(b));
@@ -16,7 +16,7 @@ pub(crate) fn edit_distance(a: &str, b: &str) -> Option<usize> {
 
 #[cfg(test)]
 mod tests {
-    use super::edit_distance;
+    use super::distance_if_similar;
 
     #[test]
     fn only_similar_names_have_edit_distance() {
@@ -29,7 +29,7 @@ mod tests {
             ("1", "2", Some(1)),
             ("", "ab", None),
         ] {
-            assert_eq!(edit_distance(a, b), expected, "{a} {b}");
+            assert_eq!(distance_if_similar(a, b), expected, "{a} {b}");
         }
     }
 }

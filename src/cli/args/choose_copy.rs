@@ -12,22 +12,22 @@ use std::sync::{Arc, PoisonError};
 
 impl GlobalArgs {
     /// Reads the state, and queues a warning if it is incomplete.
-    pub(crate) fn read(&self, path: &Path) -> Result<State> {
-        let state = State::read(self.open(path)?);
+    pub(crate) fn read_state(&self, path: &Path) -> Result<State> {
+        let state = State::read(self.open_log(path)?);
         self.warnings.warn_if_incomplete(&state);
         Ok(state)
     }
 
     /// Opens a log.
-    pub(crate) fn open(&self, path: &Path) -> Result<Arc<Log>> {
-        self.open_from(path, BaseSnapshot::Newest)
+    pub(crate) fn open_log(&self, path: &Path) -> Result<Arc<Log>> {
+        self.open_log_from(path, BaseSnapshot::Newest)
     }
 
     /// Opens a log. If the path has several copies that agree, opens the newest intact one.
-    pub(crate) fn open_from(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
-        match self.open_single(path, base) {
+    pub(crate) fn open_log_from(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
+        match self.open_single_copy(path, base) {
             Err(error) if matches!(error.kind(), ErrorKind::MultipleMetadataDirs { .. } | ErrorKind::NoMetadata) => {
-                self.open_single(&self.choose_copy(path)?, base)
+                self.open_single_copy(&self.choose_copy(path)?, base)
             }
             result => result,
         }
@@ -35,7 +35,7 @@ impl GlobalArgs {
 
     /// Resolves a path with several copies to the chosen one.
     pub(crate) fn resolve_copy(&self, path: &Path) -> Result<PathBuf> {
-        let found = self.log_options().storage(path).and_then(|files| crate::log::discover(&files, path));
+        let found = self.log_options().open_storage(path).and_then(|files| crate::log::discover(&files, path));
         match found {
             Ok(found)
                 if found.metadata_dirs.len() > 1
@@ -59,7 +59,7 @@ impl GlobalArgs {
     }
 
     /// Opens a log; fails if the path has several.
-    fn open_single(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
+    fn open_single_copy(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
         let options = LogOptions { base, ..self.log_options() };
         let log = Log::open(path, &options)?;
         self.check_at_in_range(&log)?;
@@ -79,7 +79,7 @@ impl GlobalArgs {
 
     /// An offset past the end is a mistake. A time past the end is fine: the state was still the same.
     fn check_at_in_range(&self, log: &Log) -> Result<()> {
-        let end = log.end().filter(|_| !log.segments().is_empty());
+        let end = log.end_offset().filter(|_| !log.segments().is_empty());
         match (self.at, end) {
             (Some(Moment::Offset(at)), Some(end)) if at >= end => {
                 let message = format!("offset {at} is past the end of the log, which ends at {}", end.plus(-1));
@@ -94,7 +94,7 @@ impl GlobalArgs {
         if !log.has_other_snapshots() {
             return Ok(Defects::default());
         }
-        Ok(self.open(log.path())?.defects().clone())
+        Ok(self.open_log(log.path())?.defects().clone())
     }
 }
 

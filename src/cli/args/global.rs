@@ -75,7 +75,7 @@ pub(crate) struct GlobalArgs {
 
     /// Whether the process ends after this command. At a prompt it does not.
     #[arg(skip)]
-    pub(crate) is_one_shot: bool,
+    pub(crate) exits_after_command: bool,
 
     /// Set by Ctrl-C while a command runs at the prompt.
     #[arg(skip)]
@@ -168,7 +168,7 @@ impl GlobalArgs {
 
     /// Merges in the flags of a shell command.
     pub(crate) fn merge(&self, line: &Self) -> Self {
-        let mut merged = Self { is_one_shot: false, ..self.clone() };
+        let mut merged = Self { exits_after_command: false, ..self.clone() };
         merged.reveal |= line.reveal;
         merged.strict |= line.strict;
         merged.assume_compatible |= line.assume_compatible;
@@ -215,7 +215,7 @@ impl GlobalArgs {
             }
         };
         let command = tokens.first().map_or("", String::as_str);
-        if let Some(at) = self.at.filter(|_| crate::cli::takes_at(command)) {
+        if let Some(at) = self.at.filter(|_| crate::cli::accepts_at_flag(command)) {
             let at = match at {
                 Moment::Offset(offset) => offset.to_string(),
                 Moment::Time(time) => Rfc3339(time).to_string(),
@@ -251,7 +251,7 @@ impl GlobalArgs {
     /// Never frees a value if the process is about to end: freeing millions of partitions is slow.
     pub(crate) fn leak_on_exit<T>(&self, value: T) -> Rc<T> {
         let value = Rc::new(value);
-        if self.is_one_shot {
+        if self.exits_after_command {
             std::mem::forget(Rc::clone(&value));
         }
         value

@@ -3,7 +3,7 @@
 use crate::cli::outcome::{Failure, usage};
 use crate::diff::{Selection, SelectionTerm};
 use crate::image::Image;
-use crate::model::{Selector, TopicNames, suggestions};
+use crate::model::{Selector, TopicNames, suggest_selectors};
 
 use clap::Args;
 
@@ -60,7 +60,7 @@ impl SelectionArgs {
                 let mut names = TopicNames::default();
                 let topics = image.topics().iter().filter_map(|topic| image.records().read(topic.record()));
                 topics.for_each(|record| names.insert(&record));
-                suggestions(&selector, image, &names).into_iter().next()
+                suggest_selectors(&selector, image, &names).into_iter().next()
             });
             let hint = match similar {
                 Some(name) => format!("did you mean {name}?"),

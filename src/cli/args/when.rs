@@ -4,7 +4,7 @@ use super::global::GlobalArgs;
 use crate::base::ids::Offset;
 use crate::base::text::{TimeSpec, Utc};
 use crate::cli::outcome::{Failure, interrupted_error, usage};
-use crate::cli::output::progress::ReplayProgress;
+use crate::cli::output::progress::TerminalProgress;
 use crate::history::{ClusterEvent, ClusterHistory, HistoryBounds, HistoryOptions, ProblemOnset};
 use crate::log::{BaseSnapshot, Moment};
 use std::path::Path;
@@ -17,11 +17,11 @@ pub(crate) struct AtArg {
     /// A time is RFC 3339 (2026-01-01T14:00:00Z) or a date, and UTC by default. `yesterday 14:00`, `14:00` and `-2h`
     /// are relative to the last record.
     #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
-    pub(crate) at: Option<When>,
+    pub(crate) at: Option<MomentSpec>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum When {
+pub(crate) enum MomentSpec {
     At(Moment),
     /// Counted from the last record.
     Relative(TimeSpec),
@@ -31,14 +31,14 @@ pub(crate) enum When {
     End,
 }
 
-pub(crate) fn parse_when(text: &str) -> Result<When, String> {
+pub(crate) fn parse_when(text: &str) -> Result<MomentSpec, String> {
     match text {
-        "last-healthy" => Ok(When::LastHealthy),
-        "end" => Ok(When::End),
+        "last-healthy" => Ok(MomentSpec::LastHealthy),
+        "end" => Ok(MomentSpec::End),
         _ => match (text.parse(), text.parse()) {
-            (Ok(offset), _) => Ok(When::At(Moment::Offset(Offset(offset)))),
-            (_, Ok(TimeSpec::Exact(time))) => Ok(When::At(Moment::Time(time))),
-            (_, Ok(time)) => Ok(When::Relative(time)),
+            (Ok(offset), _) => Ok(MomentSpec::At(Moment::Offset(Offset(offset)))),
+            (_, Ok(TimeSpec::Exact(time))) => Ok(MomentSpec::At(Moment::Time(time))),
+            (_, Ok(time)) => Ok(MomentSpec::Relative(time)),
             _ => Err("expected an offset, a time (2026-01-01T14:00:00Z, yesterday, -2h) or last-healthy".to_owned()),
         },
     }
@@ -49,45 +49,47 @@ pub(crate) fn parse_when(text: &str) -> Result<When, String> {
 pub(crate) struct BoundsArgs {
     /// Start here; also last-healthy, or yesterday and -2h before the log ends
     #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
-    pub(crate) from: Option<When>,
+    pub(crate) from: Option<MomentSpec>,
 
     /// Stop at this offset or time
     #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
-    to: Option<When>,
+    to: Option<MomentSpec>,
 }
 
 impl BoundsArgs {
     /// Resolves them against the log at a path.
     pub(crate) fn resolve(self, path: &Path, global: &GlobalArgs) -> Result<HistoryBounds, Failure> {
-        let resolve = |when: Option<When>| when.map(|when| when.resolve(path, global)).transpose();
+        let resolve = |when: Option<MomentSpec>| when.map(|when| when.resolve(path, global)).transpose();
         // Start after these states, not with the record that led to them.
         let from = match (resolve(self.from)?, self.from) {
-            (Some(Moment::Offset(offset)), Some(When::LastHealthy | When::End)) => Some(Moment::Offset(offset.plus(1))),
+            (Some(Moment::Offset(offset)), Some(MomentSpec::LastHealthy | MomentSpec::End)) => {
+                Some(Moment::Offset(offset.plus(1)))
+            }
             (from, _) => from,
         };
         Ok(HistoryBounds { from, to: resolve(self.to)? })
     }
 }
 
-impl When {
+impl MomentSpec {
     /// Resolves it against the log at a path.
     pub(crate) fn resolve(self, path: &Path, global: &GlobalArgs) -> Result<Moment, Failure> {
         match self {
             Self::At(moment) => Ok(moment),
             Self::Relative(time) => {
-                let log = global.with_moment(None).open(path)?;
-                let last = log.batches().rev().find(|batch| batch.is_applicable());
+                let log = global.with_moment(None).open_log(path)?;
+                let last = log.batches().rev().find(|batch| batch.may_be_applied());
                 let last = last.ok_or_else(|| usage("the log has no record to count a relative time from"))?;
                 let end = last.header.max_timestamp;
                 Ok(Moment::Time(time.resolve(end, end)))
             }
             Self::End => {
-                let log = global.with_moment(None).open(path)?;
-                Ok(Moment::Offset(log.end().map_or(Offset(-1), |end| end.plus(-1))))
+                let log = global.with_moment(None).open_log(path)?;
+                Ok(Moment::Offset(log.end_offset().map_or(Offset(-1), |end| end.plus(-1))))
             }
             Self::LastHealthy => {
-                let log = global.with_moment(None).open_from(path, BaseSnapshot::EarliestWithDeleted)?;
-                let progress = ReplayProgress::new("looking for last-healthy", &global.interrupted);
+                let log = global.with_moment(None).open_log_from(path, BaseSnapshot::EarliestWithDeletedFiles)?;
+                let progress = TerminalProgress::new("looking for last-healthy", &global.interrupted);
                 let history = ClusterHistory::replay(&log, &HistoryOptions::default(), &progress)
                     .ok_or_else(interrupted_error)?;
                 let reason = match history.problem_onset() {
@@ -114,8 +116,8 @@ fn canceled_search_fails() {
     use crate::image::Progress as _;
     let path = Path::new("tests/cases/brokers/cluster-stopped/one-broker-down");
     let global = <crate::cli::Cli as clap::Parser>::parse_from(["kraftlens", "info"]).global;
-    assert!(When::LastHealthy.resolve(path, &global).is_ok());
+    assert!(MomentSpec::LastHealthy.resolve(path, &global).is_ok());
     global.interrupted.store(true, std::sync::atomic::Ordering::Relaxed);
-    assert!(!ReplayProgress::new("", &global.interrupted).advance(0));
-    assert!(matches!(When::LastHealthy.resolve(path, &global), Err(Failure::Write(_))));
+    assert!(!TerminalProgress::new("", &global.interrupted).advance(0));
+    assert!(matches!(MomentSpec::LastHealthy.resolve(path, &global), Err(Failure::Write(_))));
 }

@@ -34,7 +34,7 @@ pub(crate) fn run(args: BrowseArgs, global: &GlobalArgs, console: &mut Console<'
     let server_properties = read_all_server_properties(&args.server_properties)?;
     let options = tui::Options {
         secrets: global.secrets(),
-        theme: if console.paint.is_on() { tui::Theme::Color } else { tui::Theme::Monochrome },
+        theme: if console.paint.is_enabled() { tui::Theme::Color } else { tui::Theme::Monochrome },
         read_options: tui::ReadOptions { log: global.log_options(), server_properties },
         cli_args: global.input_flags(),
     };
@@ -49,7 +49,7 @@ pub(crate) fn run(args: BrowseArgs, global: &GlobalArgs, console: &mut Console<'
             };
             console.out.flush()?;
             signal_hook::low_level::emulate_default_handler(signal)?;
-            Ok(Outcome::failed())
+            Ok(Outcome::unanswered())
         }
         Err(tui::BrowseError::Load(error)) => Err(Failure::Error(error)),
         Err(tui::BrowseError::Terminal(error)) => Err(Failure::Write(error)),

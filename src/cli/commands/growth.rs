@@ -6,7 +6,7 @@ use crate::cli::args::global::GlobalArgs;
 use crate::cli::outcome::{CommandResult, Outcome};
 use crate::cli::output::console::{Console, Tone};
 use crate::history::activity::{
-    Flapping, LeaderElection, LogActivity, LogSpan, NodeProcess, RecordType, Silence, SnapshotInfo, TimeBucket,
+    Flapping, LeaderElection, LogActivity, LogSpan, NodeProcess, RecordType, SnapshotInfo, TimeBucket, WritePause,
 };
 use crate::image::TypeTally;
 use crate::log::Log;
@@ -41,7 +41,7 @@ pub(crate) struct GrowthArgs {
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-struct Summary<'a> {
+struct GrowthSummary<'a> {
     path: Cow<'a, str>,
     /// Null without a log.
     span: Option<LogSpan>,
@@ -53,7 +53,7 @@ struct Summary<'a> {
     bytes: u64,
     /// Null for less than a minute of activity.
     bytes_per_day: Option<u64>,
-    silences: &'a [Silence],
+    silences: &'a [WritePause],
     elections: &'a [LeaderElection],
     snapshots: &'a [SnapshotInfo],
     flapping: Vec<FlappingNode<'a>>,
@@ -82,10 +82,10 @@ struct PeriodRow {
 }
 
 pub(crate) fn run(args: &GrowthArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    let log = global.open(&args.path)?;
+    let log = global.open_log(&args.path)?;
     let activity = LogActivity::from_log(&log);
     let flapping = activity.flapping_nodes();
-    let summary = Summary {
+    let summary = GrowthSummary {
         path: args.path.to_string_lossy(),
         span: activity.span,
         active_ms: activity.active_ms(),
@@ -138,7 +138,7 @@ fn last_rows<T>(label: &str, all: &[T], describe: impl Fn(&T) -> String) -> Vec<
     shown.enumerate().map(|(n, text)| Row::new(if n == 0 { label } else { "" }, text)).collect()
 }
 
-fn page(log: &Log, activity: &LogActivity, summary: &Summary<'_>) -> Page {
+fn page(log: &Log, activity: &LogActivity, summary: &GrowthSummary<'_>) -> Page {
     let mut page = Page::default();
     let Some(span) = summary.span else {
         page.line("There is no log here, and a snapshot does not say how fast it grew.", None);
@@ -250,5 +250,5 @@ fn types_table(log: &Log, activity: &LogActivity) -> Vec<Vec<String>> {
 #[cfg(test)]
 #[test]
 fn schema_matches_types() {
-    crate::cli::json_schemas::check_stream::<Summary<'static>, PeriodRow, ()>("growth", "rows");
+    crate::cli::json_schemas::check_stream::<GrowthSummary<'static>, PeriodRow, ()>("growth", "rows");
 }

@@ -128,11 +128,11 @@ pub(crate) fn run(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_
     let request = ListRequest::parse(args, *kind)?;
     let files = read_all_server_properties(&args.server_properties)?;
     let (state, unlisted) = match kind {
-        Kind::Problem => super::check::state_with_problems(&args.path, &files, global)?,
-        _ => (global.read(&args.path)?, 0),
+        Kind::Problem => super::check::diagnose_state(&args.path, &files, global)?,
+        _ => (global.read_state(&args.path)?, 0),
     };
     let state = global.leak_on_exit(state);
-    let derived = DerivedState::with_files(&state, &files).with_full_replay();
+    let derived = DerivedState::with_server_properties(&state, &files).with_full_replay();
     let table = Table::from_derived(derived, *kind, global.reveal);
     let rows = print(&table, selector, &request, args, console)?;
     if let (Selector::Acls(resource, name), RowFormat::Text) = (selector, args.format) {
@@ -272,7 +272,7 @@ fn print(
     if !matches!(selector, Selector::Kind(_)) {
         let mut cursor = table.cursor();
         rows.retain(|row| {
-            cursor.seek(*row).is_some_and(|object| selector.matches(&object.subject_as(object.id().clone())))
+            cursor.seek(*row).is_some_and(|object| selector.matches(&object.subject_with_id(object.id().clone())))
         });
     }
     let writer = |list, columns| TableWriter {
@@ -313,7 +313,7 @@ fn print(
             let Some(object) = cursor.seek(*row) else { continue };
             let same_topic = topic.is_some() && topic == object.id().topic();
             topic = object.id().topic();
-            let same_snapshot = has_snapshot_fields && Origin::is_same_snapshot(origin.as_ref(), object.origin());
+            let same_snapshot = has_snapshot_fields && Origin::are_in_same_snapshot(origin.as_ref(), object.origin());
             if has_snapshot_fields && !same_snapshot {
                 origin = object.origin().cloned();
             }

@@ -16,7 +16,7 @@ pub(crate) mod tree;
 pub(crate) mod whatif;
 
 use super::args::global::GlobalArgs;
-use super::args::when::When;
+use super::args::when::MomentSpec;
 use super::outcome::CommandResult;
 use super::output::console::Console;
 use help::{completions, explain};
@@ -53,7 +53,7 @@ pub(super) enum Command {
 
 impl Command {
     /// The value of `--at`.
-    pub(super) fn at(&self) -> Option<When> {
+    pub(super) fn at(&self) -> Option<MomentSpec> {
         match self {
             Self::Info(args) => args.at.at,
             Self::List(args) => args.at.at,

@@ -6,13 +6,13 @@ use crate::cli::args::node_config::{Voters, parse_voters, read_all_server_proper
 use crate::cli::args::when::AtArg;
 use crate::cli::outcome::{CommandResult, Outcome, usage};
 use crate::cli::output::console::Console;
-use crate::evidence::Subject;
+use crate::evidence::CopyIdentity;
 use crate::image::Image;
 use crate::kafka::levels;
 use crate::kafka::releases::Release;
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use crate::plan::upgrade::{Preflight, preflight};
-use crate::predict::upgrade::{ClusterOverrides, KafkaVariant, Request, RetireKind, UpgradeType, VoterSource};
+use crate::predict::upgrade::{ClusterOverrides, KafkaVariant, Request, RetirementKind, UpgradeType, VoterSource};
 use crate::render;
 use crate::render::formats::json;
 use crate::render::formats::rows::{RowFormat, RowWriter};
@@ -86,7 +86,7 @@ pub(crate) struct PreflightArgs {
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 struct Document<'a> {
-    copy: Subject,
+    copy: CopyIdentity,
     #[serde(flatten)]
     preflight: &'a Preflight,
 }
@@ -115,15 +115,15 @@ pub(crate) fn run(args: &PreflightArgs, global: &GlobalArgs, console: &mut Conso
         (true, true) => UpgradeType::UnsafeDowngrade,
     };
     let mut request = Request::parse(&args.targets, kind).map_err(|e| usage(e.to_string()))?;
-    request.retirements.extend(args.decommission.iter().map(|id| (RetireKind::Decommission, *id)));
-    request.retirements.extend(args.unregister.iter().map(|id| (RetireKind::Unregister, *id)));
+    request.retirements.extend(args.decommission.iter().map(|id| (RetirementKind::Decommission, *id)));
+    request.retirements.extend(args.unregister.iter().map(|id| (RetirementKind::Unregister, *id)));
     let variants: &[KafkaVariant] = match args.kafka {
         Some(VariantArg::Stock) => &[KafkaVariant::Stock],
         None if args.decommission.is_empty() => &[KafkaVariant::Stock, KafkaVariant::Patched],
         Some(VariantArg::Patched) | None => &[KafkaVariant::Patched],
     };
     let files = read_all_server_properties(&args.server_properties)?;
-    let state = global.read(&args.path)?;
+    let state = global.read_state(&args.path)?;
     let voters = match &args.voters {
         Some(Voters(ids)) => Some((ids.clone(), VoterSource::CommandLine)),
         None => static_voters(state.image(), &files)?,
@@ -132,7 +132,7 @@ pub(crate) fn run(args: &PreflightArgs, global: &GlobalArgs, console: &mut Conso
     let preflight = preflight(&state, &request, &overrides, variants, &files);
     match args.format {
         RowFormat::Json => {
-            json::print(&Document { copy: Subject::new(&state, &args.path), preflight: &preflight }, console.out)?;
+            json::print(&Document { copy: CopyIdentity::new(&state, &args.path), preflight: &preflight }, console.out)?;
         }
         RowFormat::Text => console.show(&render::preflight(&preflight, args.verbose))?,
         RowFormat::Jsonl | RowFormat::Csv => {
@@ -142,7 +142,7 @@ pub(crate) fn run(args: &PreflightArgs, global: &GlobalArgs, console: &mut Conso
         }
     }
     let mut outcome = Outcome::verdict(state.defects(), preflight.accepted.is_some() && !preflight.can_proceed());
-    outcome.failed |= preflight.accepted.is_none();
+    outcome.is_unanswered |= preflight.accepted.is_none();
     Ok(outcome)
 }
 

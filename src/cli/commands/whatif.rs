@@ -6,10 +6,10 @@ use crate::cli::args::when::AtArg;
 use crate::cli::outcome::{CommandResult, Outcome, usage};
 use crate::cli::output::console::Console;
 use crate::diagnosis::{PointInTime, audit};
-use crate::evidence::Subject;
+use crate::evidence::CopyIdentity;
 use crate::model::Id;
 use crate::model::analysis::{ConfigSource, EffectiveConfigs};
-use crate::predict::outage::{Component, FailedNodes, Impact, InvalidComponent, Outage};
+use crate::predict::outage::{Component, FailedComponents, Impact, InvalidComponent, Outage};
 use crate::render::formats::json;
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use crate::render::pages::whatif::{add_shutdown_note, each_broker_page, outage_page};
@@ -71,7 +71,7 @@ fn parse_components(text: &str) -> Result<Components, InvalidComponent> {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 struct Document<'a> {
     /// The state that is checked. After a shutdown of the cluster, its brokers and partitions are as they were before.
-    copy: Subject,
+    copy: CopyIdentity,
     /// When the last broker was shut down; null when the log does not end with that.
     shutdown: Option<PointInTime>,
     /// One for each broker, or one for the parts that were named.
@@ -134,7 +134,7 @@ fn rows<'a>(outage: &'a Outage<'a>) -> impl Iterator<Item = PartitionRow<'a>> {
             min_isr_from: affected.min_isr.1,
             may_lead: election.candidates.electable,
             with_loss: election.candidates.unclean,
-            complete: election.candidates.inactive_complete,
+            complete: election.candidates.electable_once_active,
         }
     })
 }
@@ -145,12 +145,12 @@ fn serialize_rows<S: Serializer>(outage: &&Outage<'_>, serializer: S) -> Result<
 
 pub(crate) fn run(args: &WhatifArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let properties = args.server_properties.as_deref().map(read_server_properties).transpose()?;
-    let audit = audit::read_without_rules(&global.open(&args.path)?);
+    let audit = audit::read_without_rules(&global.open_log(&args.path)?);
     global.warnings.warn_if_incomplete(&audit.state);
-    let state = audit.effective_state();
+    let state = audit.audited_state();
     let configs = EffectiveConfigs::new(state.image(), properties.as_ref());
     let (outages, mut page, is_harmful) = if let Some(Components(parts)) = &args.parts {
-        let failed = FailedNodes::resolve(state.image(), parts).map_err(|error| usage(error.to_string()))?;
+        let failed = FailedComponents::resolve(state.image(), parts).map_err(|error| usage(error.to_string()))?;
         let outage = Outage::simulate(configs, failed);
         let (page, is_harmful) = (outage_page(&outage), outage.is_harmful());
         (vec![outage], page, is_harmful)
@@ -172,7 +172,7 @@ pub(crate) fn run(args: &WhatifArgs, global: &GlobalArgs, console: &mut Console<
                 .as_ref()
                 .map(|(end, _)| PointInTime { offset: end.last_event_offset, time: end.last_event_time });
             let answers = outages.iter().map(|outage| Answer { outage, partitions: outage }).collect();
-            json::print(&Document { copy: Subject::new(state, &args.path), shutdown, answers }, console.out)?;
+            json::print(&Document { copy: CopyIdentity::new(state, &args.path), shutdown, answers }, console.out)?;
         }
         RowFormat::Jsonl | RowFormat::Csv => {
             let mut writer = RowWriter::begin(args.format, (&(), ""), CSV_HEADER, console.out)?;

@@ -7,7 +7,7 @@ use std::borrow::Cow;
 use std::io::{self, Write};
 
 /// A name in a listing.
-pub(crate) struct Entry {
+pub(crate) struct ListingEntry {
     pub(crate) name: String,
     pub(crate) note: Option<(Tone, String)>,
 }
@@ -17,8 +17,8 @@ pub(crate) type NameFormat = fn(&str) -> Cow<'_, str>;
 
 /// Writes the leaves as one block, then a block for each directory, which is a name with its children.
 pub(crate) fn write_listing(
-    leaves: &[Entry],
-    dirs: impl ExactSizeIterator<Item = (String, Vec<Entry>)>,
+    leaves: &[ListingEntry],
+    dirs: impl ExactSizeIterator<Item = (String, Vec<ListingEntry>)>,
     format: NameFormat,
     console: &mut Console<'_>,
 ) -> io::Result<()> {
@@ -35,18 +35,18 @@ pub(crate) fn write_listing(
     Ok(())
 }
 
-fn write_block(entries: &[Entry], format: NameFormat, console: &mut Console<'_>) -> io::Result<()> {
+fn write_block(entries: &[ListingEntry], format: NameFormat, console: &mut Console<'_>) -> io::Result<()> {
     const MAX_NAME_WIDTH: usize = 40;
     /// Columns are of no use to names of this length, and all of them at once may not fit in memory.
     const MAX_COLUMN_NAME_LEN: usize = 4096;
-    let is_plain = |entry: &Entry| entry.note.is_none() && entry.name.len() < MAX_COLUMN_NAME_LEN;
+    let is_plain = |entry: &ListingEntry| entry.note.is_none() && entry.name.len() < MAX_COLUMN_NAME_LEN;
     if let Some(width) = console.listing_width.filter(|_| entries.iter().all(is_plain)) {
         let names: Vec<_> = entries.iter().map(|entry| format(&entry.name)).collect();
         return write_columns(&names, width, console.out);
     }
     let widths = entries.iter().filter(|entry| entry.note.is_some()).map(|entry| display_width(&format(&entry.name)));
     let width = widths.filter(|width| *width <= MAX_NAME_WIDTH).max().unwrap_or(0);
-    entries.iter().try_for_each(|Entry { name, note }| match note {
+    entries.iter().try_for_each(|ListingEntry { name, note }| match note {
         Some((tone, note)) => {
             writeln!(console.out, "{}  {}", PadRight(&format(name), width), console.paint.text(*tone, Escaped(note)))
         }

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 const SHOW_BAR_AFTER: Duration = Duration::from_millis(500);
 
 /// Shows the bytes of each pass over a log, if stderr is a terminal. It ends the pass once `stop` is set.
-pub(crate) struct ReplayProgress<'a> {
+pub(crate) struct TerminalProgress<'a> {
     message: &'static str,
     template: &'static str,
     stop: &'a AtomicBool,
@@ -19,7 +19,7 @@ pub(crate) struct ReplayProgress<'a> {
     done_and_total: Cell<(usize, usize)>,
 }
 
-impl<'a> ReplayProgress<'a> {
+impl<'a> TerminalProgress<'a> {
     pub(crate) fn new(message: &'static str, stop: &'a AtomicBool) -> Self {
         let template = "{msg} {wide_bar} {bytes} of {total_bytes}, {eta} left";
         Self { message, template, stop, started: Instant::now(), bar: OnceCell::new(), done_and_total: Cell::default() }
@@ -34,7 +34,7 @@ impl<'a> ReplayProgress<'a> {
     }
 }
 
-impl crate::image::Progress for ReplayProgress<'_> {
+impl crate::image::Progress for TerminalProgress<'_> {
     fn set_total(&self, total: usize) {
         self.done_and_total.set((0, total));
     }

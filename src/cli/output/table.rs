@@ -4,7 +4,7 @@ use super::console::{Console, Tone};
 use crate::base::text::{Append as _, display_width, truncate_end};
 use crate::export::tables::CellWriter;
 use crate::model::{Column, FieldType, ValueFormat, ValueSink, ValueWriter};
-use crate::render::formats::chunks::{CHUNK_BYTES, chunk_buffer, format_in_order};
+use crate::render::formats::chunks::{CHUNK_BYTES, chunk_buffer, format_chunks_in_parallel};
 use crate::render::formats::csv::quote_csv_cell;
 use crate::render::formats::json::VERSION;
 use crate::render::formats::rows::RowFormat;
@@ -50,7 +50,7 @@ pub(crate) struct CellPosition {
 impl RowBuffer<'_> {
     /// The next of `rows` to write, or `None` if the buffer is full.
     pub(crate) fn next_row<'r, T>(&mut self, rows: &'r [T]) -> Option<&'r T> {
-        rows.get(self.next_index()?)
+        rows.get(self.next_row_index()?)
     }
 
     /// Appends a cell, and ends the row after its last column.
@@ -112,7 +112,7 @@ impl RowBuffer<'_> {
 
 impl CellWriter for RowBuffer<'_> {
     #[inline]
-    fn next_index(&mut self) -> Option<usize> {
+    fn next_row_index(&mut self) -> Option<usize> {
         if self.text.len() < CHUNK_BYTES { self.remaining_rows.next() } else { None }
     }
 
@@ -153,7 +153,7 @@ impl TableWriter<'_> {
             (buffer, end)
         };
         let (mut buffers, mut from, mut bytes) = (Vec::new(), 0, 0);
-        format_in_order(0..rows, &make, &mut |mut buffer: RowBuffer<'_>, end| {
+        format_chunks_in_parallel(0..rows, &make, &mut |mut buffer: RowBuffer<'_>, end| {
             if self.format != RowFormat::Text {
                 if self.format == RowFormat::Json && end == rows {
                     buffer.text.truncate(buffer.text.len().saturating_sub(",\n".len()));
@@ -192,7 +192,7 @@ impl<'s> TextLayout<'s> {
         Self { columns, widths, screen_width: screen_width.map(|(width, _)| usize::from(width.0)) }
     }
 
-    fn grow(&mut self, buffers: &[RowBuffer<'_>]) {
+    fn widen_columns(&mut self, buffers: &[RowBuffer<'_>]) {
         let widest = |buffer: &RowBuffer<'_>| {
             let mut widths = self.widths.clone();
             for row in buffer.cells().chunks(widths.len().max(1)) {
@@ -205,12 +205,12 @@ impl<'s> TextLayout<'s> {
         let wider = |a: Vec<usize>, b: Vec<usize>| a.into_iter().zip(b).map(|(a, b)| a.max(b)).collect();
         self.widths = buffers.par_iter().map(widest).reduce(|| self.widths.clone(), wider);
         if let Some(screen_width) = self.screen_width {
-            self.fit(screen_width);
+            self.shrink_to_screen(screen_width);
         }
     }
 
     /// Shrinks the widest non-numeric columns until the table fits.
-    fn fit(&mut self, screen_width: usize) {
+    fn shrink_to_screen(&mut self, screen_width: usize) {
         let gaps = self.columns.len().saturating_sub(1) * GAP;
         let available = screen_width.saturating_sub(gaps);
         for width in &mut self.widths {
@@ -230,7 +230,7 @@ impl<'s> TextLayout<'s> {
 
     /// Widens the columns as needed and prints the rows, after a header if `is_first`.
     fn print(&mut self, buffers: &[RowBuffer<'_>], is_first: bool, console: &mut Console<'_>) -> io::Result<()> {
-        self.grow(buffers);
+        self.widen_columns(buffers);
         if is_first {
             let names: Vec<&str> = self.columns.iter().map(|Column(name, _)| *name).collect();
             let mut head = String::new();

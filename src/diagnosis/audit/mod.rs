@@ -18,8 +18,8 @@ pub use options::AuditOptions;
 pub(crate) use server_log::KnownMessage;
 pub use server_log::find_known_messages;
 
-use super::rules::framework::{Check, Context, DecommissionHistory, KeptChanges, Rule, Violations};
-use super::rules::{LOG_DIR_RULES, MISSING_OBJECT_RULES, SERVER_PROPERTIES_RULE};
+use super::rules::framework::{Check, CollectedChanges, Context, DecommissionHistory, Rule, Violations};
+use super::rules::{LOG_DIR_RULES, RULES_RELYING_ON_ABSENCE, SERVER_PROPERTIES_RULE};
 use crate::base::ids::{NodeId, Timestamp, Uuid};
 use crate::base::problem::{Code, ConsequenceKind, Defect, Fix, Problem, Problems, Severity};
 use crate::evidence::checks::check_epochs;
@@ -47,18 +47,18 @@ pub struct Audit {
 impl Audit {
     /// The state that determines cluster health. After a shutdown, this is the latest state with brokers and partitions
     /// as they were before the shutdown.
-    pub fn effective_state(&self) -> &State {
+    pub fn audited_state(&self) -> &State {
         self.shutdown.as_ref().map_or(&self.state, |(_, before)| before)
     }
 }
 
 /// Whether a rule is about one node, its disks or its configuration, rather than about the cluster.
-pub(crate) fn is_about_node(code: Code) -> bool {
+pub(crate) fn is_node_rule(code: Code) -> bool {
     code == SERVER_PROPERTIES_RULE.code() || LOG_DIR_RULES.iter().any(|(rule, _)| rule.code() == code)
 }
 
 /// Every code: those of the rules, then those of the files.
-pub(crate) fn codes() -> impl Iterator<Item = Code> {
+pub(crate) fn all_codes() -> impl Iterator<Item = Code> {
     RULES.iter().map(|rule| rule.code()).chain(Code::ALL.iter().copied())
 }
 
@@ -69,7 +69,7 @@ pub(crate) fn read_without_rules(log: &Arc<Log>) -> Audit {
 
 /// Reads a log and runs the rules.
 pub fn audit(log: &Arc<Log>, options: &AuditOptions) -> Audit {
-    audit_before_shutdown(audit_to_end(log, options), options)
+    reaudit_before_shutdown(audit_to_end(log, options), options)
 }
 
 fn audit_to_end(log: &Arc<Log>, options: &AuditOptions) -> Audit {
@@ -102,11 +102,11 @@ fn run_state_rule<'a>(rule: &'static Rule, context: &Context<'a>, options: &'a A
 
 /// Like [`audit`], but reports progress. Returns `None` if `progress` cancels.
 pub(crate) fn audit_with_progress(log: &Arc<Log>, options: &AuditOptions, progress: &dyn Progress) -> Option<Audit> {
-    Some(audit_before_shutdown(replay_and_check(log, options, progress)?, options))
+    Some(reaudit_before_shutdown(replay_and_check(log, options, progress)?, options))
 }
 
 /// If the shutdown began before the newest snapshot, repeats the audit from an earlier snapshot or the log alone.
-fn audit_before_shutdown(mut audit: Audit, options: &AuditOptions) -> Audit {
+fn reaudit_before_shutdown(mut audit: Audit, options: &AuditOptions) -> Audit {
     /// Problems that every cluster has after a shutdown.
     const SHUTDOWN_SYMPTOMS: [Code; 4] =
         [Code::BROKER_DOWN, Code::OFFLINE_PARTITION, Code::UNDER_MIN_ISR, Code::UNDER_REPLICATED_PARTITION];
@@ -160,31 +160,36 @@ fn find_brokers_down_before(log: &Log, shutdown: &Shutdown, options: &AuditOptio
 
 /// Replays a log, setting aside the state before a final shutdown, and runs the rules. `None` if `progress` cancels.
 fn replay_and_check(log: &Arc<Log>, options: &AuditOptions, progress: &dyn Progress) -> Option<Audit> {
-    let mut pass = ReplayPass::new(log, Watchers::new(options));
+    let mut pass = ReplayPass::new(log, LogRuleObserver::new(options));
     let (mut batch_index, mut shutdown) = (0, None);
     if let Some(found) = Shutdown::detect(log).filter(|found| !found.began_before_snapshot(log)) {
-        batch_index = found.first_batch;
+        batch_index = found.first_batch_index;
         pass.read_with_progress(0..batch_index, progress).then_some(())?;
         if found.stopped_entire_cluster(pass.replay().image()) {
-            let state = pass.finish_filtered(batch_index, |parsed| !Shutdown::explains_record(&parsed.record));
+            let state = pass.finish_filtered(batch_index, |parsed| !Shutdown::may_have_caused(&parsed.record));
             shutdown = Some((found, state));
         }
     }
     pass.read_with_progress(batch_index..log.batch_count(), progress).then_some(())?;
     let (mut state, watchers) = pass.finish_with_observer();
     state.add_defects(check_epochs(&state));
-    let (effective_state, last_time) = match &shutdown {
+    let (audited_state, last_time) = match &shutdown {
         Some((shutdown, before)) => (before, shutdown.last_event_time),
         None => (&state, state.image().provenance().time),
     };
     let (rule_problems, baselined_count) =
-        if options.runs_rules { run_rules(effective_state, last_time, watchers, options) } else { (Vec::new(), 0) };
+        if options.runs_rules { run_rules(audited_state, last_time, watchers, options) } else { (Vec::new(), 0) };
     let read_problems = state.defects().clone().convert();
     Some(Audit { state, shutdown, read_problems, rule_problems, baselined_count })
 }
 
 /// Runs the rules on a state. Returns the problems and the number of objects the baseline accepted.
-fn run_rules(state: &State, last_time: Timestamp, watchers: Watchers, options: &AuditOptions) -> (Vec<Problem>, u64) {
+fn run_rules(
+    state: &State,
+    last_time: Timestamp,
+    watchers: LogRuleObserver,
+    options: &AuditOptions,
+) -> (Vec<Problem>, u64) {
     let mut context = options.new_context(state, last_time);
     let scan = scan::scan(&context, options);
     context.placements = scan.placements;
@@ -195,8 +200,8 @@ fn run_rules(state: &State, last_time: Timestamp, watchers: Watchers, options: &
     context.acls = Acls::from_image(state.image());
     let mut all = Vec::new();
     for (rule, mut violations) in scan.violations {
-        if let Check::Partitions { fixes: Some(fixes), .. } = rule.check {
-            fixes(&context, &mut violations);
+        if let Check::Partitions { add_fixes: Some(add_fixes), .. } = rule.check {
+            add_fixes(&context, &mut violations);
         }
         all.push(violations);
     }
@@ -211,18 +216,18 @@ fn run_rules(state: &State, last_time: Timestamp, watchers: Watchers, options: &
     let mut rule_problems: Vec<Problem> = all.into_iter().filter_map(Violations::into_problem).collect();
     if let Some(missing) = context.missing_records {
         for problem in &mut rule_problems {
-            if MISSING_OBJECT_RULES.iter().any(|r| r.code() == problem.code) {
-                downgrade_absence(problem, missing);
+            if RULES_RELYING_ON_ABSENCE.iter().any(|r| r.code() == problem.code) {
+                downgrade_missing_object(problem, missing);
             }
         }
     }
     let rank = |code| RULES.iter().position(|rule| rule.code() == code);
     rule_problems.sort_by_key(|problem| rank(problem.code));
-    (super::links::link_rules(rule_problems, state.defects()), accepted)
+    (super::links::link_rule_problems(rule_problems, state.defects()), accepted)
 }
 
 /// Downgrades a problem about an absent object to info, because the object may be in the missing records.
-fn downgrade_absence(problem: &mut Problem, missing: &Defect) {
+fn downgrade_missing_object(problem: &mut Problem, missing: &Defect) {
     let why = match missing.code {
         Code::HistoryMissing | Code::StateBeforeUnknown => {
             "the missing object may predate the log, whose beginning is lost"
@@ -235,20 +240,20 @@ fn downgrade_absence(problem: &mut Problem, missing: &Defect) {
 }
 
 /// The observers of a replay.
-struct Watchers {
-    by_rule: Vec<(&'static Rule, KeptChanges)>,
+struct LogRuleObserver {
+    by_rule: Vec<(&'static Rule, CollectedChanges)>,
     decommissions: DecommissionHistory,
 }
 
-impl Watchers {
+impl LogRuleObserver {
     fn new(options: &AuditOptions) -> Self {
         let rules = RULES.iter().filter(|rule| options.runs_rules && matches!(rule.check, Check::Log { .. }));
-        let by_rule = rules.map(|&rule| (rule, KeptChanges::default())).collect();
+        let by_rule = rules.map(|&rule| (rule, CollectedChanges::default())).collect();
         Self { by_rule, decommissions: DecommissionHistory::default() }
     }
 }
 
-impl Observer for Watchers {
+impl Observer for LogRuleObserver {
     fn event_filter(&self) -> EventFilter {
         EventFilter::SkipRoutineChanges
     }

@@ -42,9 +42,9 @@ fn scan_topics<'a>(context: &Context<'a>, options: &'a AuditOptions, topics: &[&
             }
             counter.count(name, partition);
             let waits_for_broker = state.is_offline()
-                && !partition.candidates().inactive_complete.is_empty()
-                && partition.unclean_leader_in_elr().is_none();
-            match partition.missing_cause() {
+                && !partition.leader_candidates().electable_once_active.is_empty()
+                && partition.unclean_candidate_in_elr().is_none();
+            match partition.missing_replica_cause() {
                 MissingReplicaCause::BrokerDown => count_impact(&mut scan.down_impact, partition),
                 MissingReplicaCause::SharedAddress => count_impact(&mut scan.shared_address_impact, partition),
                 MissingReplicaCause::Unexplained if state.is_offline() => {
@@ -55,14 +55,14 @@ fn scan_topics<'a>(context: &Context<'a>, options: &'a AuditOptions, topics: &[&
                 | MissingReplicaCause::CatchingUp
                 | MissingReplicaCause::Unexplained => {}
             }
-            if partition.missing_cause() == MissingReplicaCause::BrokerDown || waits_for_broker {
+            if partition.missing_replica_cause() == MissingReplicaCause::BrokerDown || waits_for_broker {
                 counter.count_blocking_brokers(name, partition);
             }
             if state.is_recovering() {
                 for broker in partition.out_of_sync().filter(|id| context.brokers.is_down(*id)) {
                     let placement = counter.0.entry(broker);
-                    placement.to_truncate += 1;
-                    placement.first_to_truncate.get_or_insert(name);
+                    placement.pending_truncations += 1;
+                    placement.first_pending_truncation.get_or_insert(name);
                 }
             }
         }
@@ -121,7 +121,7 @@ fn report_violation(rule: &Rule, partition: &PartitionContext<'_>, violations: &
         (Id::Partition(partition.topic.id(), partition.state.id()), Some(record), detail)
     });
     for (kind, _) in categories.iter().filter(|(_, holds)| is_new && holds(partition)) {
-        violations.count_consequence(*kind);
+        violations.increment_consequence(*kind);
     }
 }
 
@@ -134,7 +134,7 @@ impl<'a> PlacementCounter<'a> {
         if !partition.state.is_offline() {
             return partition.out_of_sync().for_each(|broker| self.0.entry(broker).out_of_sync += 1);
         }
-        let awaited = partition.candidates().inactive_complete;
+        let awaited = partition.leader_candidates().electable_once_active;
         for broker in if awaited.is_empty() { partition.view.replicas.iter().collect() } else { awaited } {
             let placement = self.0.entry(broker);
             placement.offline += 1;

@@ -6,10 +6,10 @@ use crate::base::problem::{Code, Fix, Problem, Problems, Severity, StartupEffect
 use crate::base::text::{Thousands, counted, join_and};
 use crate::diagnosis::audit::check_log_dir;
 use crate::evidence::Node;
-use crate::evidence::log_dirs::{IdentityError, LogDir, is_controller, registered_dirs};
+use crate::evidence::log_dirs::{LogDir, MetaPropertiesError, is_controller, registered_dirs};
 use crate::image::{Image, State};
 use crate::kafka::levels;
-use crate::predict::replicas::DiskReport;
+use crate::predict::replicas::ReplicaInventory;
 use std::collections::BTreeMap;
 
 /// A problem in the `meta.properties` of a log directory.
@@ -23,13 +23,13 @@ fn metadata_version(image: &Image) -> Option<i16> {
 
 /// Compares a node's log directories with each other and with the cluster id of its metadata.
 // Kafka: MetaPropertiesEnsemble.verify, KafkaRaftServer.initializeLogDirs.
-pub(super) fn check_ensemble(node: &Node, image: Option<&Image>, problems: &mut Problems) {
+pub(super) fn check_dir_identities(node: &Node, image: Option<&Image>, problems: &mut Problems) {
     let first = node.log_dirs.iter().find_map(|dir| dir.properties()?.cluster_id.as_deref());
     let cluster_id = node.cluster_id().or(first);
     let mut by_id: BTreeMap<Uuid, &LogDir> = BTreeMap::new();
     for dir in &node.log_dirs {
         let Some(properties) = dir.properties() else {
-            problems.push(report_no_identity(dir));
+            problems.push(no_identity_problem(dir));
             continue;
         };
         let name = dir.path.display();
@@ -64,7 +64,7 @@ pub(super) fn check_ensemble(node: &Node, image: Option<&Image>, problems: &mut 
     }
 }
 
-fn report_no_identity(dir: &LogDir) -> Problem {
+fn no_identity_problem(dir: &LogDir) -> Problem {
     const AUDIT_FIRST: &str = "audit it together with the other nodes before you format it: empty voters can elect a leader with an empty log";
     const FORMAT: &str = "format it with kafka-storage.sh, with the cluster.id and the option --ignore-formatted";
     let summary = format!("log directory {} has no meta.properties", dir.path.display());
@@ -75,10 +75,10 @@ fn report_no_identity(dir: &LogDir) -> Problem {
             .fix(Fix::new(AUDIT_FIRST).when("if it is a controller"))
             .fix(Fix::new(FORMAT).when("if it is a broker, or the cluster is new")),
         Ok(_) => absent.startup_effect(StartupEffect::Refuses, "refuses to start"),
-        Err(IdentityError::Unreadable(reason)) => {
+        Err(MetaPropertiesError::Unreadable(reason)) => {
             meta_properties_problem(Code::UnreadableDirectory, dir, format!("meta.properties was not read: {reason}"))
         }
-        Err(IdentityError::Malformed(reason)) => {
+        Err(MetaPropertiesError::Malformed(reason)) => {
             meta_properties_problem(Code::BadSideFile, dir, format!("meta.properties cannot be parsed: {reason}"))
                 .severity(Severity::Error)
                 .kafka_behavior("treats the log directory as failed, or refuses to start")
@@ -91,7 +91,7 @@ pub(super) fn check_registration(
     state: &State,
     id: NodeId,
     dirs: &[LogDir],
-    report: &DiskReport,
+    report: &ReplicaInventory,
     problems: &mut Problems,
 ) {
     let (image, Some(first)) = (state.image(), dirs.first()) else { return };
@@ -151,11 +151,11 @@ pub(super) fn check_registration(
     // A log directory with an unknown id may be the missing one, unless it is empty.
     if dirs.iter().all(|dir| dir.properties().is_some() || dir.is_empty()) {
         let absent = registered.iter().copied().filter(|directory| !is_here(*directory));
-        problems.extend(absent.map(|directory| report_absent_dir(id, directory, report)).collect());
+        problems.extend(absent.map(|directory| absent_dir_problem(id, directory, report)).collect());
     }
 }
 
-fn report_absent_dir(broker: NodeId, directory: Uuid, report: &DiskReport) -> Problem {
+fn absent_dir_problem(broker: NodeId, directory: Uuid, report: &ReplicaInventory) -> Problem {
     let replicas = report.absent_dirs.get(&directory);
     let count =
         replicas.map_or("no replica is".to_owned(), |all| counted(Thousands(all.count), "replica is", "replicas are"));

@@ -5,12 +5,17 @@ use crate::base::ids::{NodeId, Uuid};
 use crate::base::problem::{Code, Fix, Problem, Problems, Severity};
 use crate::evidence::Node;
 use crate::evidence::log_dirs::{DirSuffix, LogDir};
-use crate::predict::replicas::{DiskReport, ElectionRisk, MissingReplica, ReplicaRecovery};
+use crate::predict::replicas::{ElectionRisk, MissingReplica, ReplicaInventory, ReplicaRecovery};
 use std::collections::BTreeMap;
 use std::path::Path;
 
 /// Reports replicas without a directory, unless the partitions were simply left out of this copy.
-pub(super) fn check_missing_replicas(node: &Node, report: &DiskReport, registered: &[Uuid], problems: &mut Problems) {
+pub(super) fn check_missing_replicas(
+    node: &Node,
+    report: &ReplicaInventory,
+    registered: &[Uuid],
+    problems: &mut Problems,
+) {
     let (dirs, Some(id)) = (&node.log_dirs, node.id()) else { return };
     let is_used = |dir: &LogDir| node.log.storage().is_file(&dir.path.join(".lock"));
     if dirs.iter().all(|dir| dir.partitions.is_empty()) {
@@ -51,7 +56,7 @@ fn report_missing<'a>(broker: NodeId, missing: impl IntoIterator<Item = &'a Miss
             .as_ref()
             .filter(|_| replica.recovery == ReplicaRecovery::Lost && !replica.has_directory)
         {
-            Some((path, suffix)) => problems.push(report_renamed(broker, replica, path, *suffix)),
+            Some((path, suffix)) => problems.push(renamed_dir_problem(broker, replica, path, *suffix)),
             None => {
                 let key = (&replica.topic, replica.topic_id, replica.has_directory, &replica.recovery);
                 groups.entry(key).or_default().push(replica.partition);
@@ -115,7 +120,7 @@ fn describe_risk(risk: ElectionRisk) -> &'static str {
 }
 
 /// The problem for a last copy that survives in a `-stray` or `-delete` directory.
-fn report_renamed(broker: NodeId, replica: &MissingReplica, path: &Path, suffix: DirSuffix) -> Problem {
+fn renamed_dir_problem(broker: NodeId, replica: &MissingReplica, path: &Path, suffix: DirSuffix) -> Problem {
     let name = format!("{}-{}", replica.topic, replica.partition);
     let (state, kafka) = match suffix {
         DirSuffix::Delete => ("about to be deleted", "deletes it at the next start"),

@@ -12,13 +12,13 @@ use crate::evidence::log_dirs::{
 };
 use crate::evidence::{Cluster, Node};
 use crate::image::Image;
-use crate::predict::replicas::DiskReport;
+use crate::predict::replicas::ReplicaInventory;
 use rayon::prelude::*;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// Checks the log directories of every node against the metadata to keep, or against its own if that has diverged.
-pub(super) fn check_log_dirs(cluster: &Cluster) -> Vec<(DiskReport, Problems)> {
+pub(super) fn check_log_dirs(cluster: &Cluster) -> Vec<(ReplicaInventory, Problems)> {
     let load = |node: &Node| StateWithDeletedTopics::new(node.state(), cluster.log_dirs());
     let best = load(cluster.best_node());
     let diverged =
@@ -27,12 +27,12 @@ pub(super) fn check_log_dirs(cluster: &Cluster) -> Vec<(DiskReport, Problems)> {
     // The checks of each broker go through all partitions of the cluster.
     let nodes = cluster.nodes.par_iter().zip(&diverged).map(|(node, own)| {
         let metadata = Some(own.as_ref().unwrap_or(&best)).filter(|metadata| metadata_applies_to(metadata, node));
-        (node, metadata, DiskReport::new(node, metadata.map(|metadata| metadata.state.image())))
+        (node, metadata, ReplicaInventory::new(node, metadata.map(|metadata| metadata.state.image())))
     });
     let (mut nodes, current): (Vec<_>, _) = (nodes.collect(), cluster.startable_nodes());
     let running = nodes.iter_mut().enumerate().filter(|(index, _)| current.contains(index));
     let mut reports: Vec<_> = running.filter_map(|(_, (node, _, report))| Some((node.id()?.0, report))).collect();
-    DiskReport::mark_lost_on_all_brokers(&mut reports, best.state.image());
+    ReplicaInventory::mark_lost_on_all_brokers(&mut reports, best.state.image());
     let checked = nodes.into_par_iter().map(|(node, metadata, report)| {
         let mut problems = check_node(cluster, node, metadata, &report);
         problems.extend(metadata.and_then(|metadata| check_deleted_topics(node, metadata)).into_iter().collect());
@@ -45,10 +45,10 @@ fn check_node(
     cluster: &Cluster,
     node: &Node,
     metadata: Option<&StateWithDeletedTopics>,
-    report: &DiskReport,
+    report: &ReplicaInventory,
 ) -> Problems {
     let (mut problems, image) = (Problems::default(), metadata.map(|metadata| metadata.state.image()));
-    identity::check_ensemble(node, image, &mut problems);
+    identity::check_dir_identities(node, image, &mut problems);
     if let Some((metadata, id)) = metadata.zip(node.id()) {
         identity::check_registration(&metadata.state, id, &node.log_dirs, report, &mut problems);
     }
@@ -76,8 +76,9 @@ fn check_node(
         }
     }
     if !cluster.nodes.iter().any(|node| node.has_records()) && node.log.find_missing_records().is_none() {
-        problems
-            .extend(check_no_metadata_log(node).or_else(|| check_identity_only(cluster, node)).into_iter().collect());
+        problems.extend(
+            check_no_metadata_log(node).or_else(|| check_formatted_without_log(cluster, node)).into_iter().collect(),
+        );
     }
 
     // A new node has yet to register. Formatting from 3.7 on writes a directory.id.
@@ -180,7 +181,7 @@ fn check_no_metadata_log(node: &Node) -> Option<Problem> {
 }
 
 /// Reports disks with nothing but `meta.properties`. A new data disk looks the same, but as a backup this is worthless.
-fn check_identity_only(cluster: &Cluster, node: &Node) -> Option<Problem> {
+fn check_formatted_without_log(cluster: &Cluster, node: &Node) -> Option<Problem> {
     let is_bare = |node: &Arc<Node>| node.log.dir().is_none() && node.log.files().is_empty();
     let problem = Problem::new(Code::EmptyLog, Location::file(node.path()), "there is no metadata log here");
     let fix = Fix::new("unless the node is new, look for __cluster_metadata-0 in its other log directories");

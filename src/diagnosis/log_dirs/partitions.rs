@@ -8,7 +8,7 @@ use crate::evidence::Node;
 use crate::evidence::log_dirs::{LogDir, PartitionDir, StateWithDeletedTopics, TopicIdFile};
 use crate::image::record_location;
 use crate::log::Origin;
-use crate::predict::replicas::{Classification, DirClass, DirFate, DiskReport};
+use crate::predict::replicas::{DirClass, DirClassification, DirStartupAction, ReplicaInventory};
 use std::collections::BTreeSet;
 
 const STRAY_EFFECT: &str = "renames it to -stray at start and does not serve it (releases before 3.7 may delete it): \
@@ -17,14 +17,14 @@ const STRAY_EFFECT: &str = "renames it to -stray at start and does not serve it 
 /// Reports every partition directory that is not as expected.
 pub(super) fn check_partition_dirs<'a>(
     node: &'a Node,
-    report: &'a DiskReport,
+    report: &'a ReplicaInventory,
     metadata: Option<&'a StateWithDeletedTopics>,
 ) -> impl Iterator<Item = Problem> {
     report.partitions(&node.log_dirs).filter_map(move |(log_dir, dir, classification)| {
-        let mut problem = check_dir(log_dir, dir, classification)
-            .or_else(|| check_unassigned(dir, classification.class, node.id()?, metadata?))?;
+        let mut problem = check_partition_dir(log_dir, dir, classification)
+            .or_else(|| check_unassigned_dir(dir, classification.class, node.id()?, metadata?))?;
         problem.location = Location::file(log_dir.path.join(&*dir.name));
-        problem.effect = (classification.fate == DirFate::RefusesToStart).then_some(StartupEffect::Refuses);
+        problem.effect = (classification.fate == DirStartupAction::RefusesToStart).then_some(StartupEffect::Refuses);
         Some(problem)
     })
 }
@@ -34,7 +34,7 @@ fn problem(code: Code, summary: String) -> Problem {
 }
 
 /// The problems that need nothing from the metadata but the classification.
-fn check_dir(log_dir: &LogDir, dir: &PartitionDir, classification: &Classification) -> Option<Problem> {
+fn check_partition_dir(log_dir: &LogDir, dir: &PartitionDir, classification: &DirClassification) -> Option<Problem> {
     let (name, subject) = (&dir.name, || format!("partition {} of topic {}", dir.partition, dir.topic()));
     Some(match (classification.class, &dir.topic_id, classification.expected_topic_or_dir_id) {
         (DirClass::Stray, ..) => problem(Code::StrayDirectory, format!("a broker renamed {} to -stray", subject()))
@@ -79,7 +79,7 @@ fn check_dir(log_dir: &LogDir, dir: &PartitionDir, classification: &Classificati
 }
 
 /// The problem of a directory that is none of the replicas which the metadata assigns to its broker.
-fn check_unassigned(
+fn check_unassigned_dir(
     dir: &PartitionDir,
     class: DirClass,
     broker: NodeId,
@@ -129,7 +129,7 @@ fn check_unassigned(
         }
         (DirClass::NotAReplica, _) => {
             let replicas: Vec<i32> =
-                image.partition(image.topics().by_id(id)?.partition(partition)?).replicas.iter().collect();
+                image.partition_view(image.topics().by_id(id)?.partition(partition)?).replicas.iter().collect();
             problem(Code::NotAReplica, format!("broker {broker} has no replica of {name}"))
                 .expected_found(format!("replicas {}", join_and(&replicas)), format!("broker {broker}"))
         }
@@ -153,7 +153,7 @@ fn describe_origin(origin: Option<&Origin>) -> String {
 /// deleted. The metadata then belongs to another cluster, or to a reformatted one.
 pub(super) fn check_foreign_metadata(
     node: &Node,
-    report: &DiskReport,
+    report: &ReplicaInventory,
     metadata: &StateWithDeletedTopics,
 ) -> Option<Problem> {
     let in_use = report.partitions(&node.log_dirs);

@@ -29,7 +29,7 @@ impl Code {
     pub(crate) const ELR_WITHOUT_FEATURE: Self = features::elr_without_feature::RULE.code();
     pub(crate) const FAILED_ELECTIONS: Self = quorum::failed_elections::RULE.code();
     /// The rules about dynamic configs that keep nodes from starting, so that no tool can remove them.
-    pub(crate) const FATAL_CONFIGS: [Self; 3] = [
+    pub(crate) const FATAL_CONFIG_CODES: [Self; 3] = [
         configs::connection_limit::RULE.code(),
         Self::REFUSED_THREAD_COUNT,
         configs::refused_topic_config::RULE.code(),
@@ -167,7 +167,7 @@ pub(crate) const LOG_DIR_RULES: &[(&Rule, bool)] = &[
 pub(crate) const SERVER_PROPERTIES_RULE: &Rule = &static_configs::server_properties::RULE;
 
 /// Rules that rely on the absence of a registration, topic, voter or feature.
-pub(crate) const MISSING_OBJECT_RULES: &[&Rule] = &[
+pub(crate) const RULES_RELYING_ON_ABSENCE: &[&Rule] = &[
     // An empty ISR is valid with ELR, which the missing records may have enabled.
     &partitions::invalid_partition::RULE,
     &brokers::unregistered_broker::RULE,

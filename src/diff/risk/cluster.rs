@@ -44,7 +44,7 @@ impl RiskAssessor<'_> {
 fn replicas_by_broker(image: &Image) -> HashMap<i32, u64> {
     let mut counts = HashMap::new();
     for partition in image.topics().iter().flat_map(|topic| topic.partitions()) {
-        for id in image.partition(partition).replicas.iter() {
+        for id in image.partition_view(partition).replicas.iter() {
             *counts.entry(id).or_default() += 1;
         }
     }

@@ -60,7 +60,7 @@ codes! {
     UncleanElection = "unclean-election" High,
         "the new leader was out of sync, and the records that it lacked are lost";
     PartitionOffline = "partition-offline" High, "without a leader, nothing can be read or written";
-    ReplicasLost = "replicas-lost" High, "the records have fewer copies";
+    ReplicasReduced = "replicas-lost" High, "the records have fewer copies";
     UnderMinIsr = "under-min-isr" High, "too few replicas are in sync, so writes with acks=all are refused";
     MinIsrLowered = "min-isr-lowered" High, "fewer copies confirm a write with acks=all";
     UncleanElectionEnabled = "unclean-election-enabled" High,

@@ -92,7 +92,7 @@ impl<'a> RiskAssessor<'a> {
             Id::Voter(_) => self.assess_voter(difference, &mut found),
             Id::Feature(name) => cluster::assess_feature(difference, name, &mut found),
             Id::ZkMigration => found.add_if(difference.field("state").is_some(), RiskCode::MigrationChanged),
-            Id::ProducerIds => found.add_if(difference.decreased("nextProducerId"), RiskCode::ProducerIdsWentBack),
+            Id::ProducerIds => found.add_if(difference.has_decreased("nextProducerId"), RiskCode::ProducerIdsWentBack),
             Id::Config(resource, key) => self.assess_config(difference, resource, key, &mut found),
             Id::StaticConfig(_, key) => configs::assess_static_config(difference, key, &mut found),
             Id::Quota(..) => configs::assess_quota(difference, &mut found),
@@ -125,7 +125,7 @@ impl RiskList {
 
 impl Difference {
     /// Whether a numeric field is lower than it was.
-    fn decreased(&self, name: &str) -> bool {
+    fn has_decreased(&self, name: &str) -> bool {
         matches!(self.old_and_new_numbers(name), [Some(old), Some(new)] if new < old)
     }
 }

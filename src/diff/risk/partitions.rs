@@ -22,7 +22,7 @@ impl<'a> PartitionState<'a> {
     }
 
     fn target_replicas(&self) -> Vec<i32> {
-        self.image.partition(self.partition).target_replicas()
+        self.image.partition_view(self.partition).target_replicas()
     }
 
     /// Its min.insync.replicas, if it has a leader but fewer in-sync replicas than that.
@@ -63,8 +63,8 @@ impl RiskAssessor<'_> {
         }
         if let Some(old) = old.as_ref().filter(|_| differs("replicas") || differs("removingReplicas")) {
             let (target, replicas) =
-                (new.target_replicas(), BTreeSet::from_iter(old.image.partition(old.partition).replicas.iter()));
-            found.add_if(target.len() < old.target_replicas().len(), R::ReplicasLost);
+                (new.target_replicas(), BTreeSet::from_iter(old.image.partition_view(old.partition).replicas.iter()));
+            found.add_if(target.len() < old.target_replicas().len(), R::ReplicasReduced);
             let keeps_a_replica = replicas.is_empty() || target.iter().any(|id| replicas.contains(id));
             found.add_if(same_topic.is_some() && !keeps_a_replica, R::ReplicasReplaced);
         }

@@ -31,7 +31,7 @@ impl RiskAssessor<'_> {
                 found.add(if has_weaker { R::ScramWeakened } else { R::ScramRemoved });
             }
             _ => {
-                found.add_if(difference.decreased("iterations"), R::ScramWeakened);
+                found.add_if(difference.has_decreased("iterations"), R::ScramWeakened);
                 // Setting a password always generates a new salt.
                 let has_new_password =
                     ["storedKey", "serverKey", "salt"].iter().any(|name| difference.field(name).is_some());

@@ -88,7 +88,9 @@ impl EpochTracker {
     // to a leader that has not written yet.
     fn check_leader_epochs(&self, file: &LeaderEpochs, log: &Log, defects: &mut Defects) {
         let first_batch = log.segments().first().and_then(|segment| log.batch(segment.batch_range.start));
-        let Some((start, end)) = first_batch.map(|batch| batch.header.base_offset).zip(log.log_end()) else { return };
+        let Some((start, end)) = first_batch.map(|batch| batch.header.base_offset).zip(log.segments_end()) else {
+            return;
+        };
         let first = file.entries.first().map_or(start, |entry| entry.1);
         let mut wrong = Vec::new();
         // Entries past the end of the log are reported separately.

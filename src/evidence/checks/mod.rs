@@ -9,7 +9,7 @@ mod snapshot;
 mod snapshot_content;
 
 pub(crate) use epochs::check_epochs;
-pub use snapshot_content::check_snapshot;
+pub use snapshot_content::check_snapshot_content;
 
 use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, Defects, Severity};
@@ -20,9 +20,9 @@ use std::sync::Arc;
 
 /// Checks what Kafka reads at a start, as far as a replay has not. This is quick.
 pub(crate) fn check_startup_files(log: &Log) -> Defects {
-    let mut defects = records::check_frames(log);
+    let mut defects = records::check_replayed_framing(log);
     if let Some(file) = log.snapshot() {
-        snapshot::check_structure(file, log, &mut defects);
+        snapshot::check_header_and_footer(file, log, &mut defects);
         snapshot::check_against_log(file, log, &mut defects);
     }
     defects.extend(check_unfinished_snapshot(log));
@@ -94,7 +94,7 @@ fn check_snapshot_file(path: &Arc<Path>, log: &Log) -> Defects {
     defects.retain(|defect| defect.location.file.as_ref() == Some(path) && defect.code.is_data_damage());
     defects.extend(records::check_records(&snapshot));
     for file in snapshot.files() {
-        snapshot::check_structure(file, &snapshot, &mut defects);
+        snapshot::check_header_and_footer(file, &snapshot, &mut defects);
         snapshot::check_against_log(file, log, &mut defects);
     }
     defects

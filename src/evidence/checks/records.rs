@@ -22,10 +22,10 @@ fn for_each_batch(log: &Log, check: impl Fn(&Batch<'_>, &mut Defects) + Sync) ->
 }
 
 /// Checks the frames of the records that Kafka replays from the log.
-pub(super) fn check_frames(log: &Log) -> Defects {
+pub(super) fn check_replayed_framing(log: &Log) -> Defects {
     for_each_batch(log, |batch, defects| {
         if is_replayed(batch, log) {
-            check_frame(batch, defects);
+            check_batch_framing(batch, defects);
         }
     })
 }
@@ -34,7 +34,7 @@ fn is_replayed(batch: &Batch<'_>, log: &Log) -> bool {
     !batch.in_snapshot() && batch.header.next_offset() > log.first_applied_offset()
 }
 
-fn check_frame(batch: &Batch<'_>, defects: &mut Defects) {
+fn check_batch_framing(batch: &Batch<'_>, defects: &mut Defects) {
     for (index, record) in (0i64..).zip(batch.records()) {
         // Framing and decompression errors are reported when the state is read.
         let Ok(record) = record else { return };
@@ -43,11 +43,11 @@ fn check_frame(batch: &Batch<'_>, defects: &mut Defects) {
     batch.check_offset_span(defects);
 }
 
-/// Decodes every record, and checks the frames that [`check_frames`] leaves out.
+/// Decodes every record, and checks the frames that [`check_replayed_framing`] leaves out.
 pub(super) fn check_records(log: &Log) -> Defects {
     for_each_batch(log, |batch, defects| {
         if !is_replayed(batch, log) {
-            check_frame(batch, defects);
+            check_batch_framing(batch, defects);
         }
         for record in batch.records().filter_map(Result::ok) {
             if batch.header.is_control() {

@@ -7,7 +7,7 @@ use crate::log::{FileKind, Log, LogFile, control_type};
 use crate::record::{SnapshotFooterRecord, SnapshotHeaderRecord};
 
 /// Reports a header that is not first or a footer that is not last. Missing ones are reported when the log is opened.
-pub(super) fn check_structure(file: &LogFile, log: &Log, defects: &mut Defects) {
+pub(super) fn check_header_and_footer(file: &LogFile, log: &Log, defects: &mut Defects) {
     for batch in log.file_batches(file).filter(|batch| batch.is_trusted() && batch.header.is_control()) {
         for (index, record) in (0..).zip(batch.records()).filter_map(|(index, record)| Some((index, record.ok()?))) {
             let is_first = batch.index == file.batch_range.start && index == 0;

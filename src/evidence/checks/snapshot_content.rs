@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 /// Reports each object that differs between `replayed`, read from an earlier base, and `loaded`, read from the newest
 /// snapshot. Nothing if they end at different offsets: the log then does not reach the snapshot.
-pub fn check_snapshot(replayed: &State, loaded: &State) -> Defects {
+pub fn check_snapshot_content(replayed: &State, loaded: &State) -> Defects {
     let mut defects = Defects::default();
     let has_same_end = replayed.image().provenance().offset == loaded.image().provenance().offset;
     if let Some(snapshot) = loaded.image().log().snapshot().filter(|_| has_same_end) {
@@ -110,7 +110,7 @@ fn defect(difference: &Difference, cause: Option<String>, replayed: &State, loca
         Id::Controller(_) if difference.action == Action::Removed => defect
             .severity(Severity::Warning)
             .kafka_behavior("starts without the registration; each controller registers again when it starts")
-            .detail(DefectDetail::LacksControllerRecord),
+            .detail(DefectDetail::SnapshotLacksController),
         Id::Topic(_) | Id::Partition(..) if difference.action != Action::Changed => {
             defect.kafka_behavior("starts from the snapshot without a warning, and treats unknown partitions as strays")
         }

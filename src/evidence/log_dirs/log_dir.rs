@@ -8,7 +8,7 @@ use crate::log::{
     BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, LeaderEpochs, LogOptions, MetaProperties, PartitionMetadata,
     SideFileError, parse_log_file_offset,
 };
-use crate::source::{DirEntry, EntryKind, Files};
+use crate::source::{DirEntry, EntryKind, Storage};
 use rayon::prelude::*;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -32,7 +32,7 @@ pub enum TopicIdFile {
 
 /// Why the `meta.properties` of a log directory is unavailable.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum IdentityError {
+pub enum MetaPropertiesError {
     /// It was not read, which does not affect Kafka.
     Unreadable(String),
     /// It is invalid, for Kafka too.
@@ -84,7 +84,7 @@ impl PartitionDir {
     }
 
     /// Where its log begins and ends, or why that cannot be read.
-    pub(crate) fn summarize(&self, files: &Files, log_dir: &Path) -> std::result::Result<PartitionSummary, String> {
+    pub(crate) fn summarize(&self, files: &Storage, log_dir: &Path) -> std::result::Result<PartitionSummary, String> {
         self.bundled_log
             .as_deref()
             .cloned()
@@ -92,7 +92,7 @@ impl PartitionDir {
     }
 
     /// Reads the partitions of a bundled log directory from `dir`.
-    fn read_bundled(storage: &Files, dir: &Path) -> Result<Vec<Self>> {
+    fn read_bundled(storage: &Storage, dir: &Path) -> Result<Vec<Self>> {
         /// Over a million partitions.
         const MAX_BYTES: u64 = 512 << 20;
         let path = dir.join(BUNDLED_PARTITIONS_FILE);
@@ -114,7 +114,7 @@ impl PartitionDir {
     }
 
     /// `None` if it is something else, or is gone since the listing: a running node renames and deletes directories.
-    fn read(storage: &Files, entry: &DirEntry) -> Option<Self> {
+    fn read(storage: &Storage, entry: &DirEntry) -> Option<Self> {
         let name = entry.path.file_name()?.to_string_lossy();
         let DirName::Partition { topic, partition, suffix } = DirName::parse(&name) else { return None };
         let mut dir = Self {
@@ -159,7 +159,7 @@ pub struct LogDir {
     /// As it was given or found.
     pub path: Arc<Path>,
     /// Its `meta.properties`; `Ok(None)` if the file is absent.
-    pub identity: std::result::Result<Option<MetaProperties>, IdentityError>,
+    pub identity: std::result::Result<Option<MetaProperties>, MetaPropertiesError>,
     /// Directories of partitions, by topic and number.
     pub partitions: Vec<PartitionDir>,
     /// Directories that Kafka would not create here.
@@ -184,7 +184,7 @@ impl LogDir {
     /// # Errors
     /// If it cannot be listed, or the partitions of a bundle cannot be parsed.
     pub(crate) fn read(path: &Path, options: &LogOptions) -> Result<Self> {
-        let storage = options.storage(path)?;
+        let storage = options.open_storage(path)?;
         let mut entries = storage.entries(path).map_err(|error| Error::io(error, path))?;
         entries.retain(|entry| matches!(entry.kind, EntryKind::Dir | EntryKind::Link));
         let partitions = entries.par_iter().with_min_len(500).filter_map(|entry| PartitionDir::read(&storage, entry));
@@ -196,7 +196,7 @@ impl LogDir {
         }
         let mut dir = Self {
             path: path.into(),
-            identity: read_identity(&storage, &path.join("meta.properties")),
+            identity: read_meta_properties(&storage, &path.join("meta.properties")),
             partitions,
             unexpected_dirs: Vec::new(),
             recovery_backups: Vec::new(),
@@ -226,11 +226,11 @@ impl LogDir {
         dir.unexpected_dirs.sort();
         dir.recovery_backups.sort();
         dir.read_offset_checkpoints(&storage);
-        dir.find_lost_messages();
+        dir.mark_lost_messages();
         Ok(dir)
     }
 
-    fn read_offset_checkpoints(&mut self, storage: &Files) {
+    fn read_offset_checkpoints(&mut self, storage: &Storage) {
         const MAX_BYTES: u64 = 4 << 20;
         for name in ["replication-offset-checkpoint", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint"]
         {
@@ -251,7 +251,7 @@ impl LogDir {
     }
 
     // Checked with Kafka 4.4.0: it does not compare a log with its checkpoints, and starts with what is left.
-    fn find_lost_messages(&mut self) {
+    fn mark_lost_messages(&mut self) {
         let has_segments = self.partitions.iter().any(|dir| dir.newest_segment.is_some());
         for dir in self.partitions.iter_mut().filter(|dir| dir.suffix.is_none() && dir.valid_topic_id().is_some()) {
             let (base, has_bytes) = dir.newest_segment.unwrap_or_default();
@@ -294,19 +294,22 @@ impl LogDir {
 
 const SYMLINK_REASON: &str = "it is a link, and links are not followed";
 
-fn read_identity(storage: &Files, path: &Path) -> std::result::Result<Option<MetaProperties>, IdentityError> {
+fn read_meta_properties(
+    storage: &Storage,
+    path: &Path,
+) -> std::result::Result<Option<MetaProperties>, MetaPropertiesError> {
     if storage.is_link(path) {
-        return Err(IdentityError::Unreadable(SYMLINK_REASON.to_owned()));
+        return Err(MetaPropertiesError::Unreadable(SYMLINK_REASON.to_owned()));
     }
     MetaProperties::load(storage, path).map_err(|unread| match unread {
-        SideFileError::Denied(denied) => IdentityError::Unreadable(denied.to_string()),
-        SideFileError::Invalid(reason) => IdentityError::Malformed(reason),
+        SideFileError::Denied(denied) => MetaPropertiesError::Unreadable(denied.to_string()),
+        SideFileError::Invalid(reason) => MetaPropertiesError::Malformed(reason),
     })
 }
 
 /// The broker epoch in the clean shutdown file.
 // Kafka: CleanShutdownFileHandler.read.
-fn read_clean_shutdown(storage: &Files, log_dir: &Path) -> Option<i64> {
+fn read_clean_shutdown(storage: &Storage, log_dir: &Path) -> Option<i64> {
     /// Kafka writes some 30 bytes.
     const MAX_BYTES: u64 = 4096;
     let path = log_dir.join(".kafka_cleanshutdown");
@@ -318,7 +321,7 @@ fn read_clean_shutdown(storage: &Files, log_dir: &Path) -> Option<i64> {
     content.get("brokerEpoch")?.as_i64()
 }
 
-fn read_topic_id(storage: &Files, dir: &Path) -> Option<TopicIdFile> {
+fn read_topic_id(storage: &Storage, dir: &Path) -> Option<TopicIdFile> {
     let path = dir.join("partition.metadata");
     if storage.is_link(&path) {
         return Some(TopicIdFile::Unreadable(format!("partition.metadata: {SYMLINK_REASON}").into()));

@@ -8,7 +8,7 @@ mod reference_state;
 mod summary;
 
 pub(crate) use dir_name::{DirName, DirSuffix, METADATA_TOPIC};
-pub(crate) use log_dir::{IdentityError, LogDir, PartitionDir, TopicIdFile, parse_offset_checkpoint};
+pub(crate) use log_dir::{LogDir, MetaPropertiesError, PartitionDir, TopicIdFile, parse_offset_checkpoint};
 pub(crate) use reference_state::StateWithDeletedTopics;
 pub use summary::PartitionSummary;
 
@@ -21,7 +21,7 @@ pub(crate) const UNFINISHED_REPAIR_FILE: &str = "new/meta.properties";
 /// The directories that a broker registered.
 pub(crate) fn registered_dirs(image: &Image, node: i32) -> Vec<Uuid> {
     let broker = image.cluster().brokers().get(&node);
-    let view = broker.and_then(|broker| image.broker(broker));
+    let view = broker.and_then(|broker| image.broker_view(broker));
     view.map_or_else(Vec::new, |view| view.log_dirs.iter().collect())
 }
 

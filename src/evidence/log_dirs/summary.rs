@@ -4,7 +4,7 @@
 use crate::base::bytes::{Cursor, crc32c};
 use crate::base::ids::{Epoch, Offset};
 use crate::log::{BatchHeader, HEADER_SIZE, LeaderEpochs, LogOptions, SideFileError, parse_log_file_offset};
-use crate::source::{FileReader, Files};
+use crate::source::{FileReader, Storage};
 use serde::{Deserialize, Serialize};
 use std::io;
 use std::ops::Range;
@@ -43,10 +43,10 @@ impl PartitionSummary {
     /// # Errors
     /// The reason why a part of it cannot be read.
     pub fn read(dir: &Path, options: &LogOptions) -> Result<Self, String> {
-        Self::load(&options.storage(dir).map_err(|error| error.kind().to_string())?, dir)
+        Self::load(&options.open_storage(dir).map_err(|error| error.kind().to_string())?, dir)
     }
 
-    pub(super) fn load(files: &Files, dir: &Path) -> Result<Self, String> {
+    pub(super) fn load(files: &Storage, dir: &Path) -> Result<Self, String> {
         let mut result = Self::scan(files, dir);
         // A running broker deletes segments at any time.
         for _ in 0..3 {
@@ -57,9 +57,9 @@ impl PartitionSummary {
         result.map_err(|error| error.to_string())
     }
 
-    fn scan(files: &Files, dir: &Path) -> io::Result<Self> {
+    fn scan(files: &Storage, dir: &Path) -> io::Result<Self> {
         let paths = files.list(dir)?;
-        let segments = newest_first(&paths, "log");
+        let segments = files_newest_first(&paths, "log");
         let mut summary =
             Self { start_offset: segments.last().map_or(Offset(0), |(base, _)| *base), ..Self::default() };
         let mut next_base = None;
@@ -75,7 +75,7 @@ impl PartitionSummary {
                 (summary.last_epoch, summary.max_producer_id) = (end.epoch, end.max_producer_id);
             }
         }
-        for (_, path) in newest_first(&paths, "snapshot") {
+        for (_, path) in files_newest_first(&paths, "snapshot") {
             if let Some(ids) = parse_producer_ids(&files.head(path, MAX_PRODUCER_SNAPSHOT_BYTES)?.0) {
                 summary.max_producer_id = ids.chain(summary.max_producer_id).max();
                 break;
@@ -150,7 +150,7 @@ impl SegmentEnd {
 }
 
 /// The files with this extension, each with the offset in its name.
-fn newest_first<'a>(paths: &'a [PathBuf], extension: &str) -> Vec<(Offset, &'a Path)> {
+fn files_newest_first<'a>(paths: &'a [PathBuf], extension: &str) -> Vec<(Offset, &'a Path)> {
     let paths = paths.iter().filter(|path| path.extension().is_some_and(|own| own == extension));
     let with_offset = |path: &'a PathBuf| Some((parse_log_file_offset(path.file_name()?.to_str()?)?.ok()?, &**path));
     let mut found: Vec<_> = paths.filter_map(with_offset).collect();

@@ -15,7 +15,7 @@ pub(super) enum PartKind {
     MetadataDir,
     LogDir,
     /// Only the identity files of a directory that is not read as a log directory.
-    Identity,
+    TopLevelFiles,
     /// A segment or snapshot by itself.
     LogFile,
     Config,
@@ -23,7 +23,7 @@ pub(super) enum PartKind {
 
 /// The evidence in some paths, ready to be packed.
 #[derive(Debug, Default)]
-pub struct Contents {
+pub struct BundleContents {
     /// The path to read for each part, by its absolute place. The places keep their relation in the bundle, so that a
     /// reader assigns disks and configs to the same nodes.
     pub(super) parts: BTreeMap<(PartKind, PathBuf), PathBuf>,
@@ -37,7 +37,7 @@ pub struct Contents {
     pub ignored: Vec<Error>,
 }
 
-impl Contents {
+impl BundleContents {
     /// Finds the nodes as a diagnosis does, and also those whose metadata is too damaged to open.
     ///
     /// # Errors
@@ -49,7 +49,7 @@ impl Contents {
             contents.add_node(node, configs);
         }
         for path in paths {
-            let files = options.storage(path)?;
+            let files = options.open_storage(path)?;
             if let Some(damage) = files.defects(path).stored().iter().find(|defect| defect.severity == Severity::Error)
             {
                 return Err(Error::io(io::Error::other(damage.summary.clone()), path));
@@ -72,7 +72,7 @@ impl Contents {
 
     /// The directories and files that are read.
     pub(crate) fn inputs(&self) -> impl Iterator<Item = &Path> {
-        self.parts.iter().filter(|((part, _), _)| *part != PartKind::Identity).map(|(_, path)| &**path)
+        self.parts.iter().filter(|((part, _), _)| *part != PartKind::TopLevelFiles).map(|(_, path)| &**path)
     }
 
     fn add(&mut self, part: PartKind, path: &Path) {
@@ -96,7 +96,7 @@ impl Contents {
             _ => {}
         }
         if let Some(parent) = log.dir().and_then(|dir| log.storage().parent(dir)).filter(|_| node.log_dirs.is_empty()) {
-            self.add(PartKind::Identity, if parent == Path::new("") { Path::new(".") } else { &parent });
+            self.add(PartKind::TopLevelFiles, if parent == Path::new("") { Path::new(".") } else { &parent });
         }
         let Some(config) = &node.config else {
             let dirs = [Some(node.path().to_owned()), log.storage().parent(node.path())].into_iter().flatten();

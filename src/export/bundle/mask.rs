@@ -19,7 +19,7 @@ const FILLER: u8 = 0xff;
 
 /// The fields of a damaged batch's header that are kept: offset, length, epoch, attributes, last offset delta, both
 /// timestamps, and the record count. The CRC is not among them, since it would confirm a guessed password.
-const KEPT_FIELDS: [Range<usize>; 8] = [0..8, 8..12, 12..16, 21..23, 23..27, 27..35, 35..43, 57..61];
+const KEPT_HEADER_FIELDS: [Range<usize>; 8] = [0..8, 8..12, 12..16, 21..23, 23..27, 27..35, 35..43, 57..61];
 const MAGIC_POSITION: usize = 16;
 
 /// Returns the masked bytes of a file.
@@ -39,7 +39,11 @@ pub(super) fn mask_log(file: &ScannedFile, schemas: &Schemas) -> Vec<u8> {
         }
     }
     let tail = &bytes[end..];
-    out.extend(if file.tail == Tail::Truncated { keep_header(tail, &KEPT_FIELDS) } else { blank_garbage(tail) });
+    out.extend(if file.tail == Tail::Truncated {
+        blank_all_but_header(tail, &KEPT_HEADER_FIELDS)
+    } else {
+        blank_garbage(tail)
+    });
     out
 }
 
@@ -53,7 +57,7 @@ fn blank_garbage(bytes: &[u8]) -> Vec<u8> {
 }
 
 /// Blanks all but these header fields and the magic. A field that is no small number may be text, and is replaced.
-fn keep_header(batch: &[u8], fields: &[Range<usize>]) -> Vec<u8> {
+fn blank_all_but_header(batch: &[u8], fields: &[Range<usize>]) -> Vec<u8> {
     let mut out = vec![FILLER; batch.len()];
     for field in fields.iter().filter(|field| field.start < batch.len()) {
         let field = field.start..field.end.min(batch.len());
@@ -70,8 +74,9 @@ fn keep_header(batch: &[u8], fields: &[Range<usize>]) -> Vec<u8> {
 
 /// Blanks a batch whose records cannot be trusted or read. Its CRC stays as valid or invalid as it was.
 fn blank_batch(file: &ScannedFile, entry: &BatchEntry, header: &BatchHeader, batch: &[u8]) -> Vec<u8> {
-    let (fields, crc_field) = if header.magic >= 2 { (&KEPT_FIELDS[..], 17..21) } else { (&KEPT_FIELDS[..1], 12..16) };
-    let mut out = keep_header(batch, fields);
+    let (fields, crc_field) =
+        if header.magic >= 2 { (&KEPT_HEADER_FIELDS[..], 17..21) } else { (&KEPT_HEADER_FIELDS[..1], 12..16) };
+    let mut out = blank_all_but_header(batch, fields);
     // The length has led to this batch's end, and a valid CRC proves the rest of the header.
     let verified_range = if entry.is_trusted() { 0..HEADER_SIZE } else { 8..LOG_OVERHEAD };
     out[verified_range.clone()].copy_from_slice(&batch[verified_range]);
@@ -163,7 +168,7 @@ impl Masker<'_> {
             return;
         }
         match dynamic::decode(self.schemas, value) {
-            Ok(decoded) if !secrets::redacts_supplied_record(frame.api_key, decoded.schema.name()) => {
+            Ok(decoded) if !secrets::should_redact_supplied_record(frame.api_key, decoded.schema.name()) => {
                 self.mask_decoded(&decoded.data, decoded.leftover);
             }
             _ => self.fill(frame.body, FILLER),

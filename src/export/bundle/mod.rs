@@ -8,7 +8,7 @@ mod contents;
 mod mask;
 mod small_files;
 
-pub use contents::Contents;
+pub use contents::BundleContents;
 
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Timestamp;
@@ -22,7 +22,7 @@ use crate::log::{
     parse_log_file_offset, scan_file,
 };
 use crate::record::schema::Schemas;
-use crate::source::{Files, Source};
+use crate::source::{SourceBuffers, Storage};
 use archive::ArchiveWriter;
 use contents::PartKind;
 use rayon::prelude::*;
@@ -75,7 +75,7 @@ type PackResult = std::result::Result<(), BundleError>;
 /// # Errors
 /// When the user may not read a file, or the output cannot be written.
 pub fn write_bundle(
-    contents: &Contents,
+    contents: &BundleContents,
     options: &BundleOptions,
     out: &mut dyn Write,
     progress: &dyn Progress,
@@ -85,15 +85,15 @@ pub fn write_bundle(
     }
     let mut archive = ArchiveWriter::new(out, &options.name, options.time, !options.reveal);
     archive.add_top_dir()?;
-    let mut packer = Packer { archive, options, progress, files: Files::Disk, packed: BundleSummary::default() };
+    let mut packer = Packer { archive, options, progress, files: Storage::Disk, packed: BundleSummary::default() };
     let base = contents.common_ancestor();
     for ((part, bundled_path), path) in &contents.parts {
         let name = bundled_path.strip_prefix(&base).unwrap_or(bundled_path);
-        packer.files = options.log.storage(path)?;
+        packer.files = options.log.open_storage(path)?;
         match part {
             PartKind::MetadataDir => packer.pack_metadata_dir(path, name)?,
             PartKind::LogDir => packer.pack_log_dir(path, name)?,
-            PartKind::Identity => packer.pack_top_level_files(path, name)?,
+            PartKind::TopLevelFiles => packer.pack_top_level_files(path, name)?,
             PartKind::LogFile => packer.pack_log_file(path, name)?,
             PartKind::Config => packer.pack_config(path, name)?,
         }
@@ -119,7 +119,7 @@ struct Packer<'a> {
     options: &'a BundleOptions,
     progress: &'a dyn Progress,
     /// Where the current part is.
-    files: Files,
+    files: Storage,
     packed: BundleSummary,
 }
 
@@ -186,7 +186,7 @@ impl Packer<'_> {
             }));
         }
         // Never mapped: Kafka shrinks an index when it rolls the segment.
-        let source = Source::default();
+        let source = SourceBuffers::default();
         Ok(LoadedFile::Other(source.bytes(self.files.open(&source, path, false, &mut Defects::default())?).to_vec()))
     }
 
@@ -301,7 +301,7 @@ impl Packer<'_> {
                     let path = dir.path.join(&*partition.name);
                     let is_on_disk = partition.bundled_log.is_none();
                     // A running broker has renamed or deleted it.
-                    if is_on_disk && files.is_deleted(&path) && !partition.name.contains(char::REPLACEMENT_CHARACTER) {
+                    if is_on_disk && files.is_missing(&path) && !partition.name.contains(char::REPLACEMENT_CHARACTER) {
                         continue;
                     }
                     self.packed.warnings.push(Error::io(io::Error::other(reason.clone()), &path));

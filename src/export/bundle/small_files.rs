@@ -20,10 +20,10 @@ pub(super) fn mask_small_file(path: &Path, bytes: &[u8]) -> Vec<u8> {
         let zeros = bytes.iter().rev().take_while(|byte| **byte == 0).count();
         [if zeros < bytes.len() { PLACEHOLDER } else { &[] }, &vec![0; zeros.min(INDEX_ENTRY_BYTES)]].concat()
     };
-    recognized_content(path, bytes).map_or_else(blank, String::into_bytes)
+    sanitize_known_file(path, bytes).map_or_else(blank, String::into_bytes)
 }
 
-fn recognized_content(path: &Path, bytes: &[u8]) -> Option<String> {
+fn sanitize_known_file(path: &Path, bytes: &[u8]) -> Option<String> {
     const IDENTITY_KEYS: [&str; 5] = ["version", "node.id", "broker.id", "cluster.id", "directory.id"];
     let text = || String::from_utf8_lossy(bytes);
     let first_lines = |count| text().split_inclusive('\n').take(count).collect();

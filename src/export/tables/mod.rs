@@ -17,7 +17,7 @@ use std::path::PathBuf;
 /// Receives the cells of a table, row by row.
 pub(crate) trait CellWriter {
     /// The index of the row to write next, or `None` once the writer has enough.
-    fn next_index(&mut self) -> Option<usize>;
+    fn next_row_index(&mut self) -> Option<usize>;
 
     /// The cell to write next. Exactly one value must be written to it.
     fn write_cell(&mut self, write: &dyn Fn(&mut dyn ValueSink));
@@ -44,7 +44,7 @@ impl ObjectRow<'_, '_> {
     }
 
     /// Whether the previous row has the same value.
-    fn repeats(&self, field: &Field) -> bool {
+    fn is_same_as_previous(&self, field: &Field) -> bool {
         (field.same_per_topic && self.same_topic) || (field.same_per_snapshot && self.same_snapshot)
     }
 }
@@ -67,7 +67,7 @@ impl<'a> ExportTable<'a> {
         let columns = fields.iter().map(|&(name, kind, _)| Column(name, kind)).collect();
         let row_count = rows.len();
         let write_rows = move |out: &mut dyn CellWriter| {
-            while let Some(row) = out.next_index().and_then(|index| rows.get(index)) {
+            while let Some(row) = out.next_row_index().and_then(|index| rows.get(index)) {
                 fields.iter().for_each(|(.., write)| out.write_cell(&|sink| write(row, sink)));
             }
         };
@@ -103,7 +103,7 @@ impl<'a> ExportTable<'a> {
             to.put(IncompleteState::from_state(a.cluster.best_node().state()).is_some());
         }),
         ("notSeen", T::Texts, |(a, unreadable_inputs), to| {
-            to.all(a.diagnosis.evidence_gaps.iter().chain(*unreadable_inputs).map(String::as_str))
+            to.put_all(a.diagnosis.evidence_gaps.iter().chain(*unreadable_inputs).map(String::as_str))
         }),
         ("kraftlensVersion", T::Text, |_, to| to.put(env!("CARGO_PKG_VERSION"))),
     ];
@@ -112,14 +112,14 @@ impl<'a> ExportTable<'a> {
 fn write_objects(table: &Table<'_>, fields: &[&Field], out: &mut dyn CellWriter) {
     let mut cursor = table.cursor();
     let (mut topic, mut origin) = (None, None);
-    while let Some(index) = out.next_index() {
+    while let Some(index) = out.next_row_index() {
         let Some(object) = cursor.seek(index as RowIndex) else { continue };
         let same_topic = topic.is_some() && topic == object.id().topic();
         topic = object.id().topic();
         if let Some(topic) = object.topic().filter(|_| !same_topic && object.partition().is_some()) {
             object.records().prefetch_partitions([topic]);
         }
-        let same_snapshot = Origin::is_same_snapshot(origin.as_ref(), object.origin());
+        let same_snapshot = Origin::are_in_same_snapshot(origin.as_ref(), object.origin());
         if !same_snapshot {
             origin = object.origin().cloned();
         }

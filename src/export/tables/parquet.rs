@@ -122,10 +122,14 @@ fn encode_group(
 ) -> Result<Vec<(Bytes, ColumnCloseResult)>> {
     let mut pages: Vec<_> = schema.columns().iter().map(|_| TrackedWrite::new(Vec::new())).collect();
     let new_column = |&Column(_, kind)| ColumnBuffer { kind, reveal, leaves: Vec::new(), texts: TextCache::default() };
-    let mut batch = Batch { columns: table.columns.iter().map(new_column).collect(), rows: 0..0, next_column: 0 };
+    let mut batch = RowBatch { columns: table.columns.iter().map(new_column).collect(), rows: 0..0, next_column: 0 };
     let mut writers = Vec::new();
     for (index, (leaf, out)) in schema.columns().iter().zip(&mut pages).enumerate() {
-        let buffer = Leaf { max_level: leaf.max_def_level(), is_repeated: leaf.max_rep_level() > 0, ..Leaf::default() };
+        let buffer = LeafBuffer {
+            max_level: leaf.max_def_level(),
+            is_repeated: leaf.max_rep_level() > 0,
+            ..LeafBuffer::default()
+        };
         batch.columns[schema.get_column_root_idx(index)].leaves.push(buffer);
         let out = Box::new(SerializedPageWriter::new(out));
         writers.push(get_column_writer(Arc::clone(leaf), Arc::clone(properties), out));
@@ -141,14 +145,14 @@ fn encode_group(
 }
 
 /// Rows that wait to be encoded.
-struct Batch {
+struct RowBatch {
     columns: Vec<ColumnBuffer>,
     rows: Range<usize>,
     next_column: usize,
 }
 
-impl CellWriter for Batch {
-    fn next_index(&mut self) -> Option<usize> {
+impl CellWriter for RowBatch {
+    fn next_row_index(&mut self) -> Option<usize> {
         self.next_column = 0;
         self.rows.next()
     }
@@ -161,7 +165,9 @@ impl CellWriter for Batch {
     fn write_object(&mut self, row: &ObjectRow<'_, '_>) {
         for (field, column) in row.fields.iter().zip(&mut self.columns) {
             match column.leaves.as_mut_slice() {
-                [leaf] if row.repeats(field) && !leaf.is_repeated && !leaf.definitions.is_empty() => leaf.repeat_last(),
+                [leaf] if row.is_same_as_previous(field) && !leaf.is_repeated && !leaf.definitions.is_empty() => {
+                    leaf.repeat_last()
+                }
                 _ => column.write(|sink| row.write(field, sink)),
             }
         }
@@ -170,7 +176,7 @@ impl CellWriter for Batch {
 
 /// The buffered values of a primitive column. Only the list for its type is used.
 #[derive(Default)]
-struct Leaf {
+struct LeafBuffer {
     /// The definition level of a value that is present.
     max_level: i16,
     is_repeated: bool,
@@ -184,7 +190,7 @@ struct Leaf {
     texts: Vec<ByteArray>,
 }
 
-impl Leaf {
+impl LeafBuffer {
     fn push_level(&mut self, definition: i16) {
         self.definitions.push(definition);
         if self.is_repeated {
@@ -242,7 +248,7 @@ struct TextCache {
 struct ColumnBuffer {
     kind: T,
     reveal: bool,
-    leaves: Vec<Leaf>,
+    leaves: Vec<LeafBuffer>,
     texts: TextCache,
 }
 
@@ -302,7 +308,7 @@ impl ValueSink for ColumnBuffer {
 
     fn ints(&mut self, numbers: Array<'_, i32>) {
         numbers.iter().for_each(|number| self.int(number.into()));
-        self.end();
+        self.end_collection();
     }
 
     fn text(&mut self, text: &str) {
@@ -314,15 +320,15 @@ impl ValueSink for ColumnBuffer {
         self.text(if self.reveal { text } else { secrets::REDACTED });
     }
 
-    fn list(&mut self) {}
+    fn begin_list(&mut self) {}
 
-    fn fields(&mut self) {}
+    fn begin_fields(&mut self) {}
 
     fn name(&mut self, name: &str) {
         self.text(name);
     }
 
-    fn end(&mut self) {
+    fn end_collection(&mut self) {
         for leaf in &mut self.leaves {
             // The collection is empty.
             if leaf.next_repetition == 0 {

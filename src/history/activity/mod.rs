@@ -39,8 +39,8 @@ pub struct LogActivity {
     pub bucket_ms: i64,
     /// At most 21 buckets from the first batch to the last, including empty ones.
     pub buckets: Vec<TimeBucket>,
-    /// Periods without writes, see [`Silence`].
-    pub silences: Vec<Silence>,
+    /// Periods without writes, see [`WritePause`].
+    pub silences: Vec<WritePause>,
     /// Elections, in the order of the log.
     pub elections: Vec<LeaderElection>,
     /// The directory's snapshots by end offset, excluding the one from `format`.
@@ -71,7 +71,7 @@ pub struct LogSpan {
 /// also be ten times the average interval.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct Silence {
+pub struct WritePause {
     /// The last offset before it.
     pub after: Offset,
     /// The latest batch time before it.
@@ -112,7 +112,7 @@ pub struct SnapshotInfo {
 }
 
 impl LogActivity {
-    const MIN_SILENCE_MS: i64 = 60_000;
+    const MIN_WRITE_PAUSE_MS: i64 = 60_000;
     const UNUSUAL_GAP_FACTOR: i64 = 10;
     const DAY_MS: i128 = 86_400_000;
 
@@ -121,7 +121,7 @@ impl LogActivity {
         let valid_batches = || {
             log.batches().filter(|batch| {
                 let base = batch.header.base_offset;
-                !batch.in_snapshot() && batch.is_applicable() && log.includes_offset(base)
+                !batch.in_snapshot() && batch.may_be_applied() && log.includes_offset(base)
             })
         };
         let span = span(valid_batches());
@@ -134,8 +134,8 @@ impl LogActivity {
             let (last, time) = (header.last_offset(), header.max_timestamp);
             match before {
                 None => activity.first_batch_bytes = header.length.into(),
-                Some((after, from)) if time.millis_since(from) >= Self::MIN_SILENCE_MS => {
-                    activity.silences.push(Silence { after, from, to: time });
+                Some((after, from)) if time.millis_since(from) >= Self::MIN_WRITE_PAUSE_MS => {
+                    activity.silences.push(WritePause { after, from, to: time });
                 }
                 Some(_) => {}
             }
@@ -155,7 +155,7 @@ impl LogActivity {
         let unusual_gap = (elapsed_ms / activity.batch_count.max(1) as i64).saturating_mul(Self::UNUSUAL_GAP_FACTOR);
         // One very long pause raises the average, and must not hide the shorter ones.
         let are_rare = activity.silences.len() as u64 * 10 <= activity.batch_count;
-        let is_long = |s: &Silence| are_rare || s.to.millis_since(s.from) >= unusual_gap;
+        let is_long = |s: &WritePause| are_rare || s.to.millis_since(s.from) >= unusual_gap;
         let has_no_ops = activity.no_ops().records > 0;
         activity.silences.retain(|silence| has_no_ops && is_long(silence));
 

@@ -22,7 +22,7 @@ impl NodeExit {
     // Kafka: LogSegment.close trims the preallocated index. UnifiedLog.close writes a producer snapshot at the end of
     // the log, and so does rolling a segment.
     pub(crate) fn detect(log: &Log) -> Self {
-        let (Some(dir), Some(end), Some(segment)) = (log.dir(), log.log_end(), log.segments().last()) else {
+        let (Some(dir), Some(end), Some(segment)) = (log.dir(), log.segments_end(), log.segments().last()) else {
             return Self::Unknown;
         };
         if log.has_records_past_cutoff() {

@@ -115,7 +115,7 @@ impl RegistrationCollector {
             return;
         }
         let decoded = DecodedRecord::decode(batch.log, record);
-        let (role, id, incarnation, host) = match decoded.record_even_if_trailing() {
+        let (role, id, incarnation, host) = match decoded.record_ignoring_trailing_bytes() {
             Some(MetadataRecord::RegisterBroker(r)) => {
                 (NodeRole::Broker, r.broker_id, r.incarnation_id, r.end_points.iter().next().map(|e| e.host))
             }

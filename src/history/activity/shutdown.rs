@@ -20,7 +20,7 @@ const MAX_FENCING_SPREAD_MS: i64 = 60_000;
 /// A controller elects leaders at once when it fences a broker.
 const MAX_FAILOVER_MS: i64 = 10_000;
 /// A minute without a record means that no controller was active.
-const MIN_SILENCE_MS: i64 = 60_000;
+const MIN_WRITE_PAUSE_MS: i64 = 60_000;
 /// How many batches to search backwards: about half a day of an idle cluster.
 const MAX_SCANNED_BATCHES: usize = 100_000;
 
@@ -33,7 +33,7 @@ const MAX_SCANNED_BATCHES: usize = 100_000;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Shutdown {
     /// The index of its first batch in the log.
-    pub first_batch: usize,
+    pub first_batch_index: usize,
     /// The base offset of that batch.
     pub start_offset: Offset,
     /// The offset at which the last broker left, or the first one registered again.
@@ -107,7 +107,7 @@ impl Shutdown {
     pub(crate) const MAX_NODE_STOP_MS: i64 = 60_000;
     /// Detects a shutdown at the end of a log.
     pub(crate) fn detect(log: &Log) -> Option<Self> {
-        let LogTail { recent_events, leader_elected_at, controller_restart } = read_tail(log);
+        let LogTail { recent_events, leader_elected_at, controller_restart } = read_log_tail(log);
         let mut run: Option<Self> = None;
         // The last controlled shutdown, the last killed broker, and the first registration after them.
         let [mut last_controlled, mut last_killed, mut first_registered] = [None::<&PositionedEvent>; 3];
@@ -131,7 +131,7 @@ impl Shutdown {
                 E::Unregistered(_) | E::UnregisteredAfterLeaving | E::Unfenced | E::LeaderElected => continue,
             };
             let run = run.get_or_insert_with(|| Self {
-                first_batch: entry.batch_index,
+                first_batch_index: entry.batch_index,
                 start_offset: entry.offset,
                 last_event_offset: entry.offset,
                 last_event_time: entry.time,
@@ -142,11 +142,11 @@ impl Shutdown {
                 controller_restart,
                 trailing_ms_ignoring_cutoff: entry.trailing_ms.saturating_add(millis_after_cutoff(log)),
             });
-            run.first_batch = match entry.event {
+            run.first_batch_index = match entry.event {
                 E::Fenced(_) => first_fencing_batch(log, entry.batch_index),
                 _ => entry.batch_index,
             };
-            run.start_offset = log.batch(run.first_batch).map_or(entry.offset, |batch| batch.header.base_offset);
+            run.start_offset = log.batch(run.first_batch_index).map_or(entry.offset, |batch| batch.header.base_offset);
             let departure = run.departures.entry(id).or_default();
             match entry.event {
                 E::ShutdownStarted(_) => {
@@ -170,7 +170,7 @@ impl Shutdown {
     }
 
     /// Whether a record within the run could have been caused by the shutdown.
-    pub(crate) fn explains_record(record: &MetadataRecord<'_>) -> bool {
+    pub(crate) fn may_have_caused(record: &MetadataRecord<'_>) -> bool {
         match record {
             MetadataRecord::RegisterBroker(r) => r.fenced,
             MetadataRecord::BrokerRegistrationChange(r) => {
@@ -193,13 +193,16 @@ impl Shutdown {
         }
         // A registration or election implies an active controller.
         let has_kept_running = self.has_later_elections || self.has_reregistered_broker();
-        if has_kept_running || self.trailing_ms_ignoring_cutoff > Self::MAX_NODE_STOP_MS || self.has_crash(before) {
+        if has_kept_running
+            || self.trailing_ms_ignoring_cutoff > Self::MAX_NODE_STOP_MS
+            || self.has_crashed_broker(before)
+        {
             return false;
         }
         // The last nodes cannot record their own stop, so only their files show whether they ran on.
         let is_stopped = match NodeExit::detect(before.log()) {
             NodeExit::CleanlyStopped => true,
-            NodeExit::RunningOrKilled => self.local_broker(before.log()).is_some(),
+            NodeExit::RunningOrKilled => self.departed_local_broker(before.log()).is_some(),
             NodeExit::Unknown => self.is_controlled(),
         };
         // A combined node also leaves as a voter, and one that was already down had no vote.
@@ -210,12 +213,13 @@ impl Shutdown {
     /// Whether the shutdown was controlled, or no broker crashed and the log ends soon after. `image` is the state
     /// before it or, if that is unknown, after it.
     pub(crate) fn is_orderly_end(&self, image: &Image) -> bool {
-        self.is_controlled() || self.trailing_ms_ignoring_cutoff <= MAX_DEPARTURE_GAP_MS && !self.has_crash(image)
+        self.is_controlled()
+            || self.trailing_ms_ignoring_cutoff <= MAX_DEPARTURE_GAP_MS && !self.has_crashed_broker(image)
     }
 
     /// Whether a broker was fenced while it led partitions. After a cold start that is how the old sessions end.
     // Kafka: BrokerHeartbeatManager.calculateNextBrokerState skips the controlled shutdown only without leaderships.
-    fn has_crash(&self, image: &Image) -> bool {
+    fn has_crashed_broker(&self, image: &Image) -> bool {
         let level = image.features().metadata_version();
         if self.has_reregistered_broker() || level.is_none_or(|(level, _)| level < levels::CONTROLLED_SHUTDOWN) {
             return false;
@@ -230,14 +234,14 @@ impl Shutdown {
     }
 
     /// The id of this node, if its broker took part.
-    fn local_broker(&self, log: &Log) -> Option<i32> {
+    fn departed_local_broker(&self, log: &Log) -> Option<i32> {
         let local = log.side_files().meta_properties.as_ref()?.node_id?.0;
         self.departures.contains_key(&local).then_some(local)
     }
 
     /// How the brokers were stopped, according to the records and the files of this node.
     pub(crate) fn stop_kind(&self, log: &Log) -> StopKind {
-        let local = self.local_broker(log);
+        let local = self.departed_local_broker(log);
         let closed = local.filter(|_| has_clean_shutdown_file(log));
         if local.is_some() && closed.is_none() && NodeExit::detect(log) == NodeExit::RunningOrKilled {
             StopKind::Unfinished
@@ -279,18 +283,18 @@ struct LogTail {
     controller_restart: Option<(Offset, Timestamp)>,
 }
 
-fn read_tail(log: &Log) -> LogTail {
+fn read_log_tail(log: &Log) -> LogTail {
     let (mut recent_events, mut leader_elected_at, mut controller_restart) = (Vec::new(), None, None);
     // The following batch, the time to the end of the log, and that time for the most recently visited event.
     let mut next_batch: Option<Batch<'_>> = None;
     let (mut elapsed_ms, mut last_event_ms, mut has_seen_no_op) = (0i64, None::<i64>, false);
     let batches = (0..log.batch_count()).rev().take(MAX_SCANNED_BATCHES).filter_map(|index| log.batch(index));
-    let batches = batches.filter(|batch| batch.is_applicable() && log.includes_offset(batch.header.base_offset));
+    let batches = batches.filter(|batch| batch.may_be_applied() && log.includes_offset(batch.header.base_offset));
     'log: for batch in batches.take_while(|batch| !batch.in_snapshot()) {
         let (batch_index, time) = (batch.index, batch.header.max_timestamp);
         if let Some(later) = next_batch {
             let gap = later.header.max_timestamp.millis_since(time).max(0);
-            let silent = gap >= MIN_SILENCE_MS && (has_seen_no_op || later.header.epoch > batch.header.epoch);
+            let silent = gap >= MIN_WRITE_PAUSE_MS && (has_seen_no_op || later.header.epoch > batch.header.epoch);
             elapsed_ms = elapsed_ms.saturating_add(if silent { 0 } else { gap });
             if last_event_ms.is_none() && is_controller_restart(&batch, &later) {
                 controller_restart.get_or_insert((later.header.base_offset, later.header.max_timestamp));
@@ -342,7 +346,7 @@ fn millis_after_cutoff(log: &Log) -> i64 {
     let Some(until) = log.cutoff_offset().filter(|_| log.has_records_past_cutoff()) else { return 0 };
     let from = log.split_batches_at(until).0.saturating_sub(1);
     let batches = (from..log.batch_count()).filter_map(|index| log.batch(index));
-    let mut batches = batches.filter(|batch| batch.is_applicable() && !batch.in_snapshot());
+    let mut batches = batches.filter(|batch| batch.may_be_applied() && !batch.in_snapshot());
     let Some(mut last) = batches.next() else { return 0 };
     let (start, mut ahead) = (last.header.max_timestamp.0, 0);
     for batch in batches {
@@ -379,7 +383,7 @@ fn first_fencing_batch(log: &Log, last: usize) -> usize {
         let mut values = batch.records().map_while(Result::ok).filter_map(|record| record.value);
         let is_change = |value| Frame::parse(value).is_ok_and(|frame| frame.api_key == PartitionChangeRecord::API_KEY);
         let is_recent = fenced_at.saturating_sub(time(batch)) <= 1000;
-        !batch.in_snapshot() && batch.is_applicable() && is_recent && values.all(is_change)
+        !batch.in_snapshot() && batch.may_be_applied() && is_recent && values.all(is_change)
     };
     let before = (0..last).rev().take(MAX_SCANNED_BATCHES);
     before
@@ -411,7 +415,7 @@ fn broker_events(batch: &Batch<'_>, has_seen_no_op: &mut bool, include_elections
             continue;
         }
         let mut add = |event| events.push((record.offset, event));
-        match DecodedRecord::decode(batch.log, &record).record_even_if_trailing() {
+        match DecodedRecord::decode(batch.log, &record).record_ignoring_trailing_bytes() {
             Some(MetadataRecord::RegisterBroker(r)) if r.fenced => add(E::Registered(r.broker_id)),
             Some(MetadataRecord::RegisterBroker(_) | MetadataRecord::UnfenceBroker(_)) => add(E::Unfenced),
             Some(MetadataRecord::UnregisterBroker(r)) => add(E::Unregistered(r.broker_id)),

@@ -8,11 +8,11 @@ use super::cluster_event::{ClusterEvent, ClusterEventKind, Elapsed, LogPoint, Ob
 use super::fold::fold;
 use super::log_events::missing_offsets;
 use crate::base::ids::{Offset, Timestamp, Uuid};
-use crate::diff::{Action, Difference, describe_change, describe_setting, diff_change};
+use crate::diff::{Action, Difference, describe_change, describe_setting, for_each_difference_in};
 use crate::image::{Change, EventFilter, Image, Observer, Partition, Progress, ReplayPass};
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::{BaseSnapshot, Batch, Log};
-use crate::model::{Id, Kind, Subject, TopicNames, Value};
+use crate::model::{Id, Kind, RecordSubject, TopicNames, Value};
 use crate::source::RecordRef;
 use nodes::NodeTracker;
 use partitions::PartitionTracker;
@@ -20,18 +20,22 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 impl ClusterHistory {
-    /// Replays `log`. Open it with [`BaseSnapshot::EarliestWithDeleted`] for the longest history. Returns `None` if canceled.
+    /// Replays `log`. Open it with [`BaseSnapshot::EarliestWithDeletedFiles`] for the longest history. Returns `None` if canceled.
     pub fn replay(log: &Arc<Log>, options: &HistoryOptions, progress: &dyn Progress) -> Option<Self> {
         let mut pass = ReplayPass::new(log, HistoryRecorder::new(log, options.clone()));
         pass.read_with_progress(0..log.batch_count(), progress).then(|| pass.finish_with_observer().1.finish())
     }
 
     /// Replays the longest history that the files of `log` have, up to where `log` ends. Returns `None` if canceled.
-    pub(crate) fn replay_longest(log: &Arc<Log>, options: &HistoryOptions, progress: &dyn Progress) -> Option<Self> {
+    pub(crate) fn replay_from_earliest(
+        log: &Arc<Log>,
+        options: &HistoryOptions,
+        progress: &dyn Progress,
+    ) -> Option<Self> {
         // A running node may have written more since `log` was opened.
-        let until = log.cutoff_offset().or(log.end().map(|end| end.plus(-1)));
+        let until = log.cutoff_offset().or(log.end_offset().map(|end| end.plus(-1)));
         let longest =
-            log.has_older_history().then(|| log.reopen(until, BaseSnapshot::EarliestWithDeleted).ok()).flatten();
+            log.has_older_history().then(|| log.reopen(until, BaseSnapshot::EarliestWithDeletedFiles).ok()).flatten();
         let log = longest.map_or_else(|| Arc::clone(log), Arc::new);
         if log.segments().is_empty() { Some(Self::default()) } else { Self::replay(&log, options, progress) }
     }
@@ -40,7 +44,7 @@ impl ClusterHistory {
 /// Reads the longest history of the directory of `log` and returns `ClusterHistory::last_healthy_offset`. Also `None` if it
 /// is canceled, or the files can no longer be read.
 pub fn find_last_healthy(log: &Log, progress: &dyn Progress) -> Option<Offset> {
-    let log = Arc::new(log.reopen(log.cutoff_offset(), BaseSnapshot::EarliestWithDeleted).ok()?);
+    let log = Arc::new(log.reopen(log.cutoff_offset(), BaseSnapshot::EarliestWithDeletedFiles).ok()?);
     ClusterHistory::replay(&log, &HistoryOptions::default(), progress)?.last_healthy_offset(&log)
 }
 
@@ -92,7 +96,7 @@ impl HistoryRecorder {
     }
 
     /// Continues with the same log after it has grown.
-    pub(crate) fn continue_with(&mut self, log: &Arc<Log>) {
+    pub(crate) fn extend_log(&mut self, log: &Arc<Log>) {
         self.image = Image::empty(Arc::clone(log));
     }
 
@@ -108,7 +112,7 @@ impl HistoryRecorder {
     pub(crate) fn finish(mut self) -> ClusterHistory {
         self.attribute_transitions();
         let end = self.current_batch_end.unwrap_or(self.history_start);
-        self.report_missing(LogPoint { offset: Offset(i64::MAX), ..end });
+        self.emit_missing_offsets(LogPoint { offset: Offset(i64::MAX), ..end });
         for interval in self.intervals.iter_mut().filter(|interval| interval.is_ongoing) {
             interval.end = end;
         }
@@ -119,7 +123,7 @@ impl HistoryRecorder {
         let ended_before_history = |one: &Interval| {
             matches!(one.kind, IntervalKind::Leader { .. }) && !one.is_ongoing && one.end == self.history_start
         };
-        intervals.retain(|interval| !ended_before_history(interval) && self.includes(interval));
+        intervals.retain(|interval| !ended_before_history(interval) && self.selects_interval(interval));
         intervals.sort_by_key(|interval| (interval.start.offset, !interval.began_before_log));
         let range = self.current_batch_end.map(|end| (self.history_start, end));
         ClusterHistory { events: self.select_and_fold(events), intervals, offline_counts, range }
@@ -138,7 +142,7 @@ impl HistoryRecorder {
         fold(events)
     }
 
-    fn includes(&self, interval: &Interval) -> bool {
+    fn selects_interval(&self, interval: &Interval) -> bool {
         let selection = &self.options.selection;
         let is_selected = match interval.kind {
             IntervalKind::Leader { id, epoch } => selection.selects(&nodes::leader_subject(id, epoch)),
@@ -173,7 +177,7 @@ impl HistoryRecorder {
     }
 
     /// Where an event begins, or the history if there is none.
-    fn start_of(&self, event: Option<usize>) -> LogPoint {
+    fn event_start(&self, event: Option<usize>) -> LogPoint {
         event.map_or(self.history_start, |index| self.events[index].start)
     }
 
@@ -206,7 +210,7 @@ impl HistoryRecorder {
     }
 
     /// Reports the missing offsets that lie before `next`.
-    fn report_missing(&mut self, next: LogPoint) {
+    fn emit_missing_offsets(&mut self, next: LogPoint) {
         while let Some(&(first, last)) = self.missing_ranges.front().filter(|(first, _)| *first < next.offset) {
             self.missing_ranges.pop_front();
             let start = LogPoint { offset: first, ..self.current_batch_end.unwrap_or(self.history_start) };
@@ -247,7 +251,7 @@ impl HistoryRecorder {
     /// a broker or a topic.
     fn object_events(&self, record_ref: RecordRef, change: &Change, side_effects: bool) -> Vec<ClusterEvent> {
         let mut events = Vec::new();
-        diff_change(change, &self.image, &mut |difference, is_side_effect| {
+        for_each_difference_in(change, &self.image, &mut |difference, is_side_effect| {
             // Voters that come and go are controller events.
             let has_own_event_kind = difference.kind() == Kind::Voter && difference.action != Action::Changed;
             if is_side_effect == side_effects && !has_own_event_kind && self.selects_difference(&difference) {
@@ -264,7 +268,7 @@ impl HistoryRecorder {
         let record = record.and_then(|record| self.image.records().read(record));
         let subject = record.map(|record| TopicNames::default().record_subject(&record)).unwrap_or_default();
         let (kind, id) = (Some(difference.kind()), Some(difference.id.clone()));
-        self.options.selection.selects(&Subject { kind, id, ..subject })
+        self.options.selection.selects(&RecordSubject { kind, id, ..subject })
     }
 
     fn object_update(&self, difference: Difference, is_side_effect: bool) -> ObjectUpdate {
@@ -285,7 +289,7 @@ impl HistoryRecorder {
 
 /// Whether a batch has records that are applied on top of the snapshot.
 fn is_replayed(batch: &Batch<'_>) -> bool {
-    !batch.in_snapshot() && batch.is_applicable() && batch.header.last_offset() >= batch.log.first_applied_offset()
+    !batch.in_snapshot() && batch.may_be_applied() && batch.header.last_offset() >= batch.log.first_applied_offset()
 }
 
 fn is_no_op_batch(batch: &Batch<'_>) -> bool {
@@ -308,7 +312,7 @@ impl Observer for HistoryRecorder {
             self.is_initial_state = false;
         }
         let now = LogPoint { offset: header.last_offset(), time: header.max_timestamp };
-        self.report_missing(LogPoint { offset: header.base_offset, ..now });
+        self.emit_missing_offsets(LogPoint { offset: header.base_offset, ..now });
         self.has_seen_no_op = self.has_seen_no_op || is_no_op_batch(batch);
         self.previous_batch_end = self.current_batch_end.replace(now);
         if self.partitions.has_expired_transitions(now) {

@@ -9,7 +9,7 @@ use crate::history::{
 use crate::image::{Broker, Change, Controller, EpochLeader};
 use crate::log::Batch;
 use crate::model::analysis::FeatureRangeForm;
-use crate::model::{Id, Object, ObjectData, Subject, TopicNames};
+use crate::model::{Id, Object, ObjectData, RecordSubject, TopicNames};
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -33,7 +33,7 @@ struct TrackedBroker {
     interval_index: usize,
     has_been_up: bool,
     /// The event that took the broker out of service, whose duration is not known yet.
-    absence_event: Option<usize>,
+    downtime_event: Option<usize>,
 }
 
 #[derive(Debug)]
@@ -43,8 +43,8 @@ struct Leadership {
     election_event: Option<usize>,
 }
 
-pub(super) fn leader_subject(id: Option<NodeId>, epoch: Epoch) -> Subject<'static> {
-    Subject {
+pub(super) fn leader_subject(id: Option<NodeId>, epoch: Epoch) -> RecordSubject<'static> {
+    RecordSubject {
         principal_or_leader: id.map(|id| id.to_string().into()),
         ..TopicNames::default().subject(Id::EpochLeader(epoch))
     }
@@ -78,7 +78,7 @@ impl HistoryRecorder {
         });
         let change = match (before, after, state) {
             _ if self.is_initial_state => None,
-            (None, None, _) => Some(BrokerChange::UnregisteredUnknown),
+            (None, None, _) => Some(BrokerChange::UnknownIdUnregistered),
             (None, ..) => Some(BrokerChange::Registered),
             (_, None, _) | (.., None) => Some(BrokerChange::Unregistered),
             _ if has_started && old_state == Some(BrokerPhase::Up) => Some(BrokerChange::StartedUncleanly),
@@ -102,38 +102,38 @@ impl HistoryRecorder {
             index
         });
         if state != old_state {
-            self.enter_state(id, state, event);
+            self.enter_broker_phase(id, state, event);
         }
     }
 
     /// Ends the broker's interval, and begins the next one with `event`.
-    fn enter_state(&mut self, id: i32, state: Option<BrokerPhase>, event: Option<usize>) {
-        let start = self.start_of(event);
-        let (mut absence_event, mut has_been_up) = (None, self.is_initial_state || state == Some(BrokerPhase::Up));
+    fn enter_broker_phase(&mut self, id: i32, state: Option<BrokerPhase>, event: Option<usize>) {
+        let start = self.event_start(event);
+        let (mut downtime_event, mut has_been_up) = (None, self.is_initial_state || state == Some(BrokerPhase::Up));
         if let Some(tracked) = self.nodes.brokers.remove(&id) {
             self.close_interval(tracked.interval_index, start);
             has_been_up |= tracked.has_been_up;
             // A broker that is starting is still absent.
             if state == Some(BrokerPhase::Starting) && tracked.state != BrokerPhase::ShuttingDown {
-                absence_event = tracked.absence_event;
+                downtime_event = tracked.downtime_event;
             } else {
-                self.set_duration(tracked.absence_event, start, false);
+                self.set_duration(tracked.downtime_event, start, false);
             }
         }
         let Some(state) = state else { return };
         if !matches!(state, BrokerPhase::Up | BrokerPhase::Starting) {
-            absence_event = event;
+            downtime_event = event;
         }
         let interval = self.open_interval(IntervalKind::Broker { id, state }, start);
-        self.nodes.brokers.insert(id, TrackedBroker { state, interval_index: interval, has_been_up, absence_event });
+        self.nodes.brokers.insert(id, TrackedBroker { state, interval_index: interval, has_been_up, downtime_event });
     }
 
     pub(super) fn static_configs_changed(&mut self, before: &Broker, after: &Broker, change: &Change) {
         let records = self.image.records();
-        let reports = |broker: &Broker| records.broker(broker.registration)?.static_configs.present();
+        let reports = |broker: &Broker| records.broker_record(broker.registration)?.static_configs.present();
         // When a broker begins or stops to report its configs, they have not changed.
-        let has_both = reports(before).and(reports(after)).is_some();
-        if !self.is_initial_state && before.registration != after.registration && has_both {
+        let both_report_configs = reports(before).and(reports(after)).is_some();
+        if !self.is_initial_state && before.registration != after.registration && both_report_configs {
             let keys = self.object_events(after.registration, change, true);
             if !keys.is_empty() {
                 let index = self.push_event(
@@ -156,7 +156,8 @@ impl HistoryRecorder {
 
     /// How a registration shows that the controller is decommissioned, if it does.
     fn decommission_change(&self, controller: &Controller) -> Option<ControllerChange> {
-        let ranges = FeatureRangeForm::from_registration(&self.image.records().controller(controller.registration)?);
+        let ranges =
+            FeatureRangeForm::from_registration(&self.image.records().controller_record(controller.registration)?);
         let unmarked = (ranges == FeatureRangeForm::Permissive).then_some(ControllerChange::FeatureRangesOpened);
         if controller.decommission.is_some() { Some(ControllerChange::Decommissioned(ranges)) } else { unmarked }
     }
@@ -176,7 +177,7 @@ impl HistoryRecorder {
         let release = release
             .and_then(|(old, new)| self.release_change(Id::Controller(id), [old, new].map(ObjectData::Controller)));
         let change = match (before, after, form) {
-            (None, None, _) => ControllerChange::UnregisteredUnknown,
+            (None, None, _) => ControllerChange::UnknownIdUnregistered,
             (_, None, _) => ControllerChange::Unregistered,
             (.., Some(_)) if form == old_form => return,
             (.., Some(form)) => form,
@@ -252,7 +253,7 @@ impl HistoryRecorder {
         let local = self.log().side_files().meta_properties.as_ref().and_then(|file| file.node_id);
         let local = local.filter(|_| has_clean_shutdown_file(self.log())).and_then(|id| brokers.get_key_value(&id.0));
         if let Some((&id, tracked)) = local.filter(|(_, tracked)| tracked.state == BrokerPhase::Down)
-            && let Some(fencing) = tracked.absence_event.map(|index| &mut self.events[index])
+            && let Some(fencing) = tracked.downtime_event.map(|index| &mut self.events[index])
             && fencing.effects.is_empty()
         {
             fencing.kind = ClusterEventKind::Broker(id, BrokerChange::Stopped);
@@ -260,7 +261,7 @@ impl HistoryRecorder {
         }
         let events = brokers
             .into_values()
-            .map(|tracked| tracked.absence_event)
+            .map(|tracked| tracked.downtime_event)
             .chain(leader.map(|leader| leader.election_event));
         events.for_each(|event| self.set_duration(event, end, true));
     }

@@ -6,10 +6,10 @@
 
 use super::HistoryRecorder;
 use crate::base::ids::{NodeId, Uuid};
-use crate::history::cluster_event::MAX_NAMES;
+use crate::history::cluster_event::MAX_LISTED_NAMES;
 use crate::history::{BrokerChange, ClusterEventKind, Elapsed, IntervalKind, LogPoint, TopicChange};
 use crate::image::{Change, Partition, Topic};
-use crate::model::{FieldChange, Id, Kind, Subject};
+use crate::model::{FieldChange, Id, Kind, RecordSubject};
 use crate::record::Text;
 use crate::source::RecordRef;
 use foldhash::HashMap;
@@ -24,7 +24,7 @@ const MAX_CAUSES: usize = 16;
 pub(super) struct PartitionTracker {
     topics: HashMap<Uuid, Arc<str>>,
     /// The changes whose cause is not known yet, in log order.
-    transitions: Vec<Transition>,
+    transitions: Vec<PartitionTransition>,
     /// The batch of the first of them.
     pending_since: Option<LogPoint>,
     /// The offline partitions, each with its index in `outages`.
@@ -42,7 +42,7 @@ pub(super) struct PartitionTracker {
 
 /// A notable change of one partition.
 #[derive(Clone, Copy, Debug)]
-struct Transition {
+struct PartitionTransition {
     record: RecordRef,
     topic: Uuid,
     partition: i32,
@@ -71,19 +71,19 @@ struct Outage {
 }
 
 /// A recent broker event that may explain transitions.
-struct Cause {
+struct CandidateCause {
     event_index: usize,
     broker: NodeId,
     change: BrokerChange,
 }
 
-impl Cause {
-    fn explains(&self, change: &Transition) -> bool {
+impl CandidateCause {
+    fn explains(&self, change: &PartitionTransition) -> bool {
         use BrokerChange as B;
         let has_new_leader = change.old_leader != change.new_leader;
         match self.change {
             B::Up | B::UpAgain => has_new_leader && change.new_leader == self.broker,
-            B::Registered | B::Started | B::UnregisteredUnknown => false,
+            B::Registered | B::Started | B::UnknownIdUnregistered => false,
             _ if has_new_leader => change.old_leader == self.broker,
             _ => change.has_lost_replica,
         }
@@ -102,13 +102,13 @@ impl PartitionTracker {
 }
 
 impl HistoryRecorder {
-    fn subject(&self, id: Id) -> Subject<'_> {
+    fn subject(&self, id: Id) -> RecordSubject<'_> {
         let name = id.topic().and_then(|topic| self.partitions.topics.get(&topic));
         let topic = name.map(|name| Text::new(name.as_bytes()));
-        Subject { kind: Some(id.kind()), id: Some(id), topic, ..Subject::default() }
+        RecordSubject { kind: Some(id.kind()), id: Some(id), topic, ..RecordSubject::default() }
     }
 
-    fn selects_in_topic(&self, id: Id) -> bool {
+    fn selects_with_topic_name(&self, id: Id) -> bool {
         self.options.selection.selects(&self.subject(id))
     }
 
@@ -116,7 +116,7 @@ impl HistoryRecorder {
     /// of them.
     fn selected_fields(&self, topic: Uuid, partition: i32) -> SelectedFields {
         let selection = &self.options.selection;
-        if selection.is_everything() || !selection.can_select(Kind::Partition) {
+        if selection.selects_everything() || !selection.can_select(Kind::Partition) {
             return SelectedFields { leader: true, isr: true, replicas: true };
         }
         let subject = self.subject(Id::Partition(topic, partition));
@@ -127,7 +127,7 @@ impl HistoryRecorder {
         SelectedFields { leader, isr, replicas }
     }
 
-    fn topic_event(&self, change: TopicChange, id: Uuid, partitions: u64) -> ClusterEventKind {
+    fn topic_event_kind(&self, change: TopicChange, id: Uuid, partitions: u64) -> ClusterEventKind {
         ClusterEventKind::Topic { change, id, name: self.partitions.topic_name(id), partitions }
     }
 
@@ -135,25 +135,25 @@ impl HistoryRecorder {
         self.partitions.topics.insert(topic.id(), topic.name().clone());
         if !self.is_initial_state {
             self.attribute_transitions();
-            let kind = self.topic_event(TopicChange::Created, topic.id(), 0);
-            self.push_event(kind, record, self.selects_in_topic(Id::Topic(topic.id())));
+            let kind = self.topic_event_kind(TopicChange::Created, topic.id(), 0);
+            self.push_event(kind, record, self.selects_with_topic_name(Id::Topic(topic.id())));
         }
     }
 
     pub(super) fn topic_deleted(&mut self, record: RecordRef, topic: &Topic, change: &Change) {
         self.attribute_transitions();
         let (id, point) = (topic.id(), self.point(record));
-        let mut is_selected = self.selects_in_topic(Id::Topic(id));
+        let mut is_selected = self.selects_with_topic_name(Id::Topic(id));
         for partition in topic.partitions() {
-            is_selected = is_selected || self.selects_in_topic(Id::Partition(id, partition.id()));
-            self.end_offline(id, partition.id(), point);
+            is_selected = is_selected || self.selects_with_topic_name(Id::Partition(id, partition.id()));
+            self.mark_online(id, partition.id(), point);
             if partition.is_under_replicated() && self.selected_fields(id, partition.id()).isr {
-                self.count_out_of_sync(true, false, record);
+                self.update_out_of_sync_count(true, false, record);
             }
         }
         self.record_offline_count(point);
         if !self.is_initial_state {
-            let kind = self.topic_event(TopicChange::Deleted, id, topic.partitions().len() as u64);
+            let kind = self.topic_event_kind(TopicChange::Deleted, id, topic.partitions().len() as u64);
             let index = self.push_event(kind, record, is_selected);
             self.events[index].children = self.object_events(record, change, true);
         }
@@ -163,9 +163,13 @@ impl HistoryRecorder {
         let event = (!self.is_initial_state).then(|| self.add_partitions(topic, partitions)).flatten();
         for partition in partitions.iter().filter(|new| new.is_offline() || new.is_under_replicated()) {
             let selected = self.selected_fields(topic, partition.id());
-            self.count_out_of_sync(false, selected.isr && partition.is_under_replicated(), partition.creation_record());
+            self.update_out_of_sync_count(
+                false,
+                selected.isr && partition.is_under_replicated(),
+                partition.creation_record(),
+            );
             if selected.leader && partition.is_offline() {
-                self.begin_offline(topic, partition.id(), event);
+                self.mark_offline(topic, partition.id(), event);
                 self.record_offline_count(self.point(partition.creation_record()));
             }
         }
@@ -180,10 +184,10 @@ impl HistoryRecorder {
                 if topic == id && change != TopicChange::Deleted && (event.end.time == last.time || partitions == 0))
         });
         if !continues {
-            let kind = self.topic_event(TopicChange::PartitionsAdded, id, 0);
-            self.push_event(kind, first, self.selects_in_topic(Id::Topic(id)));
+            let kind = self.topic_event_kind(TopicChange::PartitionsAdded, id, 0);
+            self.push_event(kind, first, self.selects_with_topic_name(Id::Topic(id)));
         }
-        let has_selected = partitions.iter().any(|new| self.selects_in_topic(Id::Partition(id, new.id())));
+        let has_selected = partitions.iter().any(|new| self.selects_with_topic_name(Id::Partition(id, new.id())));
         let event = self.events.last_mut()?;
         if let ClusterEventKind::Topic { partitions: count, .. } = &mut event.kind {
             *count += partitions.len() as u64;
@@ -197,7 +201,7 @@ impl HistoryRecorder {
         let selected = self.selected_fields(topic, after.id());
         let keeps_replicas =
             before.is_reassigning() == after.is_reassigning() && before.replica_count() == after.replica_count();
-        let change = Transition {
+        let change = PartitionTransition {
             record: after.last_record(),
             topic,
             partition: after.id(),
@@ -208,7 +212,7 @@ impl HistoryRecorder {
             began_reassignment: (selected.replicas && !keeps_replicas).then_some(after.is_reassigning()),
         };
         if selected.isr {
-            self.count_out_of_sync(before.is_under_replicated(), after.is_under_replicated(), change.record);
+            self.update_out_of_sync_count(before.is_under_replicated(), after.is_under_replicated(), change.record);
         }
         if change.old_leader != change.new_leader || change.has_lost_replica || change.began_reassignment.is_some() {
             self.partitions.transitions.push(change);
@@ -224,14 +228,17 @@ impl HistoryRecorder {
         let causes = recent.filter_map(|(event, recent)| match recent.kind {
             _ if since.millis_since(recent.end) > MAX_CAUSE_DELAY_MS => None,
             ClusterEventKind::Broker(_, BrokerChange::ShuttingDown) if recent.start > first => None,
-            ClusterEventKind::Broker(id, change) => Some(Cause { event_index: event, broker: NodeId(id), change }),
+            ClusterEventKind::Broker(id, change) => {
+                Some(CandidateCause { event_index: event, broker: NodeId(id), change })
+            }
             _ => None,
         });
-        let mut causes: Vec<Cause> = causes.collect();
+        let mut causes: Vec<CandidateCause> = causes.collect();
         // The fencing that ends a controlled shutdown finds the work done.
         causes.sort_by_key(|cause| cause.change != BrokerChange::ShuttingDown);
-        let cause_of =
-            |change: &Transition| causes.iter().find(|cause| cause.explains(change)).map(|cause| cause.event_index);
+        let cause_of = |change: &PartitionTransition| {
+            causes.iter().find(|cause| cause.explains(change)).map(|cause| cause.event_index)
+        };
         let mut transitions = std::mem::take(&mut self.partitions.transitions);
         let mut without_cause = None;
         for run in transitions.chunk_by(|a, b| cause_of(a) == cause_of(b)) {
@@ -240,13 +247,13 @@ impl HistoryRecorder {
                 *without_cause
                     .get_or_insert_with(|| self.push_event(ClusterEventKind::PartitionChanges, first.record, false))
             });
-            self.apply_transitions(event, run);
+            self.add_transitions_to_event(event, run);
         }
         transitions.clear();
         self.partitions.transitions = transitions;
     }
 
-    fn apply_transitions(&mut self, index: usize, transitions: &[Transition]) {
+    fn add_transitions_to_event(&mut self, index: usize, transitions: &[PartitionTransition]) {
         let [first, last] = [0, transitions.len() - 1].map(|index| self.point(transitions[index].record));
         let event = &mut self.events[index];
         event.extend_to(first, last);
@@ -264,18 +271,18 @@ impl HistoryRecorder {
         }
         for change in transitions {
             match (change.old_leader.0 >= 0, change.new_leader.0 >= 0) {
-                (true, false) => self.begin_offline(change.topic, change.partition, Some(index)),
-                (false, true) => self.end_offline(change.topic, change.partition, last),
+                (true, false) => self.mark_offline(change.topic, change.partition, Some(index)),
+                (false, true) => self.mark_online(change.topic, change.partition, last),
                 _ => {}
             }
         }
         self.record_offline_count(first);
     }
 
-    fn begin_offline(&mut self, topic: Uuid, partition: i32, event: Option<usize>) {
+    fn mark_offline(&mut self, topic: Uuid, partition: i32, event: Option<usize>) {
         let outages = &self.partitions.outages;
         if !outages.last().is_some_and(|last| last.event_index == event && last.still_offline > 0) {
-            let start = self.start_of(event);
+            let start = self.event_start(event);
             let interval = self.open_interval(IntervalKind::Offline { partitions: 0, names: Vec::new() }, start);
             self.partitions.outages.push(Outage { event_index: event, interval_index: interval, still_offline: 0 });
         }
@@ -285,7 +292,7 @@ impl HistoryRecorder {
         state.outages[outage].still_offline += 1;
         let add = |count: &mut u64, names: &mut Vec<String>| {
             *count += 1;
-            if names.len() < MAX_NAMES {
+            if names.len() < MAX_LISTED_NAMES {
                 names.push(format!("{}-{partition}", state.topic_name(topic)));
             }
         };
@@ -299,7 +306,7 @@ impl HistoryRecorder {
         }
     }
 
-    fn end_offline(&mut self, topic: Uuid, partition: i32, point: LogPoint) {
+    fn mark_online(&mut self, topic: Uuid, partition: i32, point: LogPoint) {
         let Some(index) = self.partitions.offline.remove(&(topic, partition)) else { return };
         let outage = &mut self.partitions.outages[index];
         outage.still_offline -= 1;
@@ -332,7 +339,7 @@ impl HistoryRecorder {
             (peak > 0).then(|| self.open_interval(IntervalKind::OutOfSync { peak }, self.history_start));
     }
 
-    fn count_out_of_sync(&mut self, was_out_of_sync: bool, is_out_of_sync: bool, record: RecordRef) {
+    fn update_out_of_sync_count(&mut self, was_out_of_sync: bool, is_out_of_sync: bool, record: RecordRef) {
         let count = (self.partitions.out_of_sync + u64::from(is_out_of_sync)).saturating_sub(was_out_of_sync.into());
         self.partitions.out_of_sync = count;
         if was_out_of_sync == is_out_of_sync || self.is_initial_state {

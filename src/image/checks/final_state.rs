@@ -13,26 +13,31 @@ use crate::log::Log;
 use crate::source::RecordRef;
 use std::collections::{BTreeSet, HashMap};
 
-/// Runs all checks. `is_level_certain` says that no record that could set metadata.version is missing.
-pub(crate) fn check(image: &Image, open: Option<&Transaction>, is_level_certain: bool, defects: &mut Defects) {
+/// Runs all checks. `is_metadata_version_certain` says that no record that could set metadata.version is missing.
+pub(crate) fn check(
+    image: &Image,
+    open: Option<&Transaction>,
+    is_metadata_version_certain: bool,
+    defects: &mut Defects,
+) {
     let log = image.log();
     // An open transaction is normal if reading stopped before the end of the log.
     let unfinished = open.filter(|_| !log.has_records_past_cutoff());
     if let Some(transaction) = unfinished {
-        defects.push(open_transaction(image, transaction));
+        defects.push(open_transaction_defect(image, transaction));
     }
     // Kafka: if the image is empty, a new leader writes the bootstrap records, whatever the log contains.
     let is_bootstrapped = !image.is_empty() || unfinished.is_some();
-    if image.features().metadata_version().is_none() && is_level_certain && is_bootstrapped {
-        defects.push(no_metadata_version(image, open.is_some()));
+    if image.features().metadata_version().is_none() && is_metadata_version_certain && is_bootstrapped {
+        defects.push(no_metadata_version_defect(image, open.is_some()));
     }
-    unsupported_by_level::report(log, image, defects);
+    unsupported_by_level::check(log, image, defects);
     check_shared_directories(log, image, defects);
     check_decommissioned_voters(log, image, defects);
 }
 
 // Kafka: ActivationRecordsGenerator.recordsForNonEmptyLog.
-fn open_transaction(image: &Image, open: &Transaction) -> Defect {
+fn open_transaction_defect(image: &Image, open: &Transaction) -> Defect {
     let name = Quoted(open.name.as_deref().unwrap_or("without a name"));
     let message =
         format!("transaction {name} is open, with {} pending", counted(open.record_count, "record", "records"));
@@ -45,7 +50,7 @@ fn open_transaction(image: &Image, open: &Transaction) -> Defect {
         .kafka_behavior("a controller stops when it becomes active: metadata.version is too low for transactions")
 }
 
-fn no_metadata_version(image: &Image, in_transaction: bool) -> Defect {
+fn no_metadata_version_defect(image: &Image, in_transaction: bool) -> Defect {
     let (snapshot, damage) = (image.log().snapshot().map(|file| &file.path), image.log().defects());
     let truncates_snapshot = |defect: &Defect| {
         matches!(defect.code, Code::NoFooter | Code::EmptySnapshot) && defect.location.file.as_ref() == snapshot
@@ -79,7 +84,7 @@ fn check_shared_directories(log: &Log, image: &Image, defects: &mut Defects) {
     brokers.sort_by_key(|broker| broker.log_dirs_record);
     let mut owners: HashMap<Uuid, (i32, RecordRef)> = HashMap::new();
     for broker in brokers {
-        let Some(view) = image.broker(broker) else {
+        let Some(view) = image.broker_view(broker) else {
             continue;
         };
         let own = (broker.id, broker.log_dirs_record);

@@ -15,14 +15,14 @@ use std::sync::Arc;
 /// Finalizes the defects of one pass.
 pub(crate) fn refine_defects(defects: &mut Defects, image: &Image) {
     let log = image.log();
-    name_removed_topics(defects, log);
+    annotate_removed_topics(defects, log);
     link_to_damage(defects, log);
     mark_unreachable(defects, log);
-    mark_loads_without_record(defects, image);
+    update_loads_if_record_skipped(defects, image);
 }
 
 /// For records that refer to a deleted topic, adds the topic's name and the record that removed it.
-fn name_removed_topics(defects: &mut Defects, log: &Log) {
+fn annotate_removed_topics(defects: &mut Defects, log: &Log) {
     let topic = |defect: &Defect| {
         if defect.code != Code::UnknownTopic || defect.conflict.is_some() {
             return None;
@@ -39,7 +39,7 @@ fn name_removed_topics(defects: &mut Defects, log: &Log) {
     }
     let mut names: BTreeMap<Uuid, String> = BTreeMap::new();
     let mut removals: BTreeMap<Uuid, (Location, Offset)> = BTreeMap::new();
-    for batch in log.batches().filter(|batch| batch.is_applicable() && !batch.header.is_control()) {
+    for batch in log.batches().filter(|batch| batch.may_be_applied() && !batch.header.is_control()) {
         for record in batch.records().filter_map(Result::ok) {
             let decoded = DecodedRecord::decode(log, &record);
             let Some(parsed) = decoded.parsed() else {
@@ -139,9 +139,10 @@ fn with_file_name_only(location: &Location) -> Location {
 }
 
 /// For each record that stops a controller, determines whether everything after it loads.
-fn mark_loads_without_record(defects: &mut Defects, image: &Image) {
+fn update_loads_if_record_skipped(defects: &mut Defects, image: &Image) {
     // Defects that were only counted come after the kept ones.
-    let mut later = defects.counts().any(|(code, _, count)| count > Defects::MAX_STORED && may_stop_controller(code));
+    let mut later =
+        defects.counts().any(|(code, _, count)| count > Defects::MAX_STORED_PER_CODE && may_stop_controller(code));
     let log = image.log();
     let mut loads = Vec::new();
     for defect in defects.stored().iter().rev() {
@@ -266,7 +267,7 @@ struct SkippedRange {
 }
 
 /// The maximum number of defects to explain, which bounds the time spent on hostile input.
-const MAX_EXPLAINED: usize = 1000;
+const MAX_LINKED_DEFECTS: usize = 1000;
 
 /// Links records that cannot be applied to the damage that caused the failure.
 fn link_to_damage(defects: &mut Defects, log: &Log) {
@@ -282,7 +283,7 @@ fn link_to_damage(defects: &mut Defects, log: &Log) {
     }
     skipped.sort_by_key(|range| range.position);
     let untrusted_objects = untrusted_objects(log);
-    let mut left = MAX_EXPLAINED;
+    let mut left = MAX_LINKED_DEFECTS;
     defects.update_each(|defect| {
         let Some(missing) = MissingObject::from_code(defect.code).filter(|_| defect.loads_if_record_skipped.is_some())
         else {
@@ -365,7 +366,7 @@ fn skipped_range(defect: &Defect, log: &Log) -> Option<SkippedRange> {
 fn untrusted_objects(log: &Log) -> BTreeMap<ObjectKey, (ReadPosition, Location, &'static str)> {
     let mut found = BTreeMap::new();
     for batch in log.batches() {
-        if batch.is_applicable() || batch.is_trusted() || batch.header.is_control() {
+        if batch.may_be_applied() || batch.is_trusted() || batch.header.is_control() {
             continue;
         }
         for record in batch.records().filter_map(Result::ok) {

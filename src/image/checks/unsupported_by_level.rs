@@ -5,7 +5,7 @@ use crate::base::text::join_and;
 use crate::image::conflict::record_location;
 use crate::image::objects::partition::Directories;
 use crate::image::{Image, Partition};
-use crate::kafka::levels::{self, LevelText};
+use crate::kafka::levels::{self, MetadataVersionText};
 use crate::log::Log;
 use crate::record::Frame;
 use crate::source::RecordRef;
@@ -13,7 +13,7 @@ use crate::source::RecordRef;
 /// Reports the kinds of objects that the level cannot represent, with one example record.
 // Kafka: MetadataLoader.initializeNewPublishers writes the image again at its level before publishing it, and
 // ImageWriterOptions throws if metadata would be lost.
-pub(crate) fn report(log: &Log, image: &Image, defects: &mut Defects) {
+pub(crate) fn check(log: &Log, image: &Image, defects: &mut Defects) {
     let Some((level, set)) = image.features().metadata_version() else {
         return;
     };
@@ -25,7 +25,8 @@ pub(crate) fn report(log: &Log, image: &Image, defects: &mut Defects) {
     };
     let kinds: Vec<_> = lost.iter().map(|(description, _)| *description).collect();
     let kinds = join_and(&kinds);
-    let message = format!("the state has {kinds}, which metadata.version {} cannot express", LevelText(level));
+    let message =
+        format!("the state has {kinds}, which metadata.version {} cannot express", MetadataVersionText(level));
     defects.push(
         Defect::new(Code::UnwritableState, record_location(log, set), message)
             .conflicts_with(record_location(log, first), "the first such record")
@@ -42,7 +43,7 @@ fn unsupported_broker(image: &Image, level: i16) -> FirstUnsupportedObject {
     if level >= levels::CORDONED_DIRECTORIES {
         return None;
     }
-    let mut views = image.cluster().brokers().values().filter_map(|broker| image.broker(broker));
+    let mut views = image.cluster().brokers().values().filter_map(|broker| image.broker_view(broker));
     views.find_map(|view| {
         let description = if level < levels::MIGRATION && view.registration.is_migrating_zk_broker.value() {
             "brokers that migrate from ZooKeeper"
@@ -60,7 +61,7 @@ fn unsupported_broker(image: &Image, level: i16) -> FirstUnsupportedObject {
 /// Objects whose records the level does not write.
 fn unsupported_records(image: &Image, level: i16) -> impl Iterator<Item = (&'static str, RecordRef)> {
     let controller = image.cluster().controllers().values().next().map(|controller| controller.registration);
-    image.sample_records().chain(controller).filter_map(move |handle| {
+    image.one_record_per_kind().chain(controller).filter_map(move |handle| {
         let first = image.records().min_metadata_version(handle)?;
         (level < first.level).then_some((first.description, handle))
     })
@@ -80,7 +81,7 @@ fn lists_directories(image: &Image, partition: &Partition) -> bool {
     let handle = partition.directories_record();
     let frame = image.records().value(handle).and_then(|value| Frame::parse(value).ok());
     frame.is_none_or(|frame| frame.version > 0)
-        && matches!(image.partition(partition).directories, Directories::Listed(_))
+        && matches!(image.partition_view(partition).directories, Directories::Listed(_))
 }
 
 fn unsupported_mirror(image: &Image, level: i16) -> FirstUnsupportedObject {

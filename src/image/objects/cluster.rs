@@ -119,7 +119,7 @@ pub(crate) struct BrokerView<'a> {
 impl<'a> RecordResolver<'a> {
     /// Decodes a broker's records. Returns `None` if the file no longer contains them.
     pub(crate) fn broker_view(self, broker: &'a Broker) -> Option<BrokerView<'a>> {
-        let registration = self.broker(broker.registration)?;
+        let registration = self.broker_record(broker.registration)?;
         let change = |handle: RecordRef| match self.read(handle) {
             Some(crate::record::MetadataRecord::BrokerRegistrationChange(change)) => Some(change),
             _ => None,

@@ -4,7 +4,7 @@ use crate::base::problem::{Code, Severity};
 use crate::image::change::Change;
 use crate::image::conflict::Conflict;
 use crate::kafka::features;
-use crate::kafka::levels::{self, LevelText};
+use crate::kafka::levels::{self, MetadataVersionText};
 use crate::record::FeatureLevelRecord;
 use crate::source::RecordRef;
 use std::collections::BTreeMap;
@@ -68,13 +68,13 @@ impl Features {
                 let no_effect = Conflict::new(Code::InvalidValue, handle, message)
                     .severity(Severity::Info)
                     .kafka_behavior("4.0 and later skip it; 3.9 stored it")
-                    .controller_continues()
+                    .mark_controller_continues()
                     .mark_applied();
-                Ok((Change::None, unsupported_level(handle, &name, level).or(Some(no_effect))))
+                Ok((Change::None, check_level_supported(handle, &name, level).or(Some(no_effect))))
             }
             METADATA_VERSION => self.set_metadata_version(handle, level),
             _ => {
-                let conflict = unsupported_level(handle, &name, level);
+                let conflict = check_level_supported(handle, &name, level);
                 let before = self.non_metadata_features.get(&*name).copied();
                 let name: Arc<str> = name.into();
                 let after = (level != 0).then_some((level, handle));
@@ -112,13 +112,15 @@ impl Features {
                 )
             }
             Some(_) if level < levels::MIN_LEVEL_FOR_4X => {
-                let message =
-                    format!("metadata.version {}, which 3.x reads but 4.0 and later do not", LevelText(level));
+                let message = format!(
+                    "metadata.version {}, which 3.x reads but 4.0 and later do not",
+                    MetadataVersionText(level)
+                );
                 Some(
                     Conflict::new(Code::UnsupportedLevel, handle, message)
                         .expected_found(
-                            format!("{} or later", LevelText(levels::MIN_LEVEL_FOR_4X)),
-                            LevelText(level).to_string(),
+                            format!("{} or later", MetadataVersionText(levels::MIN_LEVEL_FOR_4X)),
+                            MetadataVersionText(level).to_string(),
                         )
                         .severity(Severity::Info)
                         .kafka_behavior(
@@ -136,7 +138,7 @@ impl Features {
 /// Returns a conflict for a level that no release supports, since controllers stop at it. Level 0 (off) is always
 /// accepted.
 // Kafka: FeatureControlManager.replay(FeatureLevelRecord) throws outside the range that its build supports.
-fn unsupported_level(handle: RecordRef, name: &str, level: i16) -> Option<Conflict> {
+fn check_level_supported(handle: RecordRef, name: &str, level: i16) -> Option<Conflict> {
     let known = features::feature(name);
     let highest = known.and_then(|feature| feature.levels.last()).map_or(0, |last| last.level);
     if (0..=highest).contains(&level) {

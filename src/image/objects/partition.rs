@@ -168,7 +168,7 @@ impl Partition {
     /// Whether it follows from `before` as in everyday operation: without an unclean election, and with epochs that rise
     /// as they should.
     #[inline]
-    pub(crate) fn is_normal_successor_of(&self, before: &Self) -> bool {
+    pub(crate) fn is_routine_change_from(&self, before: &Self) -> bool {
         let leads = (self.leader, self.leader_epoch);
         (before.is_recovering() || !self.is_recovering())
             && self.partition_epoch > before.partition_epoch
@@ -205,11 +205,11 @@ impl Partition {
     pub(crate) fn from_record(handle: RecordRef, record: &PartitionRecord<'_>) -> Result<Self, Conflict> {
         let state = record.leader_recovery_state.value();
         if !(0..=1).contains(&state) {
-            return Err(bad_recovery_state(handle, state));
+            return Err(recovery_state_conflict(handle, state));
         }
         let listed = record.directories.value();
         let count = record.replicas.len();
-        if let Directories::Listed(listed) = directories(Some(listed), count)
+        if let Directories::Listed(listed) = classify_directories(Some(listed), count)
             && listed.len() != count
         {
             return Err(directory_count_mismatch(handle, count, listed.len()));
@@ -229,7 +229,7 @@ impl Partition {
             broker_filter: 0,
             flags: 0,
         };
-        partition.store_summary(&ListSummary {
+        partition.store_list_summary(&ListSummary {
             replicas: count,
             isr: record.isr.len(),
             adding: record.adding_replicas.len(),
@@ -262,7 +262,7 @@ impl Partition {
     ) -> Result<(), Conflict> {
         let state = record.leader_recovery_state.value();
         if !(-1..=1).contains(&state) {
-            return Err(bad_recovery_state(handle, state));
+            return Err(recovery_state_conflict(handle, state));
         }
         let mut origins = self.origins();
         let change = (handle, record, records);
@@ -272,20 +272,20 @@ impl Partition {
         let (replicas, preferred, filter) = if is_known && record.replicas.value().is_none() {
             (self.replica_count(), leader == self.leader && self.has_preferred_leader(), self.broker_filter())
         } else {
-            let replicas = self.list_after(change, BrokerList::Replicas, &mut origins.replicas);
+            let replicas = self.merge_list(change, BrokerList::Replicas, &mut origins.replicas);
             (replicas.len(), is_preferred_leader(leader, replicas), BrokerFilter::from_replicas(replicas))
         };
-        let isr = self.list_after(change, BrokerList::Isr, &mut origins.isr);
-        let removing = self.list_after(change, BrokerList::Removing, &mut origins.removing);
-        let adding = self.list_after(change, BrokerList::Adding, &mut origins.adding);
-        let elr = self.list_after(change, BrokerList::Elr, &mut origins.elr);
-        let last_known_elr = self.list_after(change, BrokerList::LastKnownElr, &mut origins.last_known_elr);
+        let isr = self.merge_list(change, BrokerList::Isr, &mut origins.isr);
+        let removing = self.merge_list(change, BrokerList::Removing, &mut origins.removing);
+        let adding = self.merge_list(change, BrokerList::Adding, &mut origins.adding);
+        let elr = self.merge_list(change, BrokerList::Elr, &mut origins.elr);
+        let last_known_elr = self.merge_list(change, BrokerList::LastKnownElr, &mut origins.last_known_elr);
         if record.directories.value().is_some() {
             origins.directories = handle;
         }
         if (origins.directories == handle || origins.replicas == handle)
             && let ids = record.directories.value().or_else(|| read_directories(origins.directories, records))
-            && let Directories::Listed(listed) = directories(ids, replicas)
+            && let Directories::Listed(listed) = classify_directories(ids, replicas)
             && listed.len() != replicas
         {
             return Err(directory_count_mismatch(handle, replicas, listed.len())
@@ -311,20 +311,20 @@ impl Partition {
         if let Field::Present(epoch) = record.leader_epoch {
             self.leader_epoch = epoch;
         }
-        self.store_summary(&summary);
+        self.store_list_summary(&summary);
         self.record_change(handle, origins);
         Ok(())
     }
 
     /// Returns a list after the change. If the change sets the list, points `origins` at the change.
     #[inline(always)]
-    fn list_after<'a>(
+    fn merge_list<'a>(
         &self,
         (handle, record, records): (RecordRef, &PartitionChangeRecord<'a>, RecordResolver<'a>),
         list: BrokerList,
         origins: &mut RecordRef,
     ) -> Array<'a, i32> {
-        let Some(brokers) = broker_lists::changed_list(record, list) else {
+        let Some(brokers) = broker_lists::list_in_change_record(record, list) else {
             return read_list(self, list, records);
         };
         *origins = handle;
@@ -363,7 +363,7 @@ impl Partition {
     }
 
     #[inline]
-    fn store_summary(&mut self, summary: &ListSummary) {
+    fn store_list_summary(&mut self, summary: &ListSummary) {
         let count = |n: usize| u16::try_from(n).unwrap_or(u16::MAX);
         self.replica_count = count(summary.replicas);
         self.isr_count = count(summary.isr);
@@ -471,7 +471,7 @@ impl<'a> PartitionView<'a> {
                 adding: record.adding_replicas,
                 elr: record.eligible_leader_replicas.value().unwrap_or_default(),
                 last_known_elr: record.last_known_elr.value().unwrap_or_default(),
-                directories: directories(Some(record.directories.value()), record.replicas.len()),
+                directories: classify_directories(Some(record.directories.value()), record.replicas.len()),
             };
         }
         Self::read_lists_separately(partition, records)
@@ -488,7 +488,10 @@ impl<'a> PartitionView<'a> {
             adding: list(BrokerList::Adding),
             elr: list(BrokerList::Elr),
             last_known_elr: list(BrokerList::LastKnownElr),
-            directories: directories(read_directories(partition.directories_record(), records), replicas.len()),
+            directories: classify_directories(
+                read_directories(partition.directories_record(), records),
+                replicas.len(),
+            ),
         }
     }
 }
@@ -504,7 +507,7 @@ fn read_directories(handle: RecordRef, records: RecordResolver<'_>) -> Option<Ar
 // Kafka: PartitionRegistration and DirectoryId.createDirectoriesFrom treat a missing list, an empty list and an
 // all-MIGRATING list alike: every replica is MIGRATING.
 #[inline(always)]
-fn directories(listed: Option<Array<'_, Uuid>>, replicas: usize) -> Directories<'_> {
+fn classify_directories(listed: Option<Array<'_, Uuid>>, replicas: usize) -> Directories<'_> {
     match listed {
         Some(listed) if listed.iter().any(|id| id != Uuid::ZERO) => Directories::Listed(listed),
         _ => Directories::Migrating(replicas),
@@ -512,7 +515,7 @@ fn directories(listed: Option<Array<'_, Uuid>>, replicas: usize) -> Directories<
 }
 
 #[cold]
-fn bad_recovery_state(handle: RecordRef, state: i8) -> Conflict {
+fn recovery_state_conflict(handle: RecordRef, state: i8) -> Conflict {
     Conflict::new(Code::InvalidValue, handle, "unknown leader recovery state")
         .expected_found("0 (recovered) or 1 (recovering)", state.to_string())
 }
@@ -526,7 +529,7 @@ fn directory_count_mismatch(handle: RecordRef, replicas: usize, directories: usi
 impl<'a> RecordResolver<'a> {
     /// A partition with its lists.
     #[inline(always)]
-    pub(crate) fn partition(self, partition: &'a Partition) -> PartitionView<'a> {
+    pub(crate) fn partition_view(self, partition: &'a Partition) -> PartitionView<'a> {
         PartitionView::read(partition, self)
     }
 
@@ -563,7 +566,7 @@ fn decode_list<'a>(partition: &Partition, list: BrokerList, records: RecordResol
         BrokerList::Elr | BrokerList::LastKnownElr => None,
     };
     let value = list_index.and_then(|list_index| Some((records.value(handle)?, list_index)));
-    let first = value.and_then(|(value, list_index)| record::read_broker_list(value, list_index));
+    let first = value.and_then(|(value, list_index)| record::read_partition_broker_list(value, list_index));
     first.unwrap_or_else(|| match &records.read(handle) {
         Some(MetadataRecord::Partition(record)) => match list {
             BrokerList::Replicas => record.replicas,
@@ -573,7 +576,9 @@ fn decode_list<'a>(partition: &Partition, list: BrokerList, records: RecordResol
             BrokerList::Elr => record.eligible_leader_replicas.value().unwrap_or_default(),
             BrokerList::LastKnownElr => record.last_known_elr.value().unwrap_or_default(),
         },
-        Some(MetadataRecord::PartitionChange(record)) => broker_lists::changed_list(record, list).unwrap_or_default(),
+        Some(MetadataRecord::PartitionChange(record)) => {
+            broker_lists::list_in_change_record(record, list).unwrap_or_default()
+        }
         // A ClearElrRecord.
         _ => Array::EMPTY,
     })

@@ -49,7 +49,7 @@ impl<'a> RecordResolver<'a> {
         };
         let entries = broker.static_configs.0.get_or_init(|| {
             let mut by_key = BTreeMap::new();
-            for config in self.broker(broker.registration)?.static_configs.present()? {
+            for config in self.broker_record(broker.registration)?.static_configs.present()? {
                 by_key.entry(config.name.to_str()).or_insert((range(config.name), config.value.map(range)));
             }
             Some(by_key.into_values().collect())

@@ -87,13 +87,13 @@ fn duplicate_id_conflict(before: &Topic, name: &str, handle: RecordRef) -> Confl
     }
     conflict
         .kafka_behavior("applies it silently, and the old name still points to the old topic")
-        .controller_continues()
+        .mark_controller_continues()
 }
 
 /// All topics, by id and by name (`TopicsImage`).
 #[derive(Clone, Debug, Default)]
 pub struct Topics {
-    topics: Slots,
+    topics: TopicSlab,
     // Shared by clones until a topic is created or removed. Partition changes do not touch them.
     by_id: Arc<HashMap<Uuid, Slot>>,
     by_name: Arc<HashMap<Arc<str>, Slot>>,
@@ -109,7 +109,7 @@ pub struct Topics {
 // foldhash: ids and names are hashed millions of times, and SipHash takes a tenth of the time to open a log.
 type HashMap<K, V> = std::collections::HashMap<K, V, foldhash::fast::RandomState>;
 
-/// An index into [`Slots`].
+/// An index into [`TopicSlab`].
 type Slot = u32;
 
 /// A deferred partition change.
@@ -123,16 +123,16 @@ pub(crate) struct DeferredChange {
 }
 
 /// The result of a deferred change that was refused, or is not routine.
-pub(crate) type ReportedChange = Result<(RecordRef, Change), Conflict>;
+pub(crate) type NotableChange = Result<(RecordRef, Change), Conflict>;
 
 /// Topics by slot. The slots of removed topics are reused.
 #[derive(Clone, Debug, Default)]
-struct Slots {
+struct TopicSlab {
     slots: Vec<Option<Arc<Topic>>>,
     free: Vec<Slot>,
 }
 
-impl Slots {
+impl TopicSlab {
     fn get(&self, slot: Slot) -> Option<&Arc<Topic>> {
         self.slots.get(slot as usize)?.as_ref()
     }
@@ -252,7 +252,7 @@ impl Topics {
     }
 
     /// Switches the growing topic and frees the previous one's spare capacity.
-    fn set_growing_topic(&mut self, next: Option<(Uuid, Slot)>) {
+    fn set_last_appended_topic(&mut self, next: Option<(Uuid, Slot)>) {
         if self.last_appended_topic == next {
             return;
         }
@@ -266,7 +266,7 @@ impl Topics {
 
     /// Frees spare capacity. Call it after everything has been read.
     pub(crate) fn shrink_to_fit(&mut self) {
-        self.set_growing_topic(None);
+        self.set_last_appended_topic(None);
         self.topics.slots.shrink_to_fit();
         shrink(&mut self.by_id);
         shrink(&mut self.by_name);
@@ -283,7 +283,7 @@ impl Topics {
             Arc::new(Topic { name: name.clone(), id, record: handle, mirror_record: None, partitions: Vec::new() });
         let slot = self.topics.put(topic.clone());
         Arc::make_mut(&mut self.by_id).insert(id, slot);
-        self.set_growing_topic(Some((id, slot)));
+        self.set_last_appended_topic(Some((id, slot)));
         let holder = Arc::make_mut(&mut self.by_name).insert(name.clone(), slot);
         let duplicate = holder
             .filter(|&holder| holder != slot)
@@ -328,7 +328,7 @@ impl Topics {
     }
 
     pub(crate) fn remove(&mut self, handle: RecordRef, record: &RemoveTopicRecord<'_>) -> Result<Arc<Topic>, Conflict> {
-        self.take(record.topic_id).ok_or_else(|| unknown_topic(handle, "a removal", record.topic_id))
+        self.take(record.topic_id).ok_or_else(|| unknown_topic_conflict(handle, "a removal", record.topic_id))
     }
 
     /// Sets all partitions (in ascending id order) of an empty topic and adds their counts. Returns the partitions if
@@ -355,11 +355,11 @@ impl Topics {
         // Kafka: TopicDelta.apply fails for a topic without a name, and all that was read with it is lost.
         let unknown = || {
             let what = format!("partition {}", partition.id());
-            unknown_topic(partition.last_record(), &what, id)
+            unknown_topic_conflict(partition.last_record(), &what, id)
                 .kafka_behavior("the controller stops at this record; brokers lose its whole batch")
         };
         let slot = self.slot(id).ok_or_else(unknown)?;
-        self.set_growing_topic(Some((id, slot)));
+        self.set_last_appended_topic(Some((id, slot)));
         let topic = self.topics.get_mut(slot).ok_or_else(unknown)?;
         let topic = Arc::make_mut(topic);
         let before = match topic.index(partition.id()) {
@@ -392,7 +392,13 @@ impl Topics {
     /// Creates the `n`th queue entry for [`Self::apply_deferred_changes`] from a decodable change. No topic may be created
     /// or removed until it is applied.
     #[inline]
-    pub(crate) fn defer_change(&self, n: usize, topic: Uuid, partition: i32, handle: RecordRef) -> DeferredChange {
+    pub(crate) fn new_deferred_change(
+        &self,
+        n: usize,
+        topic: Uuid,
+        partition: i32,
+        handle: RecordRef,
+    ) -> DeferredChange {
         DeferredChange {
             topic: self.by_id.get(&topic).copied().unwrap_or(Slot::MAX),
             partition,
@@ -408,7 +414,7 @@ impl Topics {
         &mut self,
         deferred: &mut [DeferredChange],
         records: RecordResolver<'_>,
-    ) -> Vec<ReportedChange> {
+    ) -> Vec<NotableChange> {
         let (counts, mut notable) = apply_deferred(&mut self.topics.slots, 0, deferred, records);
         self.partition_counts.merge(counts);
         notable.sort_unstable_by_key(|(n, _)| *n);
@@ -480,7 +486,7 @@ fn apply_deferred(
     first: usize,
     deferred: &mut [DeferredChange],
     records: RecordResolver<'_>,
-) -> (PartitionCounts, Vec<(u32, ReportedChange)>) {
+) -> (PartitionCounts, Vec<(u32, NotableChange)>) {
     /// This many records fit in one core's cache.
     const MAX_SEQUENTIAL: usize = 1 << 10;
     if deferred.len() > MAX_SEQUENTIAL && slots.len() > 1 {
@@ -521,7 +527,7 @@ fn apply_deferred(
                 partition.merge(handle, &record, records)?;
                 counts.remove(&before);
                 counts.add(partition);
-                if !partition.is_normal_successor_of(&before) {
+                if !partition.is_routine_change_from(&before) {
                     let (topic, before, after) = (record.topic_id, Some(before), partition.clone());
                     notable.push((queue_index, Ok((handle, Change::Partition { topic, before, after }))));
                 }
@@ -544,7 +550,7 @@ fn partition_to_change<'t>(
 ) -> Result<&'t mut Partition, Conflict> {
     let id = record.partition_id;
     let Some(topic) = topic else {
-        return Err(unknown_topic(handle, &format!("a change of partition {id}"), record.topic_id));
+        return Err(unknown_topic_conflict(handle, &format!("a change of partition {id}"), record.topic_id));
     };
     let count = topic.partitions.len();
     topic.index(id).ok().and_then(|index| topic.partitions.get_mut(index)).ok_or_else(|| {
@@ -561,7 +567,7 @@ fn shrink<K: Eq + std::hash::Hash, V>(map: &mut Arc<HashMap<K, V>>) {
     }
 }
 
-fn unknown_topic(handle: RecordRef, what: &str, id: Uuid) -> Conflict {
+fn unknown_topic_conflict(handle: RecordRef, what: &str, id: Uuid) -> Conflict {
     Conflict::new(Code::UnknownTopic, handle, format!("{what} of topic id {id}, which does not exist"))
 }
 

@@ -11,7 +11,7 @@ use crate::base::problem::{Code, DataLoss, Defect, Severity};
 use crate::image::Provenance;
 use crate::image::conflict::record_location;
 use crate::image::decoded::{DecodedRecord, highest_version, retired_type_defect, type_name};
-use crate::kafka::levels::{self, LevelText, METADATA_VERSION};
+use crate::kafka::levels::{self, METADATA_VERSION, MetadataVersionText};
 use crate::log::{Batch, Record, RecordErrorKind};
 use crate::record::{
     self, ControlRecord, FeatureLevelRecord, Frame, MetadataRecord, PartitionChangeRecord, PartitionRecord,
@@ -37,7 +37,7 @@ impl<'a> ReplayContext<'a> {
     }
 
     /// Counts a record. `kind` is `None` if its type is unreadable.
-    fn count(&mut self, batch: &Batch<'_>, control: bool, kind: Option<i16>, bytes: u64) {
+    fn count_record(&mut self, batch: &Batch<'_>, control: bool, kind: Option<i16>, bytes: u64) {
         self.observer.record();
         match kind {
             Some(kind) => self.tally(batch).add(control, kind, TypeTally { records: 1, bytes }),
@@ -114,7 +114,7 @@ impl<'a> ReplayContext<'a> {
         let kind = record::control_type(key).unwrap_or(-1);
         let bytes = u64::from(record.length);
         let in_snapshot = batch.in_snapshot();
-        self.count(batch, true, Some(kind), bytes);
+        self.count_record(batch, true, Some(kind), bytes);
         match read {
             Ok(control) => {
                 let old = !in_snapshot && record.offset < self.log.first_applied_offset();
@@ -151,14 +151,14 @@ impl<'a> ReplayContext<'a> {
         let offset = record.offset;
         if !in_snapshot && offset < first_applied_offset {
             let kind = Frame::parse(value).ok().map(|frame| frame.api_key);
-            self.count(batch, false, kind, bytes);
+            self.count_record(batch, false, kind, bytes);
             return;
         }
         let handle = record.reference;
         let decoded = DecodedRecord::decode(self.log, record);
         let frame = decoded.frame();
         let kind = frame.map(|frame| frame.api_key);
-        self.count(batch, false, kind, bytes);
+        self.count_record(batch, false, kind, bytes);
         match decoded.parsed() {
             Some(parsed) => {
                 if let MetadataRecord::FeatureLevel(level) = &parsed.record
@@ -187,7 +187,8 @@ impl<'a> ReplayContext<'a> {
             }
             None => {
                 self.result.unapplied.add(handle, &decoded, self.result.metadata_version);
-                self.result.may_have_missed_level |= kind.is_none_or(|key| key == FeatureLevelRecord::API_KEY);
+                self.result.may_have_missed_metadata_version |=
+                    kind.is_none_or(|key| key == FeatureLevelRecord::API_KEY);
             }
         }
         if let Some(mut defect) = decoded.defect(|| self.record_location(record)) {
@@ -228,7 +229,8 @@ impl<'a> ReplayContext<'a> {
         let Some(first) = levels::first_level_writing(api_key, version) else {
             return;
         };
-        let (name, current, first_name, first_level) = (type_name(api_key), LevelText(level), first.name, first.level);
+        let (name, current, first_name, first_level) =
+            (type_name(api_key), MetadataVersionText(level), first.name, first.level);
         let message = format!(
             "{name} of version {version} at metadata.version {current}; \
              levels below {first_level} ({first_name}) do not write it"

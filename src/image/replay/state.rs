@@ -159,7 +159,7 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
         while index < end {
             // Only bulk reading gains from large chunks.
             let is_single = self.observer.event_filter() == EventFilter::All;
-            let chunk = next_chunk(log, index, if is_single { index + 1 } else { end });
+            let chunk = next_progress_chunk(log, index, if is_single { index + 1 } else { end });
             index = chunk.end;
             self.read_batches(chunk.clone());
             if !progress.advance(total_bytes(log, chunk)) {
@@ -208,10 +208,10 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
     /// Returns the resulting state and the observer.
     pub(crate) fn finish_with_observer(self) -> (State, O) {
         let (image, transactions) = self.replay.finish();
-        let is_level_certain = self.result.is_level_certain();
+        let is_metadata_version_certain = self.result.is_metadata_version_certain();
         let ReplayResult { defects: mut replayed, snapshot_tally, log_tally, mut unapplied, .. } = self.result;
         let open = transactions.last().filter(|transaction| transaction.end == TransactionEnd::Open);
-        final_state::check(&image, open, is_level_certain, &mut replayed);
+        final_state::check(&image, open, is_metadata_version_certain, &mut replayed);
         let mut defects = self.log.defects().clone();
         defects.extend(replayed);
         root_cause::refine_defects(&mut defects, &image);
@@ -236,7 +236,7 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
 }
 
 /// The batches to read from `index` on before the next cancellation check.
-pub(crate) fn next_chunk(log: &Log, index: usize, end: usize) -> Range<usize> {
+pub(crate) fn next_progress_chunk(log: &Log, index: usize, end: usize) -> Range<usize> {
     /// Snapshot batches can be 8 MiB each.
     const SNAPSHOT_CHUNK: usize = 16;
     const LOG_CHUNK: usize = 1024;

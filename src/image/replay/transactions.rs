@@ -121,7 +121,7 @@ impl Replay {
                     let end = TransactionEnd::Committed(handle);
                     self.closed_transactions.push(open.to_transaction(end));
                 }
-                None => context.report_conflict(no_open_transaction(handle, "ends")),
+                None => context.report_conflict(unopened_transaction_conflict(handle, "ends")),
             },
             R::AbortTransaction(abort) => match self.open_transaction.take() {
                 Some(open) => {
@@ -134,7 +134,7 @@ impl Replay {
                     context.observer.aborted(&transaction, &open.pending_records);
                     self.closed_transactions.push(transaction);
                 }
-                None => context.report_conflict(no_open_transaction(handle, "is aborted")),
+                None => context.report_conflict(unopened_transaction_conflict(handle, "is aborted")),
             },
             _ => {
                 self.report_records_after_abort(handle, context);
@@ -157,7 +157,7 @@ impl Replay {
             return open.pending_records.extend(changes.into_iter().map(|(.., handle)| handle));
         }
         for (topic, partition, handle) in changes {
-            self.deferred.push(self.image.topics.defer_change(self.deferred.len(), topic, partition, handle));
+            self.deferred.push(self.image.topics.new_deferred_change(self.deferred.len(), topic, partition, handle));
         }
         if self.deferred.len() >= MAX_DEFERRED {
             self.flush_deferred(context);
@@ -268,7 +268,7 @@ impl Replay {
                     let message =
                         format!("a set of {} voters, of which the first {retained} are kept here", voters.voters.len());
                     let conflict = Conflict::new(Code::InvalidValue, handle, message).mark_applied();
-                    context.report_conflict(conflict.kafka_behavior("has no such limit").controller_continues());
+                    context.report_conflict(conflict.kafka_behavior("has no such limit").mark_controller_continues());
                 }
                 change
             }
@@ -324,7 +324,7 @@ impl Replay {
                 .conflicts_with(transaction.begin_record, "start of the aborted transaction")
                 .kafka_behavior("controllers revert the aborted records; brokers apply them")
                 .mark_applied()
-                .controller_continues(),
+                .mark_controller_continues(),
         );
     }
 }
@@ -335,6 +335,6 @@ impl OpenTransaction {
     }
 }
 
-fn no_open_transaction(handle: RecordRef, verb: &str) -> Conflict {
+fn unopened_transaction_conflict(handle: RecordRef, verb: &str) -> Conflict {
     Conflict::new(Code::BadTransaction, handle, format!("a transaction {verb}, but none is open"))
 }

@@ -10,7 +10,7 @@ use crate::source::RecordRef;
 pub struct UnappliedRecords {
     /// How many there are.
     pub count: u64,
-    /// The first `MAX_HANDLES` such records.
+    /// The first `MAX_FIRST_RECORDS` such records.
     pub first_records: Vec<RecordRef>,
     /// The metadata.version at which the last of them was written.
     pub metadata_version: Option<i16>,
@@ -18,7 +18,7 @@ pub struct UnappliedRecords {
 
 impl UnappliedRecords {
     /// The maximum number of handles kept.
-    const MAX_HANDLES: usize = 1000;
+    const MAX_FIRST_RECORDS: usize = 1000;
 
     pub(crate) fn add(&mut self, handle: RecordRef, record: &DecodedRecord<'_>, level: Option<i16>) {
         let is_newer = match record {
@@ -39,7 +39,7 @@ impl UnappliedRecords {
         }
         self.count += 1;
         self.metadata_version = level;
-        if self.first_records.len() < Self::MAX_HANDLES {
+        if self.first_records.len() < Self::MAX_FIRST_RECORDS {
             self.first_records.push(handle);
         }
     }

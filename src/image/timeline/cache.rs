@@ -3,7 +3,7 @@
 use super::ChangeList;
 use crate::base::ids::Offset;
 use crate::image::replay::observer::{NoObserver, Observer};
-use crate::image::replay::state::{PausedPass, State, next_chunk, total_bytes};
+use crate::image::replay::state::{PausedPass, State, next_progress_chunk, total_bytes};
 use crate::image::{Change, Progress};
 use crate::log::Log;
 use crate::source::RecordRef;
@@ -12,7 +12,7 @@ use std::sync::Arc;
 /// Images are cached this many batches before the last requested moment.
 const CACHE_DISTANCES: [usize; 4] = [65_536, 4096, 256, 16];
 /// The maximum number of cached images.
-const MAX_CACHED: usize = 8;
+const MAX_CACHED_PASSES: usize = 8;
 
 /// A log from one snapshot on.
 #[derive(Debug)]
@@ -79,10 +79,10 @@ impl ReplayCache {
         let log = Arc::clone(&self.log);
         let since = since.max(self.base);
         let (first_batch, straddling) = log.split_batches_at(since);
-        let paused = self.replay(first_batch, progress)?;
+        let paused = self.replay_up_to(first_batch, progress)?;
         // If `since` is inside a batch, the records up to it are not part of the step.
         let before = straddling.iter().filter_map(|index| log.batch(*index));
-        let before = before.filter(|batch| batch.is_applicable() && !batch.in_snapshot());
+        let before = before.filter(|batch| batch.may_be_applied() && !batch.in_snapshot());
         let before = before.flat_map(|batch| batch.records().filter_map(Result::ok));
         let collector = ChangeCollector {
             records_to_skip: before.filter(|record| record.offset <= since).count(),
@@ -90,7 +90,7 @@ impl ReplayCache {
             changes: ChangeList::default(),
         };
         let cut = match until {
-            Some(_) => Arc::new(log.up_to(until)),
+            Some(_) => Arc::new(log.with_cutoff(until)),
             None => log,
         };
         let mut end = cut.batch_count();
@@ -105,7 +105,7 @@ impl ReplayCache {
     }
 
     /// Replays up to batch `to` from the nearest cached image, caching more images along the way.
-    fn replay(&mut self, to: usize, progress: &dyn Progress) -> Option<PausedPass> {
+    fn replay_up_to(&mut self, to: usize, progress: &dyn Progress) -> Option<PausedPass> {
         let nearest = self.cached.iter().rfind(|cached| cached.next_batch <= to);
         let (mut position, mut paused) = match nearest {
             Some(cached) => (cached.next_batch, cached.paused.clone()),
@@ -120,7 +120,7 @@ impl ReplayCache {
         progress.set_total(total_bytes(&self.log, position..to));
         for stop in stops {
             while position < stop {
-                let chunk = next_chunk(&self.log, position, stop);
+                let chunk = next_progress_chunk(&self.log, position, stop);
                 position = chunk.end;
                 let bytes = total_bytes(&self.log, chunk.clone());
                 let mut pass = paused.resume(&self.log, NoObserver);
@@ -144,7 +144,7 @@ impl ReplayCache {
         }
         let paused = paused.clone();
         self.cached.insert(index, CachedPass { next_batch: next, paused });
-        if self.cached.len() <= MAX_CACHED {
+        if self.cached.len() <= MAX_CACHED_PASSES {
             return;
         }
         let usefulness = |&index: &usize| {

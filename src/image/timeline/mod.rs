@@ -29,7 +29,7 @@ pub struct Timeline {
     available_ranges: OnceLock<Vec<OffsetRange>>,
     follower: Option<Follower>,
     /// The last moment that [`poll`](Self::poll) reported.
-    last_reported: Option<Offset>,
+    last_polled_offset: Option<Offset>,
     /// A truncation that is not reported yet, because the read after it was cancelled.
     pending_divergence: Option<Divergence>,
 }
@@ -78,7 +78,7 @@ impl Timeline {
             caches: Vec::new(),
             available_ranges: OnceLock::new(),
             follower: None,
-            last_reported: None,
+            last_polled_offset: None,
             pending_divergence: None,
         };
         let log = timeline.open_at(at)?;
@@ -90,7 +90,7 @@ impl Timeline {
         let last = timeline.last_offset();
         let offset = requested.map_or(last, |requested| last.map(|last| requested.min(last)));
         let point = timeline.state_at(offset.unwrap_or(Offset(-1)), StepSize::Record, progress)?;
-        timeline.last_reported = last;
+        timeline.last_polled_offset = last;
         match point {
             Some(point) => Ok((timeline, point)),
             None => Err(timeline.out_of_range_error(offset.map(Moment::Offset))),
@@ -110,7 +110,7 @@ impl Timeline {
             let evicted = usize::from(self.follower.is_some());
             self.caches.remove(evicted);
         }
-        let complete = Arc::new(log.up_to(None));
+        let complete = Arc::new(log.with_cutoff(None));
         self.caches.push(ReplayCache::new(complete, requested));
     }
 
@@ -123,7 +123,7 @@ impl Timeline {
     pub(crate) fn available_ranges(&self) -> &[OffsetRange] {
         self.available_ranges.get_or_init(|| {
             let mut ranges = self.log().map_or_else(Vec::new, |log| log.available_offsets());
-            let older = self.with_deleted_files().and_then(|log| log.available_offsets().first().copied());
+            let older = self.reopen_with_deleted_files().and_then(|log| log.available_offsets().first().copied());
             if let Some((first, older)) = ranges.first_mut().zip(older).filter(|(first, old)| old.last >= first.first) {
                 (first.first, first.first_time) = (first.first, first.first_time).min((older.first, older.first_time));
             }
@@ -132,13 +132,16 @@ impl Timeline {
     }
 
     /// The log with its `*.deleted` files, if it has any.
-    fn with_deleted_files(&self) -> Option<Log> {
-        self.log().filter(|log| log.has_unread_deleted_files())?.reopen(None, BaseSnapshot::EarliestWithDeleted).ok()
+    fn reopen_with_deleted_files(&self) -> Option<Log> {
+        self.log()
+            .filter(|log| log.has_unread_deleted_files())?
+            .reopen(None, BaseSnapshot::EarliestWithDeletedFiles)
+            .ok()
     }
 
     /// The last moment.
     pub(crate) fn last_offset(&self) -> Option<Offset> {
-        self.log()?.end().map(|end| end.plus(-1))
+        self.log()?.end_offset().map(|end| end.plus(-1))
     }
 
     /// Resolves a moment to an available offset, clamped to the end of the log.
@@ -152,8 +155,8 @@ impl Timeline {
         let offset = match moment {
             Moment::Offset(offset) => offset.min(last),
             Moment::Time(time) => {
-                let in_log = self.log().and_then(|log| log.offset_at(moment));
-                let in_log = in_log.or_else(|| self.with_deleted_files()?.offset_at(moment));
+                let in_log = self.log().and_then(|log| log.last_offset_at(moment));
+                let in_log = in_log.or_else(|| self.reopen_with_deleted_files()?.last_offset_at(moment));
                 // A snapshot may cover a time whose log records have been deleted.
                 let snapshot = ranges.iter().rev();
                 let mut snapshot = snapshot
@@ -196,7 +199,7 @@ impl Timeline {
         Error::new(ErrorKind::MomentUnavailable(message), Location::file(&*self.path))
     }
 
-    /// Returns the state after the record at `offset`, with the changes of the stride that ends there. Returns `None`
+    /// Returns the state after the record at `offset`, with the changes of the step that ends there. Returns `None`
     /// if `progress` cancels.
     ///
     /// # Errors
@@ -205,10 +208,10 @@ impl Timeline {
     pub fn state_at(
         &mut self,
         offset: Offset,
-        stride: StepSize,
+        step_size: StepSize,
         progress: &dyn Progress,
     ) -> Result<Option<TimelinePoint>> {
-        let start = self.log().map_or(offset, |log| steps::stride_start(log, offset, stride));
+        let start = self.log().map_or(offset, |log| steps::step_start(log, offset, step_size));
         self.state_with_changes_since(offset, start.plus(-1), progress)
     }
 
@@ -277,18 +280,18 @@ impl Timeline {
                 self.available_ranges = OnceLock::new();
                 self.caches.clear();
                 self.add_cache(log, None);
-                self.last_reported = Some(divergence.diverges_at.plus(-1));
+                self.last_polled_offset = Some(divergence.diverges_at.plus(-1));
                 self.pending_divergence = Some(divergence);
             }
         }
-        let (last, last_reported) = (self.last_offset(), self.last_reported);
-        let (Some(last), true) = (last, last != last_reported || self.pending_divergence.is_some()) else {
+        let (last, last_polled_offset) = (self.last_offset(), self.last_polled_offset);
+        let (Some(last), true) = (last, last != last_polled_offset || self.pending_divergence.is_some()) else {
             return Ok(None);
         };
-        let since = last_reported.filter(|last_reported| *last_reported < last).unwrap_or(last.plus(-1));
+        let since = last_polled_offset.filter(|last_polled_offset| *last_polled_offset < last).unwrap_or(last.plus(-1));
         let point = self.state_with_changes_since(last, since, progress)?;
         if point.is_some() {
-            self.last_reported = Some(last);
+            self.last_polled_offset = Some(last);
         }
         Ok(point.map(|point| (point, self.pending_divergence.take())))
     }

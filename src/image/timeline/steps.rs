@@ -16,13 +16,13 @@ pub enum StepSize {
 
 impl Timeline {
     /// Returns the offset one step away; `None` if there is none in that direction or `progress` cancels.
-    pub fn step(&self, from: Offset, stride: StepSize, forward: bool, progress: &dyn Progress) -> Option<Offset> {
+    pub fn step(&self, from: Offset, step_size: StepSize, forward: bool, progress: &dyn Progress) -> Option<Offset> {
         let log = self.log()?;
         let ranges = self.available_ranges();
         let ends = ranges.iter().flat_map(|range| [range.first, range.last]);
         let ends = ends.chain(self.last_offset().filter(|_| forward));
         let is_available = |offset: &Offset| ranges.iter().any(|range| (range.first..=range.last).contains(offset));
-        let found = find_next_record(log, from, stride, forward, progress)?;
+        let found = find_next_record(log, from, step_size, forward, progress)?;
         // The start and end of an available range are always valid stops.
         let edge = nearest(from, forward, ends);
         match (found.filter(is_available), edge) {
@@ -43,14 +43,14 @@ fn nearest(from: Offset, forward: bool, moments: impl Iterator<Item = Offset>) -
 fn find_next_record(
     log: &Log,
     from: Offset,
-    stride: StepSize,
+    step_size: StepSize,
     forward: bool,
     progress: &dyn Progress,
 ) -> Option<Option<Offset>> {
     let first = log.segments().first().map(|file| file.batch_range.start);
     let first = first.unwrap_or(log.batch_count());
     let (beyond, _) = log.split_batches_at(from);
-    let find_stop = |batch: Batch<'_>| match stride {
+    let find_stop = |batch: Batch<'_>| match step_size {
         StepSize::Record => non_noop_records(batch)
             .map(|record| record.offset)
             .filter(|offset| if forward { *offset > from } else { *offset < from })
@@ -63,7 +63,7 @@ fn find_next_record(
     };
     let search = |batches: &mut dyn Iterator<Item = usize>| {
         for index in batches {
-            let found = log.batch(index).filter(Batch::is_applicable).and_then(find_stop);
+            let found = log.batch(index).filter(Batch::may_be_applied).and_then(find_stop);
             if found.is_some() {
                 return Some(found);
             }
@@ -80,9 +80,9 @@ fn find_next_record(
     }
 }
 
-/// The first offset of the stride that ends at a moment.
-pub(super) fn stride_start(log: &Log, end: Offset, stride: StepSize) -> Offset {
-    match (stride, log.batch_at_offset(end)) {
+/// The first offset of the step that ends at a moment.
+pub(super) fn step_start(log: &Log, end: Offset, step_size: StepSize) -> Offset {
+    match (step_size, log.batch_at_offset(end)) {
         (StepSize::Batch, Some(batch)) => batch.header.base_offset,
         _ => end,
     }

@@ -9,7 +9,7 @@ use serde::Deserialize;
 /// The widest level at which a broker config can be set without a restart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(super) enum DynamicLevel {
+pub(super) enum UpdateMode {
     ClusterWide,
     PerBroker,
     /// Per broker, and with a listener prefix.
@@ -19,12 +19,12 @@ pub(super) enum DynamicLevel {
 
 /// Returns why a broker of the newest release ignores a per-broker or cluster-wide dynamic config, or `None` if it
 /// accepts it. Unknown keys accept any value.
-pub(crate) fn ignore_reason(key: &str, value: &str, is_cluster_wide: bool) -> Option<String> {
+pub(crate) fn why_broker_ignores(key: &str, value: &str, is_cluster_wide: bool) -> Option<String> {
     let exact_definition = config(Scope::Broker, key).filter(|definition| definition.is_in_latest_release());
     if let Some(exact) = exact_definition {
         match exact.dynamic {
             None => return Some("it is read from the configuration file only".to_owned()),
-            Some(DynamicLevel::PerListener) => {
+            Some(UpdateMode::PerListener) => {
                 return Some("it has to be set for a listener, as listener.name.LISTENER.KEY".to_owned());
             }
             Some(_) => {}
@@ -32,7 +32,7 @@ pub(crate) fn ignore_reason(key: &str, value: &str, is_cluster_wide: bool) -> Op
     }
     // This also finds a key behind a listener prefix.
     let level = definition(ConfigResourceType::BROKER, key)?.dynamic;
-    if is_cluster_wide && matches!(level, Some(DynamicLevel::PerBroker | DynamicLevel::PerListener)) {
+    if is_cluster_wide && matches!(level, Some(UpdateMode::PerBroker | UpdateMode::PerListener)) {
         return Some("it has to be set per broker".to_owned());
     }
     valid_values::dynamic_value_error(exact_definition?, value)
@@ -71,7 +71,7 @@ mod tests {
             ("some.unknown", "x", true, true),
             ("log.message.format.version", "2.8", true, true),
         ] {
-            let found = ignore_reason(key, value, is_cluster_wide);
+            let found = why_broker_ignores(key, value, is_cluster_wide);
             assert_eq!(found.is_none(), is_accepted, "{key}={value}: {found:?}");
         }
     }

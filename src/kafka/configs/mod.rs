@@ -7,7 +7,7 @@
 mod dynamic;
 mod valid_values;
 
-pub(crate) use dynamic::ignore_reason;
+pub(crate) use dynamic::why_broker_ignores;
 pub(crate) use valid_values::{static_value_error, topic_value_error};
 
 use super::codes::ConfigResourceType;
@@ -92,7 +92,7 @@ pub struct Config {
     /// For a topic config, the range or the words that Kafka accepts, as it prints them: `[1,...]`.
     accepts: Option<&'static str>,
     /// For a broker config, where it can be set without a restart. `None` if it is only read at startup.
-    dynamic: Option<dynamic::DynamicLevel>,
+    dynamic: Option<dynamic::UpdateMode>,
 }
 
 /// The newest sampled release. For 4.5, only the new draft definitions (KIP-1279) are included.

@@ -79,7 +79,7 @@ pub(crate) fn is_secret_field(record: &str, field: &str) -> bool {
 /// from version 5 on, and a third-party broker may report any key. All its versions are hidden, because the version
 /// number may be damaged and an older version could carry the configs in an unknown tag. Values of unknown types are
 /// shown, since their bytes are the only evidence of what they are.
-pub(crate) fn redacts_entire_value(api_key: Option<i16>) -> bool {
+pub(crate) fn should_redact_raw_value(api_key: Option<i16>) -> bool {
     api_key.is_none_or(carries_secrets)
 }
 
@@ -90,7 +90,7 @@ pub(crate) fn carries_secrets(api_key: i16) -> bool {
 
 /// Whether a value must be hidden entirely even though a user-supplied schema decodes it. This is the case if the
 /// schema reuses a secret-carrying apiKey for a different record, whose fields no rule covers.
-pub(crate) fn redacts_supplied_record(api_key: i16, name: &str) -> bool {
+pub(crate) fn should_redact_supplied_record(api_key: i16, name: &str) -> bool {
     let built_in = Schemas::builtin().metadata(api_key);
     carries_secrets(api_key) && built_in.is_none_or(|record| record.name() != name)
 }
@@ -126,7 +126,7 @@ pub(crate) fn is_builtin_field(record: &str, field: &str) -> bool {
     }
     let fields = FIELDS.get_or_init(|| {
         let (mut all, schemas) = (Fields::default(), Schemas::builtin());
-        for record in schemas.all_metadata().iter().chain(schemas.all_control()) {
+        for record in schemas.all_builtin_metadata().iter().chain(schemas.all_control()) {
             collect(&record.layout, &mut all);
         }
         all
@@ -281,8 +281,8 @@ mod tests {
         }
         assert!(is_builtin_field("BrokerEndpoint", "Host"));
         assert!(!is_builtin_field("BrokerEndpoint", "Zone"));
-        assert!(redacts_supplied_record(4, "SettingRecord") && !redacts_supplied_record(4, "ConfigRecord"));
-        assert!(!redacts_supplied_record(1000, "VaultRecord"));
+        assert!(should_redact_supplied_record(4, "SettingRecord") && !should_redact_supplied_record(4, "ConfigRecord"));
+        assert!(!should_redact_supplied_record(1000, "VaultRecord"));
     }
 
     #[test]
@@ -290,8 +290,8 @@ mod tests {
         assert!(is_secret_field("UserScramCredentialRecord", "StoredKey"));
         assert!(!is_secret_field("UserScramCredentialRecord", "Iterations"));
         assert!(!is_secret_field("DelegationTokenRecord", "TokenId"));
-        assert!(redacts_entire_value(None) && redacts_entire_value(Some(0)));
-        assert!(redacts_entire_value(Some(4)) && redacts_entire_value(Some(11)));
-        assert!(!redacts_entire_value(Some(2)) && !redacts_entire_value(Some(2000)));
+        assert!(should_redact_raw_value(None) && should_redact_raw_value(Some(0)));
+        assert!(should_redact_raw_value(Some(4)) && should_redact_raw_value(Some(11)));
+        assert!(!should_redact_raw_value(Some(2)) && !should_redact_raw_value(Some(2000)));
     }
 }

@@ -6,7 +6,7 @@ use super::header::BatchHeader;
 use super::table::BatchEntry;
 use crate::base::problem::Code;
 use crate::log::LogOptions;
-use crate::source::{BudgetLease, Files};
+use crate::source::{BudgetLease, Storage};
 use std::sync::Arc;
 
 /// How much may still be decompressed.
@@ -27,9 +27,9 @@ pub(crate) struct DecompressionLimits {
 }
 
 /// The compressed bytes that [`LogOptions::decompression_budget`] covers: 1 MiB.
-const BYTES_IN_INITIAL_BUDGET: u64 = 1 << 20;
+const INPUT_BYTES_COVERED_BY_BUDGET: u64 = 1 << 20;
 /// Budget added per further compressed byte. Metadata compresses about tenfold, and a 100-byte record costs about 700.
-const BUDGET_PER_BYTE: u64 = 128;
+const BUDGET_PER_INPUT_BYTE: u64 = 128;
 /// Minimum cost of a record beyond its bytes: the most image memory that the smallest record can need. Longer records
 /// cost more because their names are copied into the image and again into listings.
 const RECORD_COST: u64 = 1000;
@@ -45,7 +45,7 @@ const MAX_FULL_SIZE_ATTEMPTS: u32 = 8;
 const MAX_RATIO_AFTER_REJECTIONS: u64 = 64;
 
 impl DecompressionLimits {
-    pub(crate) fn new(storage: &Files, options: &LogOptions) -> Self {
+    pub(crate) fn new(storage: &Storage, options: &LogOptions) -> Self {
         Self {
             max_batch_bytes: options.max_batch_bytes,
             lease: Arc::new(storage.lease_budget(options.decompression_budget)),
@@ -58,7 +58,7 @@ impl DecompressionLimits {
 
     /// Limits for probing a file: no batch may expand beyond `bytes`.
     pub(crate) fn for_probe(bytes: u64) -> Self {
-        Self { max_batch_bytes: bytes, ..Self::new(&Files::Disk, &LogOptions::default()) }
+        Self { max_batch_bytes: bytes, ..Self::new(&Storage::Disk, &LogOptions::default()) }
     }
 
     /// Charges the fixed cost of the next file if it was decompressed. Returns false if over budget.
@@ -73,16 +73,16 @@ impl DecompressionLimits {
             return true;
         }
         let (count, bytes) = records();
-        self.lease.try_take(BATCH_COST.saturating_add(image_cost(count, bytes)))
+        self.lease.try_take(BATCH_COST.saturating_add(estimate_image_bytes(count, bytes)))
     }
 
     /// Returns the decompression limit for a batch with `bytes` of compressed records.
     fn next_batch_limit(&mut self, bytes: u64) -> u64 {
-        let before = self.compressed_bytes_seen.max(BYTES_IN_INITIAL_BUDGET);
+        let before = self.compressed_bytes_seen.max(INPUT_BYTES_COVERED_BY_BUDGET);
         self.compressed_bytes_seen = self.compressed_bytes_seen.saturating_add(bytes);
-        let more = self.compressed_bytes_seen.max(BYTES_IN_INITIAL_BUDGET).saturating_sub(before);
+        let more = self.compressed_bytes_seen.max(INPUT_BYTES_COVERED_BY_BUDGET).saturating_sub(before);
         if !self.is_budget_fixed {
-            self.lease.budget().add(more.saturating_mul(BUDGET_PER_BYTE));
+            self.lease.budget().add(more.saturating_mul(BUDGET_PER_INPUT_BYTE));
         }
         let limit = self.max_batch_bytes.min(self.lease.budget().remaining());
         if self.rejected_count < MAX_FULL_SIZE_ATTEMPTS {
@@ -97,15 +97,15 @@ impl DecompressionLimits {
             Ok(bytes) => {
                 let size = bytes.len() as u64;
                 let count = u64::try_from(header.count).unwrap_or(0).min(size / MIN_RECORD_SIZE);
-                if self.lease.try_take(size.saturating_add(image_cost(count, size))) {
+                if self.lease.try_take(size.saturating_add(estimate_image_bytes(count, size))) {
                     return Ok(bytes);
                 }
-                (Code::BatchTooLarge, OVER_TOTAL_LIMIT.to_owned())
+                (Code::BatchTooLarge, OVER_BUDGET_MESSAGE.to_owned())
             }
             Err(error @ DecompressError::TooLarge(limit)) if limit == self.max_batch_bytes => {
                 (Code::BatchTooLarge, format!("{error}; --max-batch SIZE allows more"))
             }
-            Err(DecompressError::TooLarge(_)) => (Code::BatchTooLarge, OVER_TOTAL_LIMIT.to_owned()),
+            Err(DecompressError::TooLarge(_)) => (Code::BatchTooLarge, OVER_BUDGET_MESSAGE.to_owned()),
             Err(error) => (Code::BadCompression, error.to_string()),
         };
         self.rejected_count = self.rejected_count.saturating_add(1);
@@ -114,10 +114,10 @@ impl DecompressionLimits {
 }
 
 /// Estimates the image memory that these records may need.
-fn image_cost(records: u64, bytes: u64) -> u64 {
+fn estimate_image_bytes(records: u64, bytes: u64) -> u64 {
     let copied = bytes.saturating_mul(2);
     records.saturating_mul(RECORD_COST).max(copied)
 }
 
-const OVER_TOTAL_LIMIT: &str =
+const OVER_BUDGET_MESSAGE: &str =
     "together with earlier batches they exceed the decompression limit; raise it with --max-batch SIZE";

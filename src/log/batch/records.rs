@@ -89,7 +89,7 @@ pub enum RecordErrorKind {
     /// Bytes inside a record's length that belong to no field.
     BytesAfterFields(u64),
     /// Fewer records than the header declares.
-    TooFew {
+    TooFewRecords {
         /// The count in the header.
         declared: i32,
     },
@@ -111,7 +111,7 @@ impl fmt::Display for RecordError {
                 let n = counted(n, "byte", "bytes");
                 write!(f, "record {index} has {n} beyond its last field")
             }
-            RecordErrorKind::TooFew { declared } => {
+            RecordErrorKind::TooFewRecords { declared } => {
                 let declared = counted(declared, "record", "records");
                 write!(f, "{declared} announced, {index} found")
             }
@@ -129,7 +129,7 @@ impl std::error::Error for RecordError {}
 
 /// Parses a non-negative zigzag varint of at most three bytes, and returns it with the remaining input.
 #[inline(always)]
-fn short_varint(bytes: &[u8]) -> Option<(u32, &[u8])> {
+fn read_short_varint(bytes: &[u8]) -> Option<(u32, &[u8])> {
     let (raw, rest) = match bytes {
         [a, rest @ ..] if *a < 0x80 => (u32::from(*a), rest),
         [a, b, rest @ ..] if *b < 0x80 => (u32::from(*a & 0x7f) | u32::from(*b) << 7, rest),
@@ -145,13 +145,13 @@ fn short_varint(bytes: &[u8]) -> Option<(u32, &[u8])> {
 /// frame; the rest was validated when the handle was created.
 #[inline]
 pub(crate) fn read_value_fast(bytes: &[u8], position: usize) -> Option<&[u8]> {
-    let (body_size, rest) = short_varint(bytes.get(position..)?)?;
+    let (body_size, rest) = read_short_varint(bytes.get(position..)?)?;
     let [_, 0, rest @ ..] = rest.get(..body_size as usize)? else {
         return None;
     };
-    let (_, rest) = short_varint(rest)?;
+    let (_, rest) = read_short_varint(rest)?;
     let [1, rest @ ..] = rest else { return None };
-    let (size, rest) = short_varint(rest)?;
+    let (size, rest) = read_short_varint(rest)?;
     let (value, trailer) = rest.split_at_checked(size as usize)?;
     (trailer.len() == 1).then_some(value)
 }
@@ -202,15 +202,15 @@ impl RecordParser {
     #[inline(always)]
     fn read_fast<'a>(&self, bytes: &'a [u8], position: usize) -> Option<(Record<'a>, usize)> {
         let start = bytes.get(position..)?;
-        let (body_size, rest) = short_varint(start)?;
+        let (body_size, rest) = read_short_varint(start)?;
         let body = rest.get(..body_size as usize)?;
         let length = start.len().checked_sub(rest.len())?.checked_add(body.len())?;
         let [attributes, 0, rest @ ..] = body else {
             return None;
         };
-        let (offset_delta, rest) = short_varint(rest)?;
+        let (offset_delta, rest) = read_short_varint(rest)?;
         let [1, rest @ ..] = rest else { return None };
-        let (size, rest) = short_varint(rest)?;
+        let (size, rest) = read_short_varint(rest)?;
         let (value, [0]) = rest.split_at_checked(size as usize)? else {
             return None;
         };
@@ -269,7 +269,7 @@ impl RecordParser {
             .map_err(|_| cursor.error(CursorErrorKind::BadLength(i64::from(header_count))))?;
         let headers = cursor.rest();
         // A header takes two bytes at least.
-        cursor.require(u64::from(header_count).saturating_mul(2), cursor.position())?;
+        cursor.require_remaining(u64::from(header_count).saturating_mul(2), cursor.position())?;
         for _ in 0..header_count {
             read_header(cursor)?;
         }
@@ -358,7 +358,7 @@ impl<'a> Records<'a> {
         } else if self.count < 0 {
             RecordErrorKind::NegativeCount(self.count)
         } else if i64::from(self.index) < i64::from(self.count) {
-            RecordErrorKind::TooFew { declared: self.count }
+            RecordErrorKind::TooFewRecords { declared: self.count }
         } else if remaining > 0 {
             RecordErrorKind::BytesAfterRecords(remaining)
         } else {

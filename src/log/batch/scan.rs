@@ -13,7 +13,7 @@ use crate::base::ids::{Offset, Position, Timestamp};
 use crate::base::problem::{Code, DataLoss, Defect, Defects, SalvageableBatch};
 use crate::log::file::{FileKind, file_name};
 use crate::record::{SnapshotFooterRecord, SnapshotHeaderRecord};
-use crate::source::{BufferId, Source};
+use crate::source::{BufferId, SourceBuffers};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -34,7 +34,7 @@ pub(crate) struct ScannedFile {
     pub(crate) path: Arc<Path>,
     /// What its name says. For a file with another name, a segment that starts at its first batch.
     pub(crate) kind: FileKind,
-    pub(crate) source: Arc<Source>,
+    pub(crate) source: Arc<SourceBuffers>,
     pub(crate) buffer: BufferId,
     pub(crate) size: u64,
     pub(crate) entries: Vec<BatchEntry>,
@@ -58,7 +58,7 @@ const KAFKA_TRUNCATES: &str = "truncates the segment here and deletes all later 
 impl ScannedFile {
     /// Scans a buffer from position `from`. `previous` is the batch that ends there.
     pub(crate) fn scan(
-        source: &Arc<Source>,
+        source: &Arc<SourceBuffers>,
         buffer: BufferId,
         path: &Path,
         limits: &mut DecompressionLimits,
@@ -101,7 +101,7 @@ impl ScannedFile {
 
     /// Scans bytes that are not part of a log, such as the start of a file. No batch may expand beyond `max_batch`.
     pub(crate) fn probe(path: &Path, bytes: Vec<u8>, max_batch: u64) -> Self {
-        let source = Arc::<Source>::default();
+        let source = Arc::<SourceBuffers>::default();
         let limits = &mut DecompressionLimits::for_probe(max_batch);
         Self::scan(&source, source.add(bytes), path, limits, (Position(0), None))
     }
@@ -201,7 +201,7 @@ impl ScannedFile {
 
     /// The batches that the trust mode allows to apply.
     pub(crate) fn applicable_entries(&self) -> impl DoubleEndedIterator<Item = &BatchEntry> {
-        self.entries.iter().filter(|entry| entry.is_applicable())
+        self.entries.iter().filter(|entry| entry.may_be_applied())
     }
 
     /// The headers of the applicable batches of several files.
@@ -302,8 +302,8 @@ fn measure_records(batch: &[u8], buffer: BufferId) -> (u64, u64) {
 /// Returns how many bytes of a growing file are ready to scan. `bytes` starts at file position `from`.
 ///
 /// A partial last batch is held back; bytes that cannot be a batch are damage and are not. A complete last batch with a
-/// bad CRC may still be in flight, so it is held back once, which `pending_bad_crc` tracks.
-pub(crate) fn scannable_length(bytes: &[u8], from: Position, pending_bad_crc: &mut Option<Position>) -> usize {
+/// bad CRC may still be in flight, so it is held back once, which `bad_crc_position` tracks.
+pub(crate) fn scannable_length(bytes: &[u8], from: Position, bad_crc_position: &mut Option<Position>) -> usize {
     let mut rest = bytes;
     let ready = |rest: &[u8]| bytes.len().saturating_sub(rest.len());
     while let Some((offset, size, magic)) = parse_offset_size_magic(rest) {
@@ -315,12 +315,12 @@ pub(crate) fn scannable_length(bytes: &[u8], from: Position, pending_bad_crc: &m
         }
         let Some((batch, after)) = rest.split_at_checked(total_length(size) as usize) else { break };
         let position = Position(from.0.saturating_add(ready(rest) as u64));
-        if after.is_empty() && !has_valid_crc(batch) && pending_bad_crc.replace(position) != Some(position) {
+        if after.is_empty() && !has_valid_crc(batch) && bad_crc_position.replace(position) != Some(position) {
             return ready(rest);
         }
         rest = after;
     }
-    *pending_bad_crc = None;
+    *bad_crc_position = None;
     ready(rest)
 }
 

@@ -6,7 +6,7 @@ use crate::base::error::Location;
 use crate::base::ids::{Epoch, Offset, Position, Timestamp};
 use crate::log::Log;
 use crate::log::file::LogFile;
-use crate::source::{BufferId, Source};
+use crate::source::{BufferId, SourceBuffers};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -63,7 +63,7 @@ impl BatchEntry {
     }
 
     /// Whether it may be applied, regardless of whether the snapshot covers it.
-    pub(crate) fn is_applicable(&self) -> bool {
+    pub(crate) fn may_be_applied(&self) -> bool {
         self.has_flag(Self::APPLICABLE)
     }
 
@@ -84,7 +84,7 @@ impl BatchEntry {
     }
 
     /// Returns the record buffer up to the end of the batch, and the position of the first record.
-    pub(crate) fn record_bytes<'a>(&self, source: &'a Source) -> (&'a [u8], usize) {
+    pub(crate) fn record_bytes<'a>(&self, source: &'a SourceBuffers) -> (&'a [u8], usize) {
         let bytes = source.bytes(self.record_buffer);
         if self.has_flag(Self::DECOMPRESSED) {
             return (bytes, 0);
@@ -94,7 +94,7 @@ impl BatchEntry {
     }
 
     /// Iterates over the records of the batch that has this header.
-    pub(crate) fn records<'a>(&self, source: &'a Source, header: &BatchHeader) -> Records<'a> {
+    pub(crate) fn records<'a>(&self, source: &'a SourceBuffers, header: &BatchHeader) -> Records<'a> {
         let parser = RecordParser::new(header, self.record_buffer);
         let (bytes, start) = self.record_bytes(source);
         if self.has_flag(Self::UNDECODABLE) || header.magic < 2 {
@@ -150,8 +150,8 @@ impl<'a> Batch<'a> {
 
     /// Whether its records may be applied: by default when it is trusted, see
     /// [`TrustMode`](crate::log::TrustMode).
-    pub fn is_applicable(&self) -> bool {
-        self.entry.is_applicable()
+    pub fn may_be_applied(&self) -> bool {
+        self.entry.may_be_applied()
     }
 
     /// Whether it is truncated, so that only its first records are complete.
@@ -167,7 +167,7 @@ impl<'a> Batch<'a> {
     /// Whether its records are applied: those of the snapshot, and those of the log from [`Log::first_applied_offset`]
     /// on. Also true for a batch that straddles that offset, so callers must check record offsets.
     pub(crate) fn is_applied(&self) -> bool {
-        self.is_applicable() && (self.in_snapshot() || self.header.last_offset() >= self.log.first_applied_offset)
+        self.may_be_applied() && (self.in_snapshot() || self.header.last_offset() >= self.log.first_applied_offset)
     }
 
     /// The buffer that its records are in: the file's, or one of its own when it is compressed.
@@ -239,7 +239,7 @@ pub struct Origin {
 impl Origin {
     /// Whether two records are in the same snapshot.
     #[inline]
-    pub(crate) fn is_same_snapshot(one: Option<&Self>, other: Option<&Self>) -> bool {
+    pub(crate) fn are_in_same_snapshot(one: Option<&Self>, other: Option<&Self>) -> bool {
         one.zip(other).is_some_and(|(a, b)| {
             (a.in_snapshot, a.offset, a.epoch, a.time) == (true, b.offset, b.epoch, b.time)
                 && Arc::ptr_eq(&a.file, &b.file)

@@ -27,7 +27,7 @@ struct ContinuityChecker<'a> {
     /// The previous batch's epoch.
     epoch: Option<Epoch>,
     /// The batch at which the epoch last increased, and the epoch before it.
-    epoch_increase: Option<(FileBatch<'a>, Epoch)>,
+    last_epoch_increase: Option<(FileBatch<'a>, Epoch)>,
     /// A pending defect that explains missing offsets. The next batch determines their range.
     pending_gap: Option<Defect>,
     /// A batch at an unexpected offset. The next batch shows whether only its base offset is wrong.
@@ -102,11 +102,12 @@ pub(crate) fn check_continuity<'a>(
 
 /// What Kafka does with a batch that is before its segment's base offset or too far past it.
 // Kafka: LogSegment.recover throws there, and LogLoader splits a segment only when its last offset is too great.
-pub(crate) const REFUSES_DISTANT_OFFSET: &str = "refuses to start: the offset is too far from those of its segment";
+pub(crate) const KAFKA_REFUSES_DISTANT_OFFSET: &str =
+    "refuses to start: the offset is too far from those of its segment";
 
 impl<'a> ContinuityChecker<'a> {
     /// Maximum number of entries in `inferred_ranges`.
-    const MAX_INFERRED_RANGES: usize = Defects::MAX_STORED as usize;
+    const MAX_INFERRED_RANGES: usize = Defects::MAX_STORED_PER_CODE as usize;
 
     fn check_batch(&mut self, (file, entry): FileBatch<'a>, defects: &mut Defects) {
         self.resolve_misplaced(entry, defects);
@@ -153,7 +154,7 @@ impl<'a> ContinuityChecker<'a> {
         defects.push(if file.kind.can_hold_offset(before.last_offset()) {
             defect.kafka_behavior("opens the log without an error, and reads these records at the wrong offsets")
         } else {
-            defect.startup_effect(StartupEffect::Refuses, REFUSES_DISTANT_OFFSET)
+            defect.startup_effect(StartupEffect::Refuses, KAFKA_REFUSES_DISTANT_OFFSET)
         });
     }
 
@@ -219,7 +220,7 @@ impl<'a> ContinuityChecker<'a> {
                 if fits_segment {
                     defect.kafka_behavior("opens the log without an error and reads these offsets again")
                 } else {
-                    defect.startup_effect(StartupEffect::Refuses, REFUSES_DISTANT_OFFSET)
+                    defect.startup_effect(StartupEffect::Refuses, KAFKA_REFUSES_DISTANT_OFFSET)
                 }
             }
         };
@@ -234,13 +235,13 @@ impl<'a> ContinuityChecker<'a> {
             return;
         };
         if epoch > last {
-            self.epoch_increase = Some((batch, last));
+            self.last_epoch_increase = Some((batch, last));
         }
         if epoch >= last {
             return;
         }
         // An epoch begins with its leader's control batch.
-        let outlier = self.epoch_increase.take().filter(|((_, raised), before)| {
+        let outlier = self.last_epoch_increase.take().filter(|((_, raised), before)| {
             *before == epoch && !raised.has_flag(BatchEntry::CONTROL) && raised.next_offset() == entry.base_offset
         });
         let defect = match outlier {

@@ -7,14 +7,15 @@ use crate::base::problem::{Code, Defect, Defects, Severity, StartupEffect};
 use crate::log::directory::content::{FileContent, sniff_content};
 use crate::log::directory::discovery::{BUNDLED_PARTITIONS_DIR, contains_metadata};
 use crate::log::file::{
-    METADATA_DIR, file_name, has_partition_name, parse_log_file_offset, parse_snapshot_id, segment_name, snapshot_name,
+    METADATA_DIR, file_name, has_partition_dir_name, parse_log_file_offset, parse_snapshot_id, segment_name,
+    snapshot_name,
 };
 use crate::log::recovery::segment_end;
-use crate::source::Files;
+use crate::source::Storage;
 use std::path::{Path, PathBuf};
 
 /// Checks the name of a metadata directory, and those of its files.
-pub(crate) fn check_names(storage: &Files, dir: &Path, paths: &[PathBuf], defects: &mut Defects) {
+pub(crate) fn check_names(storage: &Storage, dir: &Path, paths: &[PathBuf], defects: &mut Defects) {
     if dir.ends_with(METADATA_DIR) {
         paths.iter().filter_map(|path| check_file_name(storage, path)).for_each(|defect| defects.push(defect));
         check_swap_files(paths, defects);
@@ -24,7 +25,7 @@ pub(crate) fn check_names(storage: &Files, dir: &Path, paths: &[PathBuf], defect
 }
 
 /// Reports a name that does not follow Kafka's conventions.
-fn check_file_name(storage: &Files, path: &Path) -> Option<Defect> {
+fn check_file_name(storage: &Storage, path: &Path) -> Option<Defect> {
     let name = &*file_name(path);
     let correct_name = if let Some(id) = parse_snapshot_id(name) {
         id.ok().map(|(end, epoch)| snapshot_name(end, epoch))
@@ -57,7 +58,7 @@ fn check_file_name(storage: &Files, path: &Path) -> Option<Defect> {
 }
 
 /// Returns the base offset and correct name of a misnamed segment; `None` if that name is taken.
-fn identify_misnamed_segment(storage: &Files, path: &Path) -> Option<(Offset, String)> {
+fn identify_misnamed_segment(storage: &Storage, path: &Path) -> Option<(Offset, String)> {
     if !storage.is_file(path) || !matches!(sniff_content(storage, path), Ok(FileContent::Segment)) {
         return None;
     }
@@ -69,7 +70,7 @@ fn identify_misnamed_segment(storage: &Files, path: &Path) -> Option<(Offset, St
 
 /// A misnamed segment that continues the log past `end`, and its right name.
 pub(super) fn find_misnamed_continuation<'a>(
-    storage: &Files,
+    storage: &Storage,
     paths: &'a [PathBuf],
     end: Offset,
 ) -> Option<(&'a PathBuf, String)> {
@@ -83,7 +84,7 @@ pub(super) fn find_misnamed_continuation<'a>(
 
 /// Reports a metadata directory that does not have the name Kafka expects.
 // Kafka: KafkaRaftLog recreates the directory; LogManager throws on one that is not named like a partition.
-fn check_dir_name(storage: &Files, dir: &Path) -> Option<Defect> {
+fn check_dir_name(storage: &Storage, dir: &Path) -> Option<Defect> {
     let (name, log_dir) = (dir.file_name()?, dir.parent()?);
     if !storage.is_file(&log_dir.join("meta.properties")) || storage.is_dir(&log_dir.join(METADATA_DIR)) {
         return None;
@@ -116,7 +117,7 @@ fn check_swap_files(paths: &[PathBuf], defects: &mut Defects) {
 
 /// Reports a missing `meta.properties` if other files show that a metadata directory is in a complete log directory.
 // Kafka: KafkaRaftServer.initializeLogDirs: "No readable meta.properties files found".
-pub(crate) fn check_missing_meta_properties(storage: &Files, dir: &Path) -> Option<Defect> {
+pub(crate) fn check_missing_meta_properties(storage: &Storage, dir: &Path) -> Option<Defect> {
     /// Files that a log directory has but a metadata-only copy would not.
     const MARKERS: [&str; 4] =
         [".lock", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint", "bootstrap.checkpoint"];
@@ -127,7 +128,7 @@ pub(crate) fn check_missing_meta_properties(storage: &Files, dir: &Path) -> Opti
     }
     // The name comes first, since a copy can have thousands of unrelated siblings.
     let is_partition = |sibling: &PathBuf| {
-        has_partition_name(sibling)
+        has_partition_dir_name(sibling)
             && sibling != dir
             && !has(sibling, "quorum-state")
             && (has(sibling, "partition.metadata")

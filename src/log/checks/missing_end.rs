@@ -9,7 +9,7 @@ use crate::log::file::file_name;
 use std::path::{Path, PathBuf};
 
 /// The file with one of these extensions that has the greatest offset in its name.
-fn find_latest<'a>(paths: &'a [PathBuf], extensions: &[&str]) -> Option<(Offset, &'a Path)> {
+fn find_highest_offset_file<'a>(paths: &'a [PathBuf], extensions: &[&str]) -> Option<(Offset, &'a Path)> {
     let parse = |path: &Path| {
         let name = file_name(path);
         let (digits, _) = name.split_once('.').filter(|(_, extension)| extensions.contains(extension))?;
@@ -46,9 +46,10 @@ pub(crate) fn check_log_end(log: &Log, paths: &[PathBuf]) -> Option<Defect> {
     let epoch = epoch.filter(|(start, _)| *start > end).map(|(start, file)| (start.plus(1), file));
     // Kafka: ProducerStateManager.takeSnapshot runs at a clean shutdown and when a segment is full, and names the file
     // after the log end. Truncation deletes those past the new log end.
-    let former_end = find_latest(paths, &["snapshot"]).max(epoch).filter(|(former_end, _)| *former_end > end);
-    let index =
-        find_latest(paths, &["index", "timeindex"]).filter(|(base, _)| *base >= end && !bases().any(|b| b == *base));
+    let former_end =
+        find_highest_offset_file(paths, &["snapshot"]).max(epoch).filter(|(former_end, _)| *former_end > end);
+    let index = find_highest_offset_file(paths, &["index", "timeindex"])
+        .filter(|(base, _)| *base >= end && !bases().any(|b| b == *base));
     let quorum_state = side_files.quorum_state.as_ref().map(|file| &*file.path);
     let startup_file = quorum_state.or(side_files.partition_metadata.as_ref().map(|file| &*file.path));
     // A log directory that has nothing but meta.properties was formatted, and may have no log yet.

@@ -29,7 +29,7 @@ pub(crate) fn check_snapshot(file: &ScannedFile, defects: &mut Defects) {
     check_snapshot_name(file, defects);
     let mut in_batches = Defects::default();
     check_continuity(None, std::slice::from_ref(file), &mut in_batches);
-    in_batches.update_each(|defect| adjust_for_snapshot(defect, reads_as_eof(file.tail_bytes())));
+    in_batches.update_each(|defect| adjust_for_snapshot(defect, kafka_reads_as_eof(file.tail_bytes())));
     // Kafka: a snapshot of a non-empty log always contains at least the metadata.version.
     let covers_records = file.kind.snapshot_end() > Some(Offset(0));
     if file.has_footer && covers_records && file.entries.iter().all(BatchEntry::is_trusted) && !file.has_data_batches()
@@ -63,7 +63,7 @@ pub(crate) fn no_footer_defect(file: &ScannedFile, ending: &str) -> Defect {
 // for: NoSuchElementException.
 fn describe_kafka_loading(file: &ScannedFile) -> &'static str {
     match file.tail {
-        Tail::Zeros | Tail::Garbage(_) if !reads_as_eof(file.tail_bytes()) => "stops when it loads the snapshot",
+        Tail::Zeros | Tail::Garbage(_) if !kafka_reads_as_eof(file.tail_bytes()) => "stops when it loads the snapshot",
         _ if file.entries.is_empty() => "stops when it loads the snapshot: its header is missing",
         _ if file.last_contained_time.is_none() => "stops when it loads the snapshot",
         _ => "loads what is there, and reports no error",
@@ -73,7 +73,7 @@ fn describe_kafka_loading(file: &ScannedFile) -> &'static str {
 /// Whether Kafka treats these bytes as the end of a snapshot: they are too short for the offset and size fields, or for
 /// the declared size.
 // Kafka: ByteBufferLogInputStream.nextBatch, which throws at a size below that of any record and at an unknown magic.
-fn reads_as_eof(tail: &[u8]) -> bool {
+fn kafka_reads_as_eof(tail: &[u8]) -> bool {
     let mut cursor = Cursor::at(tail, 8);
     let Ok(size) = cursor.i32() else { return true };
     tail.get(MAGIC_POSITION).is_none_or(|magic| *magic <= 2)
@@ -187,7 +187,7 @@ pub(crate) fn snapshot_ahead_defect(path: &Path, message: String, dropped: Range
     if dropped.is_empty() {
         return defect;
     }
-    defect.severity(Severity::Warning).lost(DataLoss::from_offsets(dropped)).detail(DefectDetail::DropsRecords)
+    defect.severity(Severity::Warning).lost(DataLoss::from_offsets(dropped)).detail(DefectDetail::SnapshotDropsLog)
 }
 
 /// Reports a snapshot that ends past the log but has an older timestamp, which suggests that it was renamed.

@@ -8,9 +8,9 @@ use crate::log::batch::header::HEADER_SIZE;
 use crate::log::batch::records::Record;
 use crate::log::batch::scan::{ScannedFile, control_type};
 use crate::log::batch::table::BatchEntry;
-use crate::log::file::{FileKind, file_name, has_metadata_name};
+use crate::log::file::{FileKind, file_name, has_metadata_dir_name};
 use crate::record::Frame;
-use crate::source::{Files, RetainDecision};
+use crate::source::{RetainDecision, Storage};
 use std::path::Path;
 
 pub(crate) const ZIP: &str = "a zip archive";
@@ -49,7 +49,7 @@ impl FileContent {
 }
 
 /// Classifies a scanned file.
-pub(crate) fn classify(storage: &Files, file: &ScannedFile) -> FileContent {
+pub(crate) fn classify(storage: &Storage, file: &ScannedFile) -> FileContent {
     let (name, bytes) = (file_name(&file.path), file.bytes());
     let is_named = FileKind::from_name(&name).is_some();
     let is_snapshot = file.kind.is_snapshot() || name.ends_with(".checkpoint");
@@ -62,7 +62,7 @@ pub(crate) fn classify(storage: &Files, file: &ScannedFile) -> FileContent {
     }
     if file.entries.iter().any(BatchEntry::is_trusted) {
         return match has_metadata_records(file) {
-            Some(false) if !file.path.parent().is_some_and(has_metadata_name) => FileContent::DataTopicLog,
+            Some(false) if !file.path.parent().is_some_and(has_metadata_dir_name) => FileContent::DataTopicLog,
             None if file.path.parent().is_some_and(|dir| is_data_partition(storage, dir)) => FileContent::DataTopicLog,
             _ => by_name,
         };
@@ -78,7 +78,7 @@ pub(crate) fn classify(storage: &Files, file: &ScannedFile) -> FileContent {
 }
 
 /// Classifies a file by its first bytes.
-pub(crate) fn sniff_content(storage: &Files, path: &Path) -> Result<FileContent> {
+pub(crate) fn sniff_content(storage: &Storage, path: &Path) -> Result<FileContent> {
     /// Enough for the first batches of any log.
     const SNIFF_BYTES: u64 = 256 << 10;
     let (bytes, _) = storage.head(path, SNIFF_BYTES).map_err(|error| Error::io(error, path))?;
@@ -86,11 +86,11 @@ pub(crate) fn sniff_content(storage: &Files, path: &Path) -> Result<FileContent>
 }
 
 /// Decides from its name and first bytes whether to keep a file that can be read only once.
-pub(crate) fn retain_policy(path: &Path, head: &[u8]) -> RetainDecision {
+pub(crate) fn decide_retention(path: &Path, head: &[u8]) -> RetainDecision {
     /// Decompression limit for classifying the first batch.
     const MAX_BATCH_BYTES: u64 = 32 << 20;
     let name = file_name(path);
-    if path.parent().is_some_and(has_metadata_name)
+    if path.parent().is_some_and(has_metadata_dir_name)
         || describe_extension(&name).is_some()
         || name.ends_with("server.properties")
         || [BUNDLE_MANIFEST, BUNDLED_PARTITIONS_FILE].contains(&&*name)

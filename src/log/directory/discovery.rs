@@ -4,8 +4,8 @@ use super::content::{FileContent, sniff_content};
 use super::listing::DirListing;
 use super::side_files::is_data_partition;
 use crate::base::error::{Error, Result};
-use crate::log::file::{FileKind, METADATA_DIR, file_name, has_metadata_name, has_partition_name};
-use crate::source::{DirEntry, EntryKind, Files};
+use crate::log::file::{FileKind, METADATA_DIR, file_name, has_metadata_dir_name, has_partition_dir_name};
+use crate::source::{DirEntry, EntryKind, Storage};
 use std::collections::{BTreeSet, VecDeque};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -38,7 +38,7 @@ const MAX_DEPTH: u32 = 32;
 
 /// Whether a directory directly contains metadata segments or snapshots, by its name or by the content of one of them.
 /// A file that the user may not read counts, so that opening the directory reports it.
-pub(crate) fn contains_metadata(storage: &Files, dir: &Path) -> bool {
+pub(crate) fn contains_metadata(storage: &Storage, dir: &Path) -> bool {
     let Ok(listing) = DirListing::load(storage, dir) else { return false };
     if !listing.has_log_files() || is_data_partition(storage, dir) {
         return false;
@@ -49,7 +49,7 @@ pub(crate) fn contains_metadata(storage: &Files, dir: &Path) -> bool {
         .map(|(.., path)| path)
         .into_iter()
         .chain(listing.segments.first().map(|(_, path)| path));
-    has_metadata_name(dir)
+    has_metadata_dir_name(dir)
         || first.any(|path| match sniff_content(storage, path) {
             Ok(content) => matches!(content, FileContent::Segment | FileContent::Snapshot),
             Err(error) => error.as_permission_denied().is_some(),
@@ -103,7 +103,7 @@ impl DiscoveredDirs {
     }
 
     /// Records what a directory is, and returns those of its subdirectories that may hold more.
-    fn classify(&mut self, storage: &Files, dir: &Path, entries: Vec<DirEntry>) -> Vec<DirEntry> {
+    fn classify(&mut self, storage: &Storage, dir: &Path, entries: Vec<DirEntry>) -> Vec<DirEntry> {
         let has = |wanted: &str| entries.iter().any(|entry| entry.path.ends_with(wanted));
         if entries.iter().any(|entry| FileKind::from_name(&file_name(&entry.path)).is_some())
             && contains_metadata(storage, dir)
@@ -130,7 +130,7 @@ impl DiscoveredDirs {
         let count = dirs.len();
         dirs.retain(|entry| {
             // A broker has thousands of partitions, so the name and one lookup have to do.
-            let is_partition = has_partition_name(&entry.path) && !has_metadata_name(&entry.path) && {
+            let is_partition = has_partition_dir_name(&entry.path) && !has_metadata_dir_name(&entry.path) && {
                 let has = |file| storage.is_file(&entry.path.join(file));
                 if has_own_files {
                     !has("quorum-state") && !has("meta.properties") && !storage.is_dir(&entry.path.join(METADATA_DIR))
@@ -168,7 +168,7 @@ impl DiscoveredDirs {
 ///
 /// # Errors
 /// When `path` itself cannot be listed.
-pub(crate) fn discover(storage: &Files, path: &Path) -> Result<DiscoveredDirs> {
+pub(crate) fn discover(storage: &Storage, path: &Path) -> Result<DiscoveredDirs> {
     let mut found = DiscoveredDirs::default();
     let (mut direct, mut links) = (VecDeque::from([(path.to_owned(), 0u32)]), VecDeque::new());
     let mut seen = BTreeSet::new();
@@ -187,7 +187,7 @@ pub(crate) fn discover(storage: &Files, path: &Path) -> Result<DiscoveredDirs> {
             }
             Err(error) if depth == 0 => return Err(Error::io(error, path)),
             // Opening it will report the error.
-            Err(_) if has_metadata_name(&dir) => found.metadata_dirs.push(dir),
+            Err(_) if has_metadata_dir_name(&dir) => found.metadata_dirs.push(dir),
             Err(error) if error.kind() == ErrorKind::PermissionDenied => found.unreadable_dirs.push(dir),
             // It was deleted in the meantime.
             Err(_) => {}

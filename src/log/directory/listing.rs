@@ -3,7 +3,7 @@
 use crate::base::error::{Error, Result};
 use crate::base::ids::{Epoch, Offset};
 use crate::log::file::{FileKind, file_name};
-use crate::source::Files;
+use crate::source::Storage;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -56,7 +56,7 @@ pub(crate) struct DirListing {
 }
 
 impl DirListing {
-    pub(crate) fn load(storage: &Files, dir: &Path) -> Result<Self> {
+    pub(crate) fn load(storage: &Storage, dir: &Path) -> Result<Self> {
         let mut paths = storage.list(dir).map_err(|error| Error::io(error, dir))?;
         paths.sort_unstable_by(|a, b| a.as_os_str().cmp(b.as_os_str()));
         let mut listing = Self::default();
@@ -65,7 +65,7 @@ impl DirListing {
         Ok(Self { paths, ..listing })
     }
 
-    fn add_file(&mut self, storage: &Files, path: &Path) {
+    fn add_file(&mut self, storage: &Storage, path: &Path) {
         let name = file_name(path);
         if !name.contains(".log") && !name.contains(".checkpoint") {
             return;

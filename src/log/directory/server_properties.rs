@@ -2,7 +2,7 @@
 
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::text::parse_properties;
-use crate::source::Files;
+use crate::source::Storage;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
@@ -30,11 +30,11 @@ impl ServerProperties {
     /// # Errors
     /// When it cannot be read, or is not a properties file.
     pub fn read(path: &Path) -> Result<Self> {
-        Self::load(&Files::Disk, path)
+        Self::load(&Storage::Disk, path)
     }
 
     /// Like [`Self::read`], also from an archive.
-    pub(crate) fn load(files: &Files, path: &Path) -> Result<Self> {
+    pub(crate) fn load(files: &Storage, path: &Path) -> Result<Self> {
         let io = |error| Error::new(ErrorKind::Io(error), Location::file(path));
         let (bytes, _) = files.head(path, MAX_FILE_SIZE.saturating_add(1)).map_err(io)?;
         let parsed = if bytes.len() as u64 > MAX_FILE_SIZE {

@@ -5,7 +5,7 @@ use crate::base::ids::{Position, Timestamp};
 use crate::base::problem::{Code, Defect, Severity};
 use crate::log::batch::header::{BatchHeader, HEADER_SIZE};
 use crate::log::batch::scan::ScannedFile;
-use crate::source::Files;
+use crate::source::Storage;
 use std::io;
 use std::path::Path;
 
@@ -15,7 +15,7 @@ const MAX_FOOTER_BYTES: usize = 256;
 const MAX_HEADER_BYTES: u64 = 64 << 10;
 
 /// Checks that a snapshot is readable, and has a header and a footer.
-pub(crate) fn probe_snapshot(storage: &Files, path: &Path) -> Option<Defect> {
+pub(crate) fn probe_snapshot(storage: &Storage, path: &Path) -> Option<Defect> {
     let probe = || Ok::<_, io::Error>((storage.head(path, HEADER_SIZE as u64)?, ends_with_footer(storage, path)?));
     let is_control =
         |head: &[u8]| BatchHeader::parse(head).is_ok_and(|header| header.magic == 2 && header.is_control());
@@ -40,7 +40,7 @@ pub(crate) fn probe_snapshot(storage: &Files, path: &Path) -> Option<Defect> {
 
 /// Whether the file ends with a snapshot footer that has a valid CRC.
 // Kafka: RecordsSnapshotWriter.freeze writes the footer in a batch of its own.
-pub(crate) fn ends_with_footer(storage: &Files, path: &Path) -> io::Result<bool> {
+pub(crate) fn ends_with_footer(storage: &Storage, path: &Path) -> io::Result<bool> {
     let tail = storage.tail(path, MAX_FOOTER_BYTES)?;
     let mut batches = (0..tail.len())
         .filter_map(|start| tail.get(start..))
@@ -50,6 +50,6 @@ pub(crate) fn ends_with_footer(storage: &Files, path: &Path) -> io::Result<bool>
 }
 
 /// The timestamp in a snapshot's header.
-pub(crate) fn read_header_time(storage: &Files, path: &Path) -> Option<Timestamp> {
+pub(crate) fn read_header_time(storage: &Storage, path: &Path) -> Option<Timestamp> {
     ScannedFile::probe(path, storage.head(path, MAX_HEADER_BYTES).ok()?.0, MAX_HEADER_BYTES).last_contained_time
 }

@@ -6,22 +6,22 @@ use crate::log::IgnoredFile;
 use crate::log::directory::content::{BZIP2, FileContent, XZ, ZIP, sniff_content};
 use crate::log::directory::discovery::contains_metadata;
 use crate::log::file::METADATA_DIR;
-use crate::source::{Archive, Files, TOPIC_DATA_REASON};
+use crate::source::{Archive, Storage, TOPIC_DATA_REASON};
 use std::path::{Path, PathBuf};
 
 /// The error for a file or directory that holds something else.
-pub(super) fn not_metadata(storage: &Files, path: &Path, content: FileContent) -> Error {
+pub(super) fn not_metadata_error(storage: &Storage, path: &Path, content: FileContent) -> Error {
     let (what, hint) = (content.description().to_owned(), open_hint(storage, path, content));
     Error::new(ErrorKind::NotMetadata { what, hint }, Location::file(path))
 }
 
 /// The error for a directory whose segments and snapshots were all rejected.
-pub(super) fn no_usable_files(storage: &Files, dir: &Path, rejected: &[IgnoredFile]) -> Error {
+pub(super) fn no_usable_files_error(storage: &Storage, dir: &Path, rejected: &[IgnoredFile]) -> Error {
     let Some(first) = rejected.first() else {
         return Error::new(ErrorKind::NoMetadata, Location::file(dir));
     };
     if rejected.iter().all(|file| file.reason == TOPIC_DATA_REASON) {
-        return not_metadata(storage, dir, FileContent::DataTopicLog);
+        return not_metadata_error(storage, dir, FileContent::DataTopicLog);
     }
     let hint = if !first.is_snapshot() && matches!(sniff_content(storage, &first.path), Ok(FileContent::Snapshot)) {
         format!("it has the name of a segment: open {} by itself", first.path.display())
@@ -33,7 +33,12 @@ pub(super) fn no_usable_files(storage: &Files, dir: &Path, rejected: &[IgnoredFi
 }
 
 /// The error for an archive that has these files, no metadata directory, and not exactly one metadata file.
-pub(super) fn no_metadata_dir(archive: &Archive, path: &Path, files: &[PathBuf], with_metadata: &[&PathBuf]) -> Error {
+pub(super) fn no_metadata_dir_error(
+    archive: &Archive,
+    path: &Path,
+    files: &[PathBuf],
+    with_metadata: &[&PathBuf],
+) -> Error {
     const MAX_LISTED: usize = 5;
     const ARCHIVES: [&str; 6] = [".tar", ".gz", ".tgz", ".zip", ".xz", ".zst"];
     let list = |paths: &[&PathBuf]| {
@@ -53,7 +58,7 @@ pub(super) fn no_metadata_dir(archive: &Archive, path: &Path, files: &[PathBuf],
     Error::new(ErrorKind::NotMetadata { what, hint }, Location::file(path))
 }
 
-fn open_hint(storage: &Files, path: &Path, content: FileContent) -> String {
+fn open_hint(storage: &Storage, path: &Path, content: FileContent) -> String {
     /// Larger archives are not searched for a suggestion, since the search repeats for each file that fails to open.
     const MAX_SEARCHED_FILES: usize = 1000;
     if let FileContent::Archive(format) = content {

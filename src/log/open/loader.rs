@@ -7,7 +7,7 @@ use crate::log::batch::chunked_list::ChunkedList;
 use crate::log::batch::limits::DecompressionLimits;
 use crate::log::batch::scan::{ScannedFile, scannable_length};
 use crate::log::batch::table::BatchEntry;
-use crate::log::checks::continuity::REFUSES_DISTANT_OFFSET;
+use crate::log::checks::continuity::KAFKA_REFUSES_DISTANT_OFFSET;
 use crate::log::checks::file_names::check_missing_meta_properties;
 use crate::log::checks::segments::{check_empty_last_segment, check_log_start, check_segments};
 use crate::log::checks::snapshot::{check_against_log, check_snapshot};
@@ -17,7 +17,7 @@ use crate::log::file::file_name;
 use crate::log::salvage::tail::salvage_tail;
 use crate::log::salvage::trust::mark_applicable_in_file;
 use crate::log::{BufferOwner, FileKind, IgnoredFile, Log, LogFile, LogOptions, TrustMode};
-use crate::source::{BufferId, Files, GrowingFile, OVER_LIMIT_REASON, Source, TOPIC_DATA_REASON};
+use crate::source::{BufferId, GrowingFile, OVER_LIMIT_REASON, SourceBuffers, Storage, TOPIC_DATA_REASON};
 use std::io;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
@@ -38,7 +38,7 @@ pub(super) enum LoadOutcome {
 
 impl LogLoader {
     /// `path` is what was asked for, and `dir` the metadata directory, unless that is a single file.
-    pub(super) fn new(storage: &Files, path: &Path, dir: Option<&Path>, options: &LogOptions) -> Self {
+    pub(super) fn new(storage: &Storage, path: &Path, dir: Option<&Path>, options: &LogOptions) -> Self {
         let limits = DecompressionLimits::new(storage, options);
         let log = Log {
             path: path.into(),
@@ -100,7 +100,7 @@ impl LogLoader {
         let (content, file) = match self.read(path, is_growing) {
             Ok(read) => read,
             // Do not retry for a dangling symlink: it would be listed again.
-            Err(error) if error.is_not_found() && self.log.storage.is_deleted(path) => return Err(error),
+            Err(error) if error.is_not_found() && self.log.storage.is_missing(path) => return Err(error),
             // Skipping the file would give a plausible but wrong state.
             Err(error) if error.as_permission_denied().is_some() => return Err(error),
             Err(error) => {
@@ -137,7 +137,7 @@ impl LogLoader {
             FileContent::Snapshot if fits_name() => {
                 defect.kafka_behavior("opens it, and reads its records as the first offsets of the log")
             }
-            FileContent::Snapshot => defect.startup_effect(StartupEffect::Refuses, REFUSES_DISTANT_OFFSET),
+            FileContent::Snapshot => defect.startup_effect(StartupEffect::Refuses, KAFKA_REFUSES_DISTANT_OFFSET),
             _ => defect.startup_effect(
                 StartupEffect::Truncates,
                 "truncates the whole segment at start and deletes all later segments",
@@ -245,7 +245,7 @@ fn exclude_unreachable_batches(segments: &mut [ScannedFile], first_applied_offse
 }
 
 /// Reads a segment that may grow, leaving out a partially written batch.
-pub(crate) fn open_growing(source: &Source, path: &Path) -> Result<BufferId> {
+pub(crate) fn open_growing(source: &SourceBuffers, path: &Path) -> Result<BufferId> {
     let read = GrowingFile::open(path).and_then(|mut file| {
         let buffer = file.new_buffer(source)?;
         file.append_to(source, buffer, |bytes| scannable_length(bytes, Position(0), &mut None)).map(|_| buffer)

@@ -16,12 +16,12 @@ use super::{Log, LogOptions, ScannedFile, TrustMode};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Position;
 use crate::base::problem::Severity;
-use crate::source::Files;
+use crate::source::Storage;
 use loader::{LoadOutcome, LogLoader};
 use std::path::Path;
 
 /// How many times to list a directory when files vanish before they can be opened.
-pub(super) const MAX_ATTEMPTS: u32 = 3;
+pub(super) const MAX_READ_ATTEMPTS: u32 = 3;
 
 impl Log {
     /// Opens a metadata directory, a directory or archive that contains one, or a single segment or snapshot. Files are
@@ -31,7 +31,7 @@ impl Log {
     /// On an I/O error, or when the file is not metadata, there is not exactly one metadata directory, or the directory
     /// keeps changing.
     pub fn open(path: &Path, options: &LogOptions) -> Result<Self> {
-        let storage = options.storage(path)?;
+        let storage = options.open_storage(path)?;
         open_in(&storage, path, options).map_err(|error| {
             match storage.defects(path).stored().iter().find(|defect| defect.severity == Severity::Error) {
                 Some(damage) => error.with_hint(format!("{}; the log may be in what is missing", damage.summary)),
@@ -42,7 +42,7 @@ impl Log {
 
     /// Opens a log directory that has no metadata directory. The log is empty, or has what formatting wrote.
     pub(crate) fn open_log_dir(log_dir: &Path, options: &LogOptions) -> Result<Self> {
-        let storage = options.storage(log_dir)?;
+        let storage = options.open_storage(log_dir)?;
         // Not every release leaves that file, and a damaged one is reported with the other side files.
         open_file(&storage, &log_dir.join("bootstrap.checkpoint"), options).or_else(|_| {
             let mut log = LogLoader::new(&storage, log_dir, None, options).finish(None, Vec::new())?;
@@ -53,12 +53,12 @@ impl Log {
 }
 
 /// Reads one file by itself, with the intact batches that follow damage.
-pub(crate) fn scan_file(storage: &Files, path: &Path, options: &LogOptions) -> Result<(FileContent, ScannedFile)> {
+pub(crate) fn scan_file(storage: &Storage, path: &Path, options: &LogOptions) -> Result<(FileContent, ScannedFile)> {
     LogLoader::new(storage, path, None, &LogOptions { trust: TrustMode::AllReadable, ..options.clone() })
         .read(path, false)
 }
 
-fn open_in(storage: &Files, path: &Path, options: &LogOptions) -> Result<Log> {
+fn open_in(storage: &Storage, path: &Path, options: &LogOptions) -> Result<Log> {
     if !storage.is_dir(path) {
         return open_file(storage, path, options);
     }
@@ -86,7 +86,7 @@ fn open_in(storage: &Files, path: &Path, options: &LogOptions) -> Result<Log> {
 }
 
 /// Fallback when there is no metadata directory: opens an archive's only metadata file.
-fn open_single_archive_member(storage: &Files, path: &Path, options: &LogOptions) -> Result<Log> {
+fn open_single_archive_member(storage: &Storage, path: &Path, options: &LogOptions) -> Result<Log> {
     let archive = storage.archive().ok_or_else(|| Error::new(ErrorKind::NoMetadata, Location::file(path)))?;
     let files: Vec<_> = archive.files().filter(|file| file.starts_with(path)).collect();
     let is_metadata = |file: &Path| {
@@ -95,11 +95,11 @@ fn open_single_archive_member(storage: &Files, path: &Path, options: &LogOptions
     };
     match files.iter().filter(|file| files.len() == 1 || is_metadata(file)).collect::<Vec<_>>().as_slice() {
         [only] => open_file(storage, only, options),
-        found => Err(errors::no_metadata_dir(archive, path, &files, found)),
+        found => Err(errors::no_metadata_dir_error(archive, path, &files, found)),
     }
 }
 
-fn open_file(storage: &Files, path: &Path, options: &LogOptions) -> Result<Log> {
+fn open_file(storage: &Storage, path: &Path, options: &LogOptions) -> Result<Log> {
     let mut loader = LogLoader::new(storage, path, None, options);
     match loader.read(path, options.follow)? {
         (FileContent::Segment, segment) => {
@@ -108,14 +108,14 @@ fn open_file(storage: &Files, path: &Path, options: &LogOptions) -> Result<Log> 
             loader.finish(None, segments)
         }
         (FileContent::Snapshot, snapshot) => loader.finish(Some(snapshot), Vec::new()),
-        (other, _) => Err(errors::not_metadata(storage, path, other)),
+        (other, _) => Err(errors::not_metadata_error(storage, path, other)),
     }
 }
 
 /// Opens the metadata directory `dir`, which was found at or below `path`.
-fn open_dir(storage: &Files, path: &Path, dir: &Path, options: &LogOptions) -> Result<Log> {
-    for _ in 0..MAX_ATTEMPTS {
-        match read_dir(storage, path, dir, options) {
+fn open_dir(storage: &Storage, path: &Path, dir: &Path, options: &LogOptions) -> Result<Log> {
+    for _ in 0..MAX_READ_ATTEMPTS {
+        match try_open_dir(storage, path, dir, options) {
             Err(error) if error.is_not_found() && storage.is_dir(dir) => {}
             result => return result,
         }
@@ -123,7 +123,7 @@ fn open_dir(storage: &Files, path: &Path, dir: &Path, options: &LogOptions) -> R
     Err(Error::new(ErrorKind::DirKeepsChanging, Location::file(dir)))
 }
 
-fn read_dir(storage: &Files, path: &Path, dir: &Path, options: &LogOptions) -> Result<Log> {
+fn try_open_dir(storage: &Storage, path: &Path, dir: &Path, options: &LogOptions) -> Result<Log> {
     let mut listing = DirListing::load(storage, dir)?;
     let mut loader = LogLoader::new(storage, path, Some(dir), options);
     loader.log.ignored_files.clone_from(&listing.ignored_files);
@@ -140,10 +140,14 @@ fn read_dir(storage: &Files, path: &Path, dir: &Path, options: &LogOptions) -> R
         }
     }
     loader.log.truncation = trust::mark_applicable_in_log(&mut segments, first_invalid, options.trust);
-    deleted::add_older_files(&mut loader, &mut listing, &mut segments);
+    deleted::prepend_deleted_files(&mut loader, &mut listing, &mut segments);
     let snapshot = snapshot_selection::select_snapshot(&mut loader, &listing.snapshots, &segments)?;
     if segments.is_empty() && snapshot.is_none() && listing.has_log_files() {
-        return Err(errors::no_usable_files(storage, dir, &loader.log.ignored_files[listing.ignored_files.len()..]));
+        return Err(errors::no_usable_files_error(
+            storage,
+            dir,
+            &loader.log.ignored_files[listing.ignored_files.len()..],
+        ));
     }
     let mut log = loader.finish(snapshot, segments)?;
     if let Some(defect) = missing_end::check_log_end(&log, &listing.paths) {

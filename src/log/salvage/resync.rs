@@ -13,8 +13,8 @@ use crate::log::batch::header::{
 pub(super) fn find_intact_batches(file: &[u8], from: usize) -> impl Iterator<Item = (Position, BatchHeader)> {
     let (mut crcs, mut next) = (SpanCrc::new(file), from);
     let candidates = std::iter::from_fn(move || {
-        let position = next_magic(file, next)?;
-        let intact = intact_batch(file, position, &mut crcs);
+        let position = find_header_candidate(file, next)?;
+        let intact = parse_intact_header(file, position, &mut crcs);
         next = position.saturating_add(intact.map_or(1, |header| header.length as usize));
         Some(intact.map(|header| (Position(position as u64), header)))
     });
@@ -23,13 +23,13 @@ pub(super) fn find_intact_batches(file: &[u8], from: usize) -> impl Iterator<Ite
 }
 
 /// The first position at or after `position` where a batch would have magic 2.
-fn next_magic(file: &[u8], position: usize) -> Option<usize> {
+fn find_header_candidate(file: &[u8], position: usize) -> Option<usize> {
     let magics = file.get(position.checked_add(MAGIC_POSITION)?..)?;
     position.checked_add(memchr::memchr(2, magics)?)
 }
 
 /// The header of the batch at a position, if the batch is complete and its CRC is valid.
-fn intact_batch(file: &[u8], position: usize, crcs: &mut SpanCrc<'_>) -> Option<BatchHeader> {
+fn parse_intact_header(file: &[u8], position: usize, crcs: &mut SpanCrc<'_>) -> Option<BatchHeader> {
     let header = parse_plausible_header(file.get(position..)?)?;
     let end = position.checked_add(header.length as usize).filter(|end| *end <= file.len())?;
     (crcs.checksum(position.checked_add(CRC_START)?..end)? == header.crc).then_some(header)

@@ -17,12 +17,12 @@ const MAX_DIRECT_BYTES: usize = 4 * BLOCK_SIZE;
 pub(crate) struct SpanCrc<'a> {
     bytes: &'a [u8],
     /// The prefix CRC at the start of each block, computed lazily.
-    prefixes: Vec<u32>,
+    prefix_crcs: Vec<u32>,
 }
 
 impl<'a> SpanCrc<'a> {
     pub(crate) fn new(bytes: &'a [u8]) -> Self {
-        Self { bytes, prefixes: vec![0] }
+        Self { bytes, prefix_crcs: vec![0] }
     }
 
     /// The CRC of a range; `None` if it is out of bounds.
@@ -34,19 +34,19 @@ impl<'a> SpanCrc<'a> {
         let (first, last) = (range.start.div_ceil(BLOCK_SIZE), range.end / BLOCK_SIZE);
         let (first_position, last_position) = (first.checked_mul(BLOCK_SIZE)?, last.checked_mul(BLOCK_SIZE)?);
         let head = crc32c(self.bytes.get(range.start..first_position)?);
-        let (before, up_to) = (self.prefix(first)?, self.prefix(last)?);
+        let (before, up_to) = (self.prefix_crc(first)?, self.prefix_crc(last)?);
         let inner = append_zero_blocks(head ^ before, last.checked_sub(first)?)? ^ up_to;
         Some(crc32c_append(inner, self.bytes.get(last_position..range.end)?))
     }
 
-    fn prefix(&mut self, block: usize) -> Option<u32> {
-        while self.prefixes.len() <= block {
-            let end = self.prefixes.len().checked_mul(BLOCK_SIZE)?;
+    fn prefix_crc(&mut self, block: usize) -> Option<u32> {
+        while self.prefix_crcs.len() <= block {
+            let end = self.prefix_crcs.len().checked_mul(BLOCK_SIZE)?;
             let bytes = self.bytes.get(end.checked_sub(BLOCK_SIZE)?..end)?;
-            let before = *self.prefixes.last()?;
-            self.prefixes.push(crc32c_append(before, bytes));
+            let before = *self.prefix_crcs.last()?;
+            self.prefix_crcs.push(crc32c_append(before, bytes));
         }
-        self.prefixes.get(block).copied()
+        self.prefix_crcs.get(block).copied()
     }
 }
 

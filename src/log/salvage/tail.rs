@@ -13,7 +13,7 @@ use crate::log::batch::table::{BatchEntry, slice};
 use std::sync::Arc;
 
 /// How many salvageable batches of a file are stored, so that hostile input cannot fill the memory.
-const MAX_STORED: usize = 1000;
+const MAX_SALVAGEABLE_BATCHES: usize = 1000;
 
 /// Searches the tail for intact batches. With `apply`, they are added to the file's batches, and so are the complete
 /// records of a truncated batch.
@@ -30,7 +30,7 @@ pub(crate) fn salvage_tail(file: &mut ScannedFile, should_apply: bool, limits: &
                 Tail::Garbage(format!("the declared length exceeds the file, and a batch begins at byte {position}"));
         }
         file.salvageable_count = file.salvageable_count.saturating_add(1);
-        if file.salvageable.len() < MAX_STORED {
+        if file.salvageable.len() < MAX_SALVAGEABLE_BATCHES {
             file.salvageable.push(salvageable_batch(position, &header, Some(header.crc)));
         }
         if should_apply {
@@ -39,7 +39,7 @@ pub(crate) fn salvage_tail(file: &mut ScannedFile, should_apply: bool, limits: &
         }
     }
     if file.tail == Tail::Truncated
-        && let Some(header) = complete_prefix_header(file)
+        && let Some(header) = header_of_complete_records(file)
     {
         file.salvageable.push(salvageable_batch(file.tail_start, &header, None));
         if should_apply {
@@ -51,7 +51,7 @@ pub(crate) fn salvage_tail(file: &mut ScannedFile, should_apply: bool, limits: &
 }
 
 /// The header of a truncated batch, shortened to its complete records; `None` if it has none.
-fn complete_prefix_header(file: &ScannedFile) -> Option<BatchHeader> {
+fn header_of_complete_records(file: &ScannedFile) -> Option<BatchHeader> {
     let (header, records) = uncompressed_records(file.tail_bytes(), file.buffer)?;
     let count = i32::try_from(records.map_while(Result::ok).count()).ok().filter(|count| *count > 0)?;
     let length = u32::try_from(file.tail_bytes().len()).ok()?;

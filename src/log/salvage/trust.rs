@@ -49,14 +49,14 @@ pub(crate) fn mark_applicable_in_file(file: &mut ScannedFile, trust: TrustMode, 
         let is_reached = !entry.has_flag(BatchEntry::SALVAGED);
         // Kafka: RecordsIterator, which checks every CRC, and throws.
         has_stopped |= !entry.is_readable_by_kafka();
-        let is_applicable = match trust {
+        let may_be_applied = match trust {
             TrustMode::VerifiedOnly => entry.is_trusted() && is_reached,
             TrustMode::AllReadable => {
                 entry.is_trusted() || !entry.has_flag(BatchEntry::UNSUPPORTED_MAGIC | BatchEntry::UNDECODABLE)
             }
             TrustMode::AsKafka => is_reached && !has_stopped,
         };
-        entry.flags = entry.flags & !BatchEntry::APPLICABLE | if is_applicable { BatchEntry::APPLICABLE } else { 0 };
+        entry.flags = entry.flags & !BatchEntry::APPLICABLE | if may_be_applied { BatchEntry::APPLICABLE } else { 0 };
     }
     has_stopped || file.tail != Tail::None
 }
@@ -105,7 +105,7 @@ impl Log {
         match self.options.trust {
             TrustMode::VerifiedOnly => self.snapshot_note.clone(),
             TrustMode::AllReadable => {
-                Some(match self.batches().filter(|b| b.is_applicable() && !b.is_trusted()).count() {
+                Some(match self.batches().filter(|b| b.may_be_applied() && !b.is_trusted()).count() {
                     0 => "untrusted: no damaged batch needed to be applied".to_owned(),
                     1 => "untrusted: 1 batch is applied although it failed its checks".to_owned(),
                     n => format!("untrusted: {n} batches are applied although they failed their checks"),
@@ -127,7 +127,7 @@ impl Log {
             description.push_str("; then it drops the log for the snapshot, which is ahead of it");
         }
         if let Some(snapshot) = self.snapshot()
-            && let Some(bad) = self.file_batches(snapshot).find(|batch| !batch.is_applicable())
+            && let Some(bad) = self.file_batches(snapshot).find(|batch| !batch.may_be_applied())
         {
             description
                 .push_str(&format!("; it stops at byte {} of the snapshot and does not come up", bad.position()));

@@ -3,7 +3,7 @@
 use super::*;
 
 /// A log of single-record batches, with one bit flipped in the third.
-fn flipped(byte: usize, bit: u8) -> Log {
+fn open_with_flipped_bit(byte: usize, bit: u8) -> Log {
     let mut bytes: Vec<u8> = (0..5).flat_map(|n| batch(n, 1, &[NO_OP])).collect();
     let size = batch(0, 1, &[NO_OP]).len();
     bytes[2 * size + byte] ^= bit;
@@ -19,7 +19,7 @@ fn wrong_base_offset_is_one_defect_without_loss() {
         (2, 1, (1 << 40) + 2, "refuses to start"),
         (0, 128, i64::MIN + 2, "refuses to start"),
     ] {
-        let log = flipped(byte, bit);
+        let log = open_with_flipped_bit(byte, bit);
         let defect = only_defect(&log);
         assert_eq!(defect.code, Code::MisnumberedBatch, "{offset}");
         assert_eq!(defect.location.offset, Some(Offset(offset)));
@@ -46,7 +46,7 @@ fn wrong_base_offset_is_detected_in_first_batch() {
 
 #[test]
 fn wrong_epoch_blames_outlier_batch() {
-    let defect = only_defect(&flipped(15, 4));
+    let defect = only_defect(&open_with_flipped_bit(15, 4));
     assert_eq!(defect.code, Code::EpochDecreases);
     assert_eq!(defect.location.offset, Some(Offset(2)));
     assert_eq!(defect.found.as_deref(), Some("5"));
@@ -61,7 +61,7 @@ fn wrong_epoch_blames_outlier_batch() {
 fn lost_range_is_inferred_from_neighbors() {
     // The last offset delta, and the record count.
     for byte in [26, 60] {
-        let defect = only_defect(&flipped(byte, 16));
+        let defect = only_defect(&open_with_flipped_bit(byte, 16));
         assert_eq!(defect.code, Code::CrcMismatch);
         let lost = defect.lost.unwrap();
         assert_eq!(lost.records, Some(1), "byte {byte}");

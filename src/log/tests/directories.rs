@@ -19,7 +19,7 @@ fn newest_complete_snapshot_by_epoch_is_used() {
     let kind = FileKind::Snapshot { snapshot_end: Offset(6), epoch: Epoch(2) };
     assert_eq!(log.snapshot().unwrap().kind, kind);
     assert_eq!(log.snapshot().unwrap().last_contained_time, Some(TIME));
-    assert_eq!((log.first_applied_offset(), log.end()), (Offset(6), Some(Offset(12))));
+    assert_eq!((log.first_applied_offset(), log.end_offset()), (Offset(6), Some(Offset(12))));
     assert_eq!(log.files().len(), 3);
     let defect = only_defect(&log);
     assert_eq!((defect.code, defect.severity), (Code::NoFooter, Severity::Error));
@@ -87,7 +87,7 @@ fn snapshot_inside_batch_or_ahead_of_log_is_reported() {
     assert_eq!(only_defect(&inside).code, Code::SnapshotInsideBatch);
     let ahead = TestDir::new().segment(0, segment(0, 1)).snapshot(9, 1, snapshot(1).finish()).open();
     assert_eq!(only_defect(&ahead).code, Code::SnapshotAhead);
-    assert_eq!((ahead.first_applied_offset(), ahead.end()), (Offset(9), Some(Offset(9))));
+    assert_eq!((ahead.first_applied_offset(), ahead.end_offset()), (Offset(9), Some(Offset(9))));
     // The epoch decides before the offset: Kafka drops this log too.
     let later = TestDir::new().segment(0, segment(0, 1)).snapshot(2, 2, snapshot(2).finish()).open();
     assert_eq!(only_defect(&later).code, Code::SnapshotAhead);
@@ -146,9 +146,9 @@ fn standalone_snapshots_open() {
     let renamed = open("renamed.bin");
     let kind = FileKind::UnnamedSnapshot { epoch: Epoch(3) };
     assert_eq!(renamed.snapshot().unwrap().kind, kind);
-    assert_eq!(renamed.end(), None);
+    assert_eq!(renamed.end_offset(), None);
     let deleted = open("00000000000000000007-0000000003.checkpoint.deleted");
-    assert_eq!((deleted.first_applied_offset(), deleted.end()), (Offset(7), Some(Offset(7))));
+    assert_eq!((deleted.first_applied_offset(), deleted.end_offset()), (Offset(7), Some(Offset(7))));
     assert_eq!(open("bootstrap.checkpoint").snapshot().unwrap().kind, FileKind::Bootstrap);
     let cut = open("00000000000000000009-0000000003.checkpoint");
     assert_eq!(only_defect(&cut).code, Code::NoFooter);
@@ -157,7 +157,7 @@ fn standalone_snapshots_open() {
 }
 
 /// Opens a file that is not metadata, and returns its description from the error.
-fn rejection(dir: &TestDir, name: &str) -> String {
+fn describe_rejected_file(dir: &TestDir, name: &str) -> String {
     match Log::open(&dir.path().join(name), &LogOptions::default()).unwrap_err().kind() {
         ErrorKind::NotMetadata { what, .. } => what.clone(),
         other => panic!("{name}: {other:?}"),
@@ -191,11 +191,11 @@ fn non_metadata_files_are_described() {
     ] {
         for name in ["00000000000000000000.log", "00000000000000000009-0000000001.checkpoint", "x"] {
             let dir = TestDir::new().put(name, &bytes);
-            assert_eq!(rejection(&dir, name), what, "{name}");
+            assert_eq!(describe_rejected_file(&dir, name), what, "{name}");
         }
     }
     let noise: Vec<_> = (0..500u32).map(|n| (n.wrapping_mul(2_654_435_761) >> 24) as u8).collect();
-    assert_eq!(rejection(&TestDir::new().put("x", noise), "x"), "not a Kafka file");
+    assert_eq!(describe_rejected_file(&TestDir::new().put("x", noise), "x"), "not a Kafka file");
 }
 
 #[test]
@@ -247,7 +247,7 @@ fn dangling_links_and_pipes_are_skipped() {
     assert_eq!(log.defects().stored()[0].location.file.as_deref(), Some(link.as_path()));
     let ignored: Vec<_> = log.ignored_files().iter().map(|p| p.kind.as_str()).collect();
     assert_eq!(ignored, ["segment", "checkpoint"]);
-    assert_eq!(log.log_end(), Some(Offset(12)));
+    assert_eq!(log.segments_end(), Some(Offset(12)));
 }
 
 #[test]
@@ -259,7 +259,7 @@ fn empty_data_partition_is_recognized_by_topic_id() {
     let topic = id("JuNTCrSqQd6HTANcqoMWag");
     let error = Log::open(topic.path(), &LogOptions::default()).unwrap_err();
     assert!(matches!(error.kind(), ErrorKind::NotMetadata { .. }), "{error}");
-    assert_eq!(id("AAAAAAAAAAAAAAAAAAAAAQ").open().end(), Some(Offset(0)));
+    assert_eq!(id("AAAAAAAAAAAAAAAAAAAAAQ").open().end_offset(), Some(Offset(0)));
 }
 
 #[test]

@@ -231,7 +231,7 @@ fn bad_crc_marks_batch_and_reading_continues() {
     let defect = only_defect(&log);
     assert_eq!(defect.code, Code::CrcMismatch);
     assert_eq!(defect.lost.unwrap().offsets, Some((Offset(2), Offset(3))));
-    assert_eq!(log.log_end(), Some(Offset(6)));
+    assert_eq!(log.segments_end(), Some(Offset(6)));
 }
 
 #[test]
@@ -260,7 +260,7 @@ fn truncation_before_later_segment_is_error() {
     let defect = only_defect(&log);
     assert_eq!((defect.code, defect.severity), (Code::TruncatedBatch, Severity::Error));
     assert_eq!(defect.lost.unwrap().offsets, Some((Offset(4), Offset(5))));
-    assert_eq!(log.log_end(), Some(Offset(12)));
+    assert_eq!(log.segments_end(), Some(Offset(12)));
 }
 
 #[test]

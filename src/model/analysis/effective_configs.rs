@@ -75,7 +75,7 @@ impl Setting {
     /// Whether brokers ignore this dynamic config and fall back to the next source.
     pub(crate) fn is_ignored(&self) -> bool {
         let is_cluster_default = self.source == ConfigSource::ClusterDefault;
-        let is_invalid = |value: &String| configs::ignore_reason(&self.key, value, is_cluster_default).is_some();
+        let is_invalid = |value: &String| configs::why_broker_ignores(&self.key, value, is_cluster_default).is_some();
         (is_cluster_default || self.source == ConfigSource::Broker) && self.value.as_ref().is_some_and(is_invalid)
     }
 }

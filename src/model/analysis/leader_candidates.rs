@@ -10,7 +10,7 @@ pub struct LeaderCandidates {
     /// Active replicas with all records. The controller elects the first one.
     pub electable: Vec<i32>,
     /// Inactive replicas with all records. Any of them can lead once it is back.
-    pub inactive_complete: Vec<i32>,
+    pub electable_once_active: Vec<i32>,
     /// The last known leader, if no replica is known to have all records.
     pub last_known_leader: Option<i32>,
     /// Active replicas that may lack records. Electing one is an unclean election.
@@ -43,7 +43,7 @@ impl LeaderCandidates {
             };
             match (complete, is_active(id)) {
                 (true, true) => all.electable.push(id),
-                (true, false) => all.inactive_complete.push(id),
+                (true, false) => all.electable_once_active.push(id),
                 (false, true) => all.unclean.push(id),
                 (false, false) => {}
             }

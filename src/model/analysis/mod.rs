@@ -21,4 +21,4 @@ pub(crate) use leader_candidates::LeaderCandidates;
 pub(crate) use node_history::EventTime;
 pub use node_history::{ControllerEvent, NodeHistory};
 pub(crate) use replica_set::{ReplicaSet, has_duplicates};
-pub(crate) use unclean_election::UncleanElections;
+pub(crate) use unclean_election::UncleanElectionPolicy;

@@ -94,7 +94,7 @@ impl NodeHistory {
         let own = image.log();
         let earlier = own
             .has_older_history()
-            .then(|| own.reopen(Some(image.provenance().offset), BaseSnapshot::EarliestWithDeleted));
+            .then(|| own.reopen(Some(image.provenance().offset), BaseSnapshot::EarliestWithDeletedFiles));
         let log = earlier.and_then(Result::ok).map_or_else(|| Arc::clone(own), Arc::new);
         let mut history = Self {
             log: Arc::clone(&log),
@@ -113,7 +113,7 @@ impl NodeHistory {
     /// is an upper bound if the broker has never reported another value.
     pub(crate) fn static_config_change(&self, broker: i32, key: &str) -> Option<(EventTime, Option<Setting>)> {
         let setting = |record: RecordRef| {
-            let configs = RecordResolver::from_log(&self.log).broker(record)?.static_configs.present()?;
+            let configs = RecordResolver::from_log(&self.log).broker_record(record)?.static_configs.present()?;
             let config = configs.iter().find(|config| config.name == *key)?;
             // The handle would be invalid for the caller, who then could not check the CRC.
             let setting = Setting::from_registration(key, config.value, None);
@@ -144,7 +144,7 @@ impl NodeHistory {
     /// The highest metadata.version that a controller supported when it last registered by itself.
     pub(super) fn self_reported_max_level(&self, controller: i32) -> Option<i16> {
         max_metadata_version(
-            &RecordResolver::from_log(&self.log).controller(*self.self_registrations.get(&controller)?)?,
+            &RecordResolver::from_log(&self.log).controller_record(*self.self_registrations.get(&controller)?)?,
         )
     }
 
@@ -167,7 +167,7 @@ impl NodeHistory {
     fn register_broker(&mut self, broker: i32, record: RecordRef) {
         let records = RecordResolver::from_log(&self.log);
         let configs = |record: RecordRef| {
-            let configs = records.broker(record)?.static_configs.present()?;
+            let configs = records.broker_record(record)?.static_configs.present()?;
             Some(configs.iter().map(|config| (config.name, config.value)).collect::<Vec<_>>())
         };
         let known = self.static_config_changes.entry(broker).or_default();

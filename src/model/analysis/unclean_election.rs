@@ -9,19 +9,19 @@ use crate::kafka::levels::METADATA_VERSION;
 const UNCLEAN_ELECTION_ENABLE: &str = "unclean.leader.election.enable";
 
 /// The newest level that 3.9 knows. Earlier releases leave this config to the brokers, which do not elect leaders.
-const FIRST_SUPPORTING_LEVEL: i16 = 21;
+const CONTROLLER_HONORS_CONFIG_SINCE: i16 = 21;
 
 /// The topics for which unclean leader election is enabled.
 // Kafka: ConfigurationControlManager.uncleanLeaderElectionEnabledForTopic.
 #[derive(Debug)]
-pub struct UncleanElections<'a> {
+pub struct UncleanElectionPolicy<'a> {
     image: &'a Image,
     is_supported: bool,
     enabled_by_default: bool,
     is_default_known: bool,
 }
 
-impl<'a> UncleanElections<'a> {
+impl<'a> UncleanElectionPolicy<'a> {
     /// Resolves the config for the active controller, which makes the decision.
     pub(crate) fn new(configs: EffectiveConfigs<'a>) -> Self {
         let image = configs.image();
@@ -30,7 +30,8 @@ impl<'a> UncleanElections<'a> {
         let source = first.as_ref().map(|setting| setting.source);
         Self {
             image,
-            is_supported: max_metadata_version(image, leader).is_none_or(|level| level >= FIRST_SUPPORTING_LEVEL),
+            is_supported: max_metadata_version(image, leader)
+                .is_none_or(|level| level >= CONTROLLER_HONORS_CONFIG_SINCE),
             enabled_by_default: first.is_some_and(|setting| setting.value.is_some_and(|v| is_true(&v))),
             is_default_known: source != Some(ConfigSource::Default) || configs.knows_static_configs(leader),
         }
@@ -43,7 +44,7 @@ impl<'a> UncleanElections<'a> {
 
     /// Whether the setting is known for a topic. It is unknown if it depends on the controllers' configuration file,
     /// which is not in the log.
-    pub(crate) fn is_known(&self, topic: &Topic) -> bool {
+    pub(crate) fn is_setting_known(&self, topic: &Topic) -> bool {
         !self.is_supported || self.is_default_known || self.topic_override(topic).is_some()
     }
 
@@ -59,6 +60,6 @@ fn is_true(text: &str) -> bool {
 /// The newest metadata.version that a controller supports, when it is registered.
 fn max_metadata_version(image: &Image, controller: i32) -> Option<i16> {
     let registration = image.cluster().controllers().get(&controller)?.registration;
-    let record = image.records().controller(registration)?;
+    let record = image.records().controller_record(registration)?;
     record.features.iter().find(|feature| feature.name == *METADATA_VERSION).map(|range| range.max_supported_version)
 }

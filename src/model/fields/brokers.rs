@@ -13,21 +13,22 @@ use crate::record::{MetadataRecord, Text};
 
 const ENDPOINTS: Field = Field::new("endpoints", T::Endpoints, "", "endpoints by listener name").read(|o, to| {
     let value = |host: Text<'_>, port, protocol| Value::Endpoint(host.to_str().into_owned(), port, Some(protocol));
-    to.named(o.endpoints().into_iter().map(|(name, host, port, code)| (name.to_str(), value(host, port, code))));
+    to.put_named(o.endpoints().into_iter().map(|(name, host, port, code)| (name.to_str(), value(host, port, code))));
 });
 
-const FEATURES: Field =
+const FEATURE_RANGES: Field =
     Field::new("features", T::Ranges, "levels", "supported range of each feature; 7+ has no upper limit")
         .read(write_features);
 
 const RELEASE: Field = Field::text("release", "Kafka release, inferred from the supported metadata.version range")
     .compute(|o, to| to.put(metadata_version_range(o).and_then(|(_, max)| infer_release(max))));
 
-const VERSION_MIN: Field = Field::number("metadataVersionMin", "level", "lowest metadata.version it supports")
+const METADATA_VERSION_MIN: Field = Field::number("metadataVersionMin", "level", "lowest metadata.version it supports")
     .compute(|o, to| to.put(metadata_version_range(o).map(|(min, _)| min)));
 
-const VERSION_MAX: Field = Field::number("metadataVersionMax", "level", "highest metadata.version it supports")
-    .compute(|o, to| to.put(metadata_version_range(o).map(|(_, max)| max)));
+const METADATA_VERSION_MAX: Field =
+    Field::number("metadataVersionMax", "level", "highest metadata.version it supports")
+        .compute(|o, to| to.put(metadata_version_range(o).map(|(_, max)| max)));
 
 pub(super) static BROKER: &[Field] = &[
     Field::number("id", "broker id", "its node.id")
@@ -55,16 +56,16 @@ pub(super) static BROKER: &[Field] = &[
         .read(|o, to| to.put(o.broker().and_then(|b| b.registration.rack))),
     ENDPOINTS.default_column(),
     RELEASE.default_column(),
-    VERSION_MIN,
-    VERSION_MAX,
-    FEATURES,
+    METADATA_VERSION_MIN,
+    METADATA_VERSION_MAX,
+    FEATURE_RANGES,
     Field::flag("isMigratingZkBroker", "it runs on ZooKeeper and is being migrated")
         .read(|o, to| to.put(o.broker().map(|b| b.registration.is_migrating_zk_broker.value()))),
     Field::new("logDirs", T::Ids, "", "its log directories").read(|o, to| {
         // Kafka: BrokerRegistration sorts them.
         let mut dirs: Vec<_> = o.broker().into_iter().flat_map(|b| b.log_dirs.iter()).collect();
         dirs.sort_by(Uuid::java_cmp);
-        to.all(dirs.into_iter().map(DirectoryId));
+        to.put_all(dirs.into_iter().map(DirectoryId));
     }),
     Field::new("cordonedLogDirs", T::Ids, "", "directories that take no new replicas; null if not reported").read(
         |o, to| {
@@ -72,10 +73,10 @@ pub(super) static BROKER: &[Field] = &[
         },
     ),
     Field::time("fencedSince", "when it was fenced; null in JSON if only a snapshot shows it").derive_from_state(
-        |o, d, to| to.put(d.written_at(o, |o| Some(o.broker().filter(|b| b.broker.fenced)?.broker.fencing_record))),
+        |o, d, to| to.put(d.record_time(o, |o| Some(o.broker().filter(|b| b.broker.fenced)?.broker.fencing_record))),
     ),
     Field::time("registeredSince", "when it last registered; null in JSON if only a snapshot shows it")
-        .derive_from_state(|o, d, to| to.put(d.written_at(o, |o| Some(o.broker()?.broker.registration)))),
+        .derive_from_state(|o, d, to| to.put(d.record_time(o, |o| Some(o.broker()?.broker.registration)))),
     Field::number("leads", "partitions", "partitions that it leads")
         .default_column()
         .derive_from_state(|o, d, to| to.put(broker(o).map(|b| d.broker_load(b.id).leaders))),
@@ -112,7 +113,7 @@ pub(super) static CONTROLLER: &[Field] = &[
     Field::new("life", T::Texts, "", "when it registered, joined and left the voters, and was decommissioned")
         .derive_from_state(|o, d, to| {
             let events = lifecycle(o, d).into_iter().flat_map(|lifecycle| &lifecycle.events);
-            to.all(events.map(|(event, since)| format!("{event} {since}")));
+            to.put_all(events.map(|(event, since)| format!("{event} {since}")));
         }),
     Field::flag("decommissioned", "its registration says that it was decommissioned")
         .read(|o, to| to.put(controller(o).map(|c| c.decommission.is_some()))),
@@ -140,9 +141,9 @@ pub(super) static CONTROLLER: &[Field] = &[
         to.put(extract!(o.record(), Some(MetadataRecord::RegisterController(r)) => r.zk_migration_ready))
     }),
     ENDPOINTS,
-    VERSION_MIN,
-    VERSION_MAX,
-    FEATURES,
+    METADATA_VERSION_MIN,
+    METADATA_VERSION_MAX,
+    FEATURE_RANGES,
 ];
 
 fn broker<'a>(object: &Object<'a>) -> Option<&'a Broker> {
@@ -165,7 +166,7 @@ fn decommissioned_at(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<
 fn write_features(object: &Object<'_>, to: &mut dyn ValueSink) {
     let mut ranges = object.feature_ranges();
     ranges.retain(|&(name, min, max)| !(name == *DECOMMISSIONED_FEATURE && (min, max) == DECOMMISSIONED_RANGE));
-    to.named(ranges.into_iter().map(|(name, min, max)| (name.to_str(), Value::Range(min, max))));
+    to.put_named(ranges.into_iter().map(|(name, min, max)| (name.to_str(), Value::Range(min, max))));
 }
 
 /// The levels of metadata.version that a node supports.

@@ -34,7 +34,7 @@ const DEFAULT: Field = Field::text("default", "Kafka's default; empty for an emp
 
 const DIFFERS_FROM_DEFAULT: Field =
     Field::flag("differs", "the value is not the default; null for a key that no release defines").compute(|o, to| {
-        to.put(definition(o).map(|known| match value(o) {
+        to.put(definition(o).map(|known| match value_with_secrecy(o) {
             // No secret has a default.
             Some((value, is_secret)) => is_secret || !known.is_default(&value),
             None => known.default.is_some(),
@@ -120,7 +120,7 @@ pub(super) static CONFIG_DIFFERENCE: &[Field] = &[
         }),
     Field::new("others", T::Texts, "", "the other values, and their brokers")
         .default_column()
-        .derive_from_state(|o, d, to| to.all(minority_groups(o, d).iter().map(ToString::to_string))),
+        .derive_from_state(|o, d, to| to.put_all(minority_groups(o, d).iter().map(ToString::to_string))),
     Field::text("inForce", "what the brokers run with, and what overrides the static values")
         .default_column()
         .derive_from_state(|o, d, to| to.put(comparison(o, d).as_ref().map(KeyComparison::describe_effective))),
@@ -135,7 +135,7 @@ pub(super) static CONFIG_DIFFERENCE: &[Field] = &[
     Field::flag("differs", "the brokers run with different values")
         .derive_from_state(|o, d, to| to.put(comparison(o, d).map(|key| key.agreement == ConfigAgreement::Differs))),
     Field::new("brokers", T::Numbers, "broker ids", "the brokers with other values")
-        .derive_from_state(|o, d, to| to.all(minority_groups(o, d).into_iter().flat_map(|group| group.brokers))),
+        .derive_from_state(|o, d, to| to.put_all(minority_groups(o, d).into_iter().flat_map(|group| group.brokers))),
 ];
 
 pub(super) static QUOTA: &[Field] = &[
@@ -151,7 +151,7 @@ pub(super) static QUOTA: &[Field] = &[
         .compute(|o, to| to.put(entity(o).and_then(|e| e.part("ip")).flatten())),
     Field::new("defaultFor", T::Texts, "", "entity types for which this is the default quota").compute(|o, to| {
         let defaults = entity(o).into_iter().flat_map(QuotaEntity::parts).filter(|(_, name)| name.is_none());
-        to.all(defaults.map(|(kind, _)| kind));
+        to.put_all(defaults.map(|(kind, _)| kind));
     }),
     NAME,
     Field::new(
@@ -170,7 +170,7 @@ pub(super) static PRODUCER_IDS: &[Field] =
         .read(|o, to| to.put(extract!(o.data(), ObjectData::ProducerIds(next, _) => next)))];
 
 /// The value of a dynamic or static config, and whether it is a secret.
-fn value<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, bool)> {
+fn value_with_secrecy<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, bool)> {
     let must_hide =
         |secret: bool| secret || object.last_set_record().is_none_or(|record| !object.records().has_valid_crc(record));
     match object.id() {
@@ -191,7 +191,7 @@ fn value<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, bool)> {
 }
 
 fn write_value(object: &Object<'_>, to: &mut dyn ValueSink) {
-    match value(object) {
+    match value_with_secrecy(object) {
         Some((value, secret)) => to.text_or_secret(&value, secret),
         None => to.null(),
     }

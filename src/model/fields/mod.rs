@@ -24,7 +24,7 @@ use super::value::DirectoryId;
 use super::{DerivedState, Fields, Kind, Object, ObjectData, Value, ValueSink};
 use crate::base::ids::Uuid;
 use crate::base::problem::{Defect, Problem};
-use crate::base::text::{edit_distance, named};
+use crate::base::text::{distance_if_similar, named};
 use crate::image::{BrokerList, Directories, Partition};
 use std::fmt;
 
@@ -255,7 +255,7 @@ impl Field {
             Getter::PackedNumber(get) => sink.put(object.partition().and_then(get)),
             Getter::PackedCount(get) => sink.put(object.partition().map(get)),
             Getter::Brokers(list) => sink.put(object.partition_view().map(|view| view.list(list))),
-            Getter::Directories => sink.all(directories(object).map(DirectoryId)),
+            Getter::Directories => sink.put_all(directories(object).map(DirectoryId)),
             Getter::Read(get) => get(object, sink),
             Getter::Defect(_) | Getter::Problem(_) => match object.data() {
                 ObjectData::Problem(defect, problem) => self.write_problem(defect, problem, sink),
@@ -305,7 +305,7 @@ impl Field {
 
     /// Whether the list contains `broker`, without building the list. `None` if the field is not a broker list.
     #[inline]
-    pub(crate) fn has_broker(&self, object: &Object<'_>, broker: i64) -> Option<bool> {
+    pub(crate) fn list_contains_broker(&self, object: &Object<'_>, broker: i64) -> Option<bool> {
         let Getter::Brokers(list) = self.getter else { return None };
         let partition = object.partition()?;
         let broker = i32::try_from(broker).ok();
@@ -368,7 +368,8 @@ impl Kind {
     pub(crate) fn field(self, name: &str) -> Result<&'static Field, UnknownField> {
         let wanted = normalize_name(name);
         self.fields().find(|field| normalize_name(field.name) == wanted).ok_or_else(|| {
-            let distance = |field: &Field| Some((edit_distance(&wanted, &normalize_name(field.name))?, field.name));
+            let distance =
+                |field: &Field| Some((distance_if_similar(&wanted, &normalize_name(field.name))?, field.name));
             let nearest = self.fields().filter_map(distance).min_by_key(|(edits, _)| *edits).map(|(_, name)| name);
             UnknownField { kind: self, name: name.to_owned(), nearest }
         })

@@ -28,7 +28,7 @@ pub(super) static PROBLEM: &[Field] = &[
         .default_column()
         .defect(|p, to| to.put(p.location.offset)),
     Field::time("time", "the time of that record").read(|o, to| {
-        let record = problem(o).and_then(|p| o.log().locate(&p.location));
+        let record = defect(o).and_then(|p| o.log().locate(&p.location));
         to.put(record.map(|(batch, record)| record.map_or(batch.header.max_timestamp, |r| batch.origin(&r).time)));
     }),
     Field::text("expected", "what should be there").defect(|p, to| to.put(p.expected.as_deref())),
@@ -46,23 +46,23 @@ pub(super) static PROBLEM: &[Field] = &[
     Field::new("lostBytes", T::Size, "bytes", "bytes lost by it")
         .defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.bytes).map(ByteSize))),
     Field::new("readable", T::Fields, "", "batches that are readable but not applied")
-        .defect(|p, to| to.all(p.salvageable.iter().map(salvageable_batch_fields))),
+        .defect(|p, to| to.put_all(p.salvageable.iter().map(salvageable_batch_fields))),
     Field::text("kafka", "what Kafka does with it").defect(|p, to| to.put(p.kafka_behavior.as_deref())),
     Field::text("effect", "the same as a fixed value, if it affects a node's start")
         .defect(|p, to| to.put(p.effect.map(|effect| effect.name()))),
     Field::new("details", T::Fields, "", "further facts for people").problem(|p, to| {
-        to.all(p.details.iter().map(|(label, text)| Fields::new().with("label", &**label).with("text", &**text)));
+        to.put_all(p.details.iter().map(|(label, text)| Fields::new().with("label", &**label).with("text", &**text)));
     }),
     Field::flag("restLoads", "whether the rest would load without this record")
         .defect(|p, to| to.put(p.loads_if_record_skipped)),
     Field::new("evidence", T::Fields, "", "the affected objects")
         .problem(|p, to| to.put(p.affected.as_ref().map(affected_objects_fields))),
     Field::new("consequences", T::Fields, "", "counts of affected partitions")
-        .problem(|p, to| to.all(p.consequences.iter().map(consequence_fields))),
+        .problem(|p, to| to.put_all(p.consequences.iter().map(consequence_fields))),
     Field::new("fixes", T::Fields, "", "what to do and when, safest first")
-        .problem(|p, to| to.all(p.fixes.iter().map(fix_fields))),
+        .problem(|p, to| to.put_all(p.fixes.iter().map(fix_fields))),
     Field::text("value", "the bytes of a record that was not understood").read(|o, to| {
-        if let Some(problem) = problem(o).filter(|p| p.code.is_undecodable_record() || p.code == Code::UnknownTag)
+        if let Some(problem) = defect(o).filter(|p| p.code.is_undecodable_record() || p.code == Code::UnknownTag)
             && let Some((batch, Some(record))) = o.log().locate(&problem.location)
             && let Some(value) = record.value
         {
@@ -88,7 +88,7 @@ impl Serialize for Problem {
     }
 }
 
-fn problem<'a>(object: &Object<'a>) -> Option<&'a Defect> {
+fn defect<'a>(object: &Object<'a>) -> Option<&'a Defect> {
     extract!(object.data(), ObjectData::Problem(defect, _) => defect)
 }
 
@@ -147,5 +147,5 @@ fn write_raw_value(value: &[u8], has_valid_crc: bool, to: &mut dyn ValueSink) {
         _ => Hex(value).to_string(),
     };
     let key = Frame::parse(value).ok().map(|frame| frame.api_key);
-    to.text_or_secret(&text, !has_valid_crc || secrets::redacts_entire_value(key));
+    to.text_or_secret(&text, !has_valid_crc || secrets::should_redact_raw_value(key));
 }

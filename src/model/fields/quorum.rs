@@ -33,7 +33,7 @@ pub(super) static VOTER: &[Field] = &[
         .read(|o, to| to.put(voter(o).map(|voter| voter.directory_id))),
     Field::new("endpoints", T::Endpoints, "", "endpoints by listener name").default_column().read(|o, to| {
         let endpoints = voter(o).into_iter().flat_map(|voter| &voter.endpoints);
-        to.named(endpoints.map(|e| (&*e.name, Value::Endpoint(e.host.to_string(), e.port, None))));
+        to.put_named(endpoints.map(|e| (&*e.name, Value::Endpoint(e.host.to_string(), e.port, None))));
     }),
     Field::new("kraftVersion", T::Range, "levels", "levels of kraft.version that it supports").default_column().read(
         |o, to| {
@@ -68,10 +68,10 @@ pub(super) static EPOCH_LEADER: &[Field] = &[
         .read(|o, to| to.put(leader(o).map(|leader| leader.leader))),
     Field::new("voters", T::Numbers, "controller ids", "voters as the leader knew them")
         .default_column()
-        .read(|o, to| to.all(leader(o).into_iter().flat_map(|leader| leader.voters.iter().copied()))),
+        .read(|o, to| to.put_all(leader(o).into_iter().flat_map(|leader| leader.voters.iter().copied()))),
     Field::new("grantingVoters", T::Numbers, "controller ids", "voters that granted their vote")
         .default_column()
-        .read(|o, to| to.all(leader(o).into_iter().flat_map(|leader| leader.granting_voters.iter().copied()))),
+        .read(|o, to| to.put_all(leader(o).into_iter().flat_map(|leader| leader.granting_voters.iter().copied()))),
     Field::number("startOffset", "offset", "its first record")
         .default_column()
         .compute(|o, to| to.put(o.origin().map(|origin| origin.offset))),

@@ -69,7 +69,7 @@ pub(super) static TOKEN: &[Field] = &[
     Field::text("requester", "who asked for it").default_column().read(|o, to| to.put(token(o).map(|r| r.requester))),
     Field::new("renewers", T::Texts, "", "who may renew it")
         .default_column()
-        .read(|o, to| to.all(token(o).into_iter().flat_map(|r| r.renewers.iter()))),
+        .read(|o, to| to.put_all(token(o).into_iter().flat_map(|r| r.renewers.iter()))),
     Field::time("issued", "when it was issued").read(|o, to| to.put(token(o).map(|r| Timestamp(r.issue_timestamp)))),
     Field::time("expires", "when it expires")
         .default_column()

@@ -24,19 +24,19 @@ pub(super) static TOPIC: &[Field] = &[
         .compute(|o, to| to.put(o.topic().map(|t| t.partitions().iter().map(Partition::replica_count).sum::<usize>()))),
     Field::number("offline", "partitions", "partitions without a leader")
         .default_column()
-        .compute(|o, to| write_count(o, to, Partition::is_offline)),
+        .compute(|o, to| write_partition_count(o, to, Partition::is_offline)),
     Field::number("underReplicated", "partitions", "partitions with fewer in-sync replicas than replicas")
         .default_column()
-        .compute(|o, to| write_count(o, to, Partition::is_under_replicated)),
+        .compute(|o, to| write_partition_count(o, to, Partition::is_under_replicated)),
     Field::number("underMinIsr", "partitions", "partitions that are offline or below min.insync.replicas")
         .default_column()
         .derive_from_state(|o, d, to| {
             let topic_override = o.topic().and_then(|t| d.min_isr().topic_override(t));
-            write_count(o, to, |p| is_under_min_isr(p, d.min_isr().resolve(topic_override, p.leader().0).0));
+            write_partition_count(o, to, |p| is_under_min_isr(p, d.min_isr().resolve(topic_override, p.leader().0).0));
         }),
     Field::number("reassigning", "partitions", "partitions that are being reassigned")
         .default_column()
-        .compute(|o, to| write_count(o, to, Partition::is_reassigning)),
+        .compute(|o, to| write_partition_count(o, to, Partition::is_reassigning)),
     Field::number("configs", "keys", "dynamic configs of the topic").derive_from_state(|o, d, to| {
         let resource = o.topic().map(|t| Resource { kind: ConfigResourceType::TOPIC.0, name: t.name().clone() });
         to.put(resource.map(|resource| d.state().image().configs().get(&resource).map_or(0, |configs| configs.len())));
@@ -88,7 +88,7 @@ pub(super) static PARTITION: &[Field] = &[
         .packed_number(|p| Some(p.partition_epoch().0.into())),
     Field::time("leaderSince", "when its leader last changed; null in JSON if only a snapshot shows it")
         .same_per_snapshot()
-        .derive_from_state(|o, d, to| to.put(d.written_at(o, |o| Some(o.partition()?.leader_record())))),
+        .derive_from_state(|o, d, to| to.put(d.record_time(o, |o| Some(o.partition()?.leader_record())))),
     Field::number("replicaCount", "replicas", "how many replicas it has").packed_count(Partition::replica_count),
     Field::number("isrCount", "replicas", "how many replicas are in sync").packed_count(Partition::isr_count),
     Field::number("minIsr", "replicas", "the effective min.insync.replicas")
@@ -98,8 +98,9 @@ pub(super) static PARTITION: &[Field] = &[
         .one_of(|| ConfigSource::ALL.map(ConfigSource::name).into())
         .derive_from_state(|o, d, to| to.put(min_isr(o, d).map(|(_, source, _)| source.name()))),
     Field::flag("offline", "it has no leader").compute(|o, to| to.put(o.partition().map(Partition::is_offline))),
-    Field::flag("leaderNotLive", "its leader is fenced or not registered")
-        .derive_from_state(|o, d, to| to.put(o.partition().map(|p| !p.is_offline() && !d.is_live(p.leader().0)))),
+    Field::flag("leaderNotLive", "its leader is fenced or not registered").derive_from_state(|o, d, to| {
+        to.put(o.partition().map(|p| !p.is_offline() && !d.is_broker_unfenced(p.leader().0)))
+    }),
     Field::flag("underReplicated", "fewer in-sync replicas than replicas, not counting those being added")
         .compute(|o, to| to.put(o.partition().map(Partition::is_under_replicated))),
     Field::flag("underMinIsr", "offline, or fewer in-sync replicas than minIsr")
@@ -123,7 +124,7 @@ fn mirror<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, MirrorState)> {
     object.records().mirror(record?)
 }
 
-fn write_count(object: &Object<'_>, to: &mut dyn ValueSink, predicate: impl Fn(&Partition) -> bool) {
+fn write_partition_count(object: &Object<'_>, to: &mut dyn ValueSink, predicate: impl Fn(&Partition) -> bool) {
     to.put(object.topic().map(|topic| topic.partitions().iter().filter(|p| predicate(p)).count()));
 }
 

@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// An entity as Kafka's tools address it: (type, name) pairs, with `None` for the default.
-pub(super) type ConfigTarget = Vec<(&'static str, Option<String>)>;
+pub(super) type ConfigEntity = Vec<(&'static str, Option<String>)>;
 
 /// Settings of one target.
 #[derive(Debug, Default)]
@@ -32,7 +32,7 @@ impl RestorePlanner<'_> {
             // The topic is new, and deleting it also deletes its configs.
             return;
         }
-        let Some(target) = config_target(resource) else {
+        let Some(target) = config_entity(resource) else {
             return self.add_note(Configs, difference, "Kafka's tools do not support this resource type");
         };
         // Kafka: ConfigCommand.validatePropsKey, and commas separate the keys to delete.
@@ -45,7 +45,7 @@ impl RestorePlanner<'_> {
             Some(scope) => defined(scope, key).is_some_and(|config| config.is_in_latest_release()),
         };
         let reason = match difference.field("value").map(|field| &field.before) {
-            Some(None) => return self.add_edit(Configs, target, key, None),
+            Some(None) => return self.add_config_edit(Configs, target, key, None),
             Some(Some(Value::Secret(value))) if is_masked_value(value) => {
                 "the first state is masked, and lacks the value"
             }
@@ -59,7 +59,7 @@ impl RestorePlanner<'_> {
                 if has_data && (key.contains("retention.") || key.ends_with("cleanup.policy")) {
                     self.config_edits.entry((Configs, target.clone())).or_default().may_delete_records = true;
                 }
-                return self.add_edit(Configs, target, key, Some(value.clone()));
+                return self.add_config_edit(Configs, target, key, Some(value.clone()));
             }
             _ => return,
         };
@@ -67,7 +67,7 @@ impl RestorePlanner<'_> {
     }
 
     pub(super) fn restore_quota(&mut self, difference: &Difference, entity: &QuotaEntity, key: &Arc<str>) {
-        let Some(target) = quota_target(entity) else {
+        let Some(target) = quota_entity(entity) else {
             return self.add_note(Quotas, difference, "Kafka's tools do not support this entity type");
         };
         // Kafka: QuotaConfig of 4.4.0.
@@ -80,16 +80,16 @@ impl RestorePlanner<'_> {
             return self.add_note(Quotas, difference, "Kafka 4.4 has no such quota");
         }
         match difference.field("value").map(|field| &field.before) {
-            Some(None) => self.add_edit(Quotas, target, key, None),
+            Some(None) => self.add_config_edit(Quotas, target, key, None),
             Some(Some(Value::Real(value))) if value.is_finite() => {
-                self.add_edit(Quotas, target, key, Some(JavaDouble(*value).to_string()));
+                self.add_config_edit(Quotas, target, key, Some(JavaDouble(*value).to_string()));
             }
             Some(Some(_)) => self.add_note(Quotas, difference, "Kafka's tools accept only finite numbers"),
             None => {}
         }
     }
 
-    fn add_edit(&mut self, phase: RestorePhase, target: ConfigTarget, key: &Arc<str>, value: Option<String>) {
+    fn add_config_edit(&mut self, phase: RestorePhase, target: ConfigEntity, key: &Arc<str>, value: Option<String>) {
         let edits = self.config_edits.entry((phase, target)).or_default();
         match value {
             Some(value) => drop(edits.set.insert(key.clone(), value)),
@@ -98,7 +98,7 @@ impl RestorePlanner<'_> {
     }
 }
 
-fn config_target(resource: &Resource) -> Option<ConfigTarget> {
+fn config_entity(resource: &Resource) -> Option<ConfigEntity> {
     let kind = match ConfigResourceType(resource.kind) {
         ConfigResourceType::TOPIC => "topics",
         ConfigResourceType::BROKER => "brokers",
@@ -116,7 +116,7 @@ fn config_target(resource: &Resource) -> Option<ConfigTarget> {
     Some(vec![(kind, name)])
 }
 
-pub(super) fn alter_step(
+pub(super) fn alter_configs_step(
     target: &[(&'static str, Option<String>)],
     ConfigEdits { set, delete, may_delete_records }: &ConfigEdits,
 ) -> RestoreStep {
@@ -158,7 +158,7 @@ fn format_properties(set: &BTreeMap<Arc<str>, String>) -> String {
 }
 
 // Kafka: ClientQuotaControlManager.validateEntity.
-fn quota_target(entity: &QuotaEntity) -> Option<ConfigTarget> {
+fn quota_entity(entity: &QuotaEntity) -> Option<ConfigEntity> {
     let mut parts = Vec::new();
     for (kind, name) in entity.parts() {
         let kind = match kind {

@@ -15,7 +15,7 @@ use crate::image::{Image, State};
 use crate::kafka::tools::{AdminCommand, Endpoints};
 use crate::model::{Id, Value};
 use RestorePhase::Unrestorable;
-use configs::{ConfigEdits, ConfigTarget};
+use configs::{ConfigEdits, ConfigEntity};
 use std::collections::BTreeMap;
 use topics::TopicChanges;
 
@@ -95,7 +95,7 @@ pub(crate) struct RestorePlanner<'a> {
     after: &'a Image,
     reveals_secrets: bool,
     topics: TopicChanges,
-    config_edits: BTreeMap<(RestorePhase, ConfigTarget), ConfigEdits>,
+    config_edits: BTreeMap<(RestorePhase, ConfigEntity), ConfigEdits>,
     steps: RestoreSteps,
 }
 
@@ -153,7 +153,7 @@ impl<'a> RestorePlanner<'a> {
     pub(crate) fn finish(mut self) -> RestoreSteps {
         self.restore_topics();
         for ((phase, target), keys) in std::mem::take(&mut self.config_edits) {
-            self.add_step(phase, configs::alter_step(&target, &keys));
+            self.add_step(phase, configs::alter_configs_step(&target, &keys));
         }
         self.steps.values_mut().flatten().for_each(to_note_if_has_nul);
         self.steps
@@ -172,7 +172,7 @@ fn to_note_if_has_nul(step: &mut RestoreStep) {
 }
 
 /// A command for a note, which the operator runs by hand.
-fn manual_command(admin: &AdminCommand) -> String {
+fn format_manual_command(admin: &AdminCommand) -> String {
     admin.command(&Endpoints::default()).to_string()
 }
 

@@ -1,11 +1,11 @@
 //! Restore steps for feature levels, brokers, controllers, voters and static configs.
 
 use super::RestorePhase::{LowerFeatures, ManualNodes, RaiseFeatures, UnregisterNodes, Unrestorable, Voters};
-use super::{Difference, RestorePlanner, RestoreStep, describe_former_values, manual_command};
+use super::{Difference, RestorePlanner, RestoreStep, describe_former_values, format_manual_command};
 use crate::base::ids::NodeId;
 use crate::diff::Action;
 use crate::image::{KRAFT_VERSION, Voter};
-use crate::kafka::levels::{CONTROLLER_UNREGISTRATION, LevelText, METADATA_VERSION, downgrade_blocker};
+use crate::kafka::levels::{CONTROLLER_UNREGISTRATION, METADATA_VERSION, MetadataVersionText, downgrade_blocker};
 use crate::kafka::tools::{AdminCommand, UpgradeType};
 use crate::model::Value;
 
@@ -29,7 +29,7 @@ impl RestorePlanner<'_> {
             && let Some(blocker) = downgrade_blocker(new, old)
         {
             let reason = format!("Kafka refuses to downgrade below {}, which changed metadata", blocker.name);
-            self.add_note(Unrestorable, difference, format!("{}: {reason}", LevelText(old)));
+            self.add_note(Unrestorable, difference, format!("{}: {reason}", MetadataVersionText(old)));
         } else {
             self.add_step(LowerFeatures, update(UpgradeType::SafeDowngrade));
         }
@@ -47,13 +47,13 @@ impl RestorePlanner<'_> {
                 if difference.became_true("fenced") {
                     self.add_note(ManualNodes, difference, "it is fenced: start it");
                 }
-                self.note_registration(difference);
+                self.add_registration_note(difference);
             }
         }
     }
 
     /// Adds a note for the fields that a node reports itself.
-    fn note_registration(&mut self, difference: &Difference) {
+    fn add_registration_note(&mut self, difference: &Difference) {
         let has_note = |name: &str| name == "decommissioned" || (name == "fenced" && difference.became_true(name));
         let former = describe_former_values(difference, |name| !has_note(name));
         if !former.is_empty() {
@@ -88,11 +88,11 @@ impl RestorePlanner<'_> {
                 if difference.became_true("decommissioned") {
                     self.add_note(ManualNodes, difference, "it was decommissioned: start it, and it registers itself");
                 } else if difference.field("decommissioned").is_some() {
-                    let command = manual_command(&AdminCommand::DecommissionController(NodeId(id)));
+                    let command = format_manual_command(&AdminCommand::DecommissionController(NodeId(id)));
                     let message = format!("it was decommissioned before; on patched Kafka run {command}");
                     self.add_note(ManualNodes, difference, message);
                 }
-                self.note_registration(difference);
+                self.add_registration_note(difference);
             }
         }
     }
@@ -104,13 +104,13 @@ impl RestorePlanner<'_> {
                 if self.keeps_all_former_voters() {
                     self.add_destructive(Voters, remove);
                 } else {
-                    let command = manual_command(&remove);
+                    let command = format_manual_command(&remove);
                     let message = format!("it is new; once the former voters are back, run {command}");
                     self.add_note(Voters, difference, message);
                 }
             }
             (Action::Removed, _) => {
-                let command = manual_command(&AdminCommand::AddController);
+                let command = format_manual_command(&AdminCommand::AddController);
                 self.add_note(Voters, difference, format!("it was a voter; on that node run {command}"));
             }
             _ => {

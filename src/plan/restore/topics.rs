@@ -4,7 +4,7 @@ use super::RestorePhase::{CreateTopics, DeleteTopics, ElectLeaders, MoveReplicas
 use super::{Difference, FILE_PLACEHOLDER, RestorePlanner, RestoreStep};
 use crate::base::ids::Uuid;
 use crate::base::text::counted;
-use crate::diff::{Action, id_list};
+use crate::diff::{Action, format_ids};
 use crate::image::{Image, Topic};
 use crate::kafka::tools::{AdminCommand, TopicLayout};
 use crate::model::Id;
@@ -154,7 +154,7 @@ impl RestorePlanner<'_> {
         }
         if current.is_none() || change.has_removed_partitions {
             let message = "its partitions are not numbered 0, 1, 2 and so on, or one has no replica";
-            let step = create_step(self.before, old, current.is_none(), &mut to_reassign);
+            let step = create_topic_step(self.before, old, current.is_none(), &mut to_reassign);
             self.add_step(CreateTopics, step.unwrap_or_else(|| RestoreStep::Note(path.into(), message.into())));
         }
         if change.added_partitions > 0 {
@@ -162,7 +162,7 @@ impl RestorePlanner<'_> {
             self.add_unrestorable_note(path, &format!("it has gained {more}, and Kafka cannot remove partitions"));
         }
         for partition in to_reassign.into_iter().filter_map(|number| old.partition(number)) {
-            let replicas = serde_json::Value::from(self.before.partition(partition).target_replicas());
+            let replicas = serde_json::Value::from(self.before.partition_view(partition).target_replicas());
             moves.add(old.name(), partition.id(), &format!(",\"replicas\":{replicas}"));
         }
     }
@@ -182,9 +182,9 @@ impl RestorePlanner<'_> {
             let Some((old, current)) = old.partition(number).zip(current.partition(number)) else { continue };
             if old.is_offline() {
                 continue;
-            } else if self.before.partition(old).target_replicas().first() != Some(&old.leader().0) {
+            } else if self.before.partition_view(old).target_replicas().first() != Some(&old.leader().0) {
                 not_preferred.push(number.into());
-            } else if self.after.partition(current).isr.iter().any(|id| id == old.leader().0) {
+            } else if self.after.partition_view(current).isr.iter().any(|id| id == old.leader().0) {
                 elections.add(name, number, "");
             } else {
                 out_of_sync.push(number.into());
@@ -197,7 +197,7 @@ impl RestorePlanner<'_> {
             if !numbers.is_empty() {
                 self.add_unrestorable_note(
                     path,
-                    &format!("the former leader of {}: {reason}", id_list("partition", &numbers)),
+                    &format!("the former leader of {}: {reason}", format_ids("partition", &numbers)),
                 );
             }
         }
@@ -213,8 +213,14 @@ fn is_legal_topic_name(name: &str) -> bool {
 
 /// The command that creates a topic or its missing partitions, or `None` if no tool can. Partitions that still need a
 /// reassignment afterwards are added to `to_reassign`.
-fn create_step(image: &Image, topic: &Topic, is_deleted: bool, to_reassign: &mut BTreeSet<i32>) -> Option<RestoreStep> {
-    let all: Vec<_> = topic.partitions().iter().map(|partition| image.partition(partition).target_replicas()).collect();
+fn create_topic_step(
+    image: &Image,
+    topic: &Topic,
+    is_deleted: bool,
+    to_reassign: &mut BTreeSet<i32>,
+) -> Option<RestoreStep> {
+    let all: Vec<_> =
+        topic.partitions().iter().map(|partition| image.partition_view(partition).target_replicas()).collect();
     let is_numbered = (0..).zip(topic.partitions()).all(|(number, partition)| partition.id() == number);
     // Kafka: TopicCommand.parseReplicaAssignment rejects unequal replica counts.
     let replicas = all.iter().map(Vec::len).min().filter(|replicas| *replicas > 0 && is_numbered)?;

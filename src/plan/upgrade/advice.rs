@@ -6,11 +6,11 @@ use crate::base::problem::{Command, Fix};
 use crate::base::text::counted;
 use crate::image::{BrokerList, Image};
 use crate::kafka::features::{self, KRAFT_VERSION};
-use crate::kafka::levels::{CONTROLLER_REGISTRATION, LevelText, METADATA_VERSION};
+use crate::kafka::levels::{CONTROLLER_REGISTRATION, METADATA_VERSION, MetadataVersionText};
 use crate::kafka::tools::{AdminCommand, Endpoints};
 use crate::predict::upgrade::{
-    BlockingNode, DowngradeLoss, FeatureChange, FeatureState, FeatureVerdict, Refusal, Request, RetireKind,
-    RetireOutcome, Retirement, UpgradeType, format_nodes,
+    BlockingNode, ClusterFeatures, DowngradeLoss, FeatureChange, FeatureVerdict, Refusal, Request, Retirement,
+    RetirementKind, RetirementOutcome, UpgradeType, format_nodes,
 };
 use std::collections::BTreeMap;
 
@@ -27,7 +27,7 @@ enum NodeTask {
 }
 
 fn level_text(feature: &str, level: i16) -> String {
-    if feature == METADATA_VERSION { LevelText(level).to_string() } else { level.to_string() }
+    if feature == METADATA_VERSION { MetadataVersionText(level).to_string() } else { level.to_string() }
 }
 
 impl FeatureVerdict {
@@ -50,7 +50,7 @@ impl FeatureVerdict {
             Refusal::CrossesMetadataChange { .. } => format!(
                 "{feature} cannot be downgraded from {from} to {to}. Metadata records changed at {}, and no release \
                  can downgrade past that",
-                DowngradeLoss::lowest_reachable(self.from)?
+                DowngradeLoss::lowest_downgrade_target(self.from)?
             ),
             Refusal::DowngradeUnsupported => format!("{KRAFT_VERSION} cannot be downgraded"),
             Refusal::NotAFeature => format!("Kafka has no feature {feature}"),
@@ -67,7 +67,7 @@ impl FeatureVerdict {
 /// Builds the advice for one request.
 pub(super) struct Adviser<'a> {
     pub(super) image: &'a Image,
-    pub(super) cluster: &'a FeatureState,
+    pub(super) cluster: &'a ClusterFeatures,
     pub(super) request: &'a Request,
     pub(super) endpoints: &'a Endpoints,
 }
@@ -105,7 +105,7 @@ impl Adviser<'_> {
         let cluster = self.cluster;
         let mut fixes = Vec::new();
         let mut tasks: BTreeMap<NodeTask, Vec<BlockingNode>> = BTreeMap::new();
-        let mut add = |task, node| tasks.entry(task).or_default().push(cluster.identify_leader(node));
+        let mut add = |task, node| tasks.entry(task).or_default().push(cluster.resolve_active_controller(node));
         let mut needed_release = String::new();
         let voters = cluster.voters();
         for action in &remedy.actions {
@@ -192,8 +192,8 @@ impl Adviser<'_> {
                 let action = format!("start broker {id} on the new release; if it is gone, {remove}");
                 self.fix(action, AdminCommand::UnregisterBroker(NodeId(id)))
             }
-            NodeTask::Decommission => self.retirement_fix(RetireKind::Decommission, id),
-            _ => self.retirement_fix(RetireKind::Unregister, id),
+            NodeTask::Decommission => self.retirement_fix(RetirementKind::Decommission, id),
+            _ => self.retirement_fix(RetirementKind::Unregister, id),
         });
         let more = (!others.is_empty()).then(|| {
             let replicas = if task == NodeTask::RemoveBroker { ", after moving any replicas away" } else { "" };
@@ -206,7 +206,7 @@ impl Adviser<'_> {
     pub(super) fn retirement_steps(&self, retirement: &Retirement) -> Vec<Fix> {
         let Retirement { kind, id, outcome, .. } = *retirement;
         let mut steps = Vec::new();
-        if outcome == RetireOutcome::LevelTooLow && self.cluster.metadata_version >= Some(CONTROLLER_REGISTRATION) {
+        if outcome == RetirementOutcome::LevelTooLow && self.cluster.metadata_version >= Some(CONTROLLER_REGISTRATION) {
             steps.push(Fix::new(format!("patched Kafka can decommission it instead: check with --decommission {id}")));
         }
         if retirement.is_impossible() {
@@ -223,14 +223,14 @@ impl Adviser<'_> {
             let edit = format!("take controller {id} out of controller.quorum.voters on every node, and stop it");
             steps.extend(self.cluster.static_voters.ids.contains(&id).then(|| Fix::new(edit)));
         }
-        steps.extend((outcome != RetireOutcome::Unchanged).then(|| self.retirement_fix(kind, id)));
+        steps.extend((outcome != RetirementOutcome::Unchanged).then(|| self.retirement_fix(kind, id)));
         steps
     }
 
-    fn retirement_fix(&self, kind: RetireKind, id: i32) -> Fix {
+    fn retirement_fix(&self, kind: RetirementKind, id: i32) -> Fix {
         let command = match kind {
-            RetireKind::Decommission => AdminCommand::DecommissionController(NodeId(id)),
-            RetireKind::Unregister => AdminCommand::UnregisterController(NodeId(id)),
+            RetirementKind::Decommission => AdminCommand::DecommissionController(NodeId(id)),
+            RetirementKind::Unregister => AdminCommand::UnregisterController(NodeId(id)),
         };
         self.fix(format!("{kind} controller {id}"), command)
     }

@@ -14,9 +14,9 @@ use crate::kafka::features::KRAFT_VERSION;
 use crate::log::ServerProperties;
 use crate::model::analysis::admin_endpoints;
 use crate::predict::upgrade::{
-    Blocker, ClusterOverrides, ConfigCheck, DowngradeLoss, FIRST_KRAFT_UPGRADE_RELEASE, FeatureChange, FeatureState,
-    FeatureVerdict, KafkaVariant, Note, Request, Retirement, UpgradeType, collect_notes, decide, find_blockers,
-    find_losses,
+    Blocker, ClusterFeatures, ClusterOverrides, DowngradeLoss, FIRST_KRAFT_UPGRADE_RELEASE, FeatureChange,
+    FeatureVerdict, KafkaVariant, Note, Request, Retirement, StaticConfigCheck, UpgradeType, collect_notes,
+    decide_feature_updates, find_blockers, find_losses,
 };
 use advice::Adviser;
 use remedy::{Remedy, find_remedy};
@@ -34,11 +34,11 @@ pub(crate) struct Preflight {
     #[serde(skip)]
     pub request: Request,
     /// The cluster after the retirements.
-    pub cluster: FeatureState,
+    pub cluster: ClusterFeatures,
     pub retirements: Vec<Retirement>,
     /// One per requested variant of Kafka.
-    pub variants: Vec<VariantAnswer>,
-    pub configs: ConfigCheck,
+    pub variants: Vec<VariantVerdict>,
+    pub configs: StaticConfigCheck,
     /// One per downgraded feature.
     pub losses: Vec<DowngradeLoss>,
     /// Notes for the operator that do not affect the decision.
@@ -50,7 +50,7 @@ pub(crate) struct Preflight {
 /// What stock or patched Kafka answers to the feature changes.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub(crate) struct VariantAnswer {
+pub(crate) struct VariantVerdict {
     pub variant: KafkaVariant,
     /// Whether every change is accepted. One refusal fails the whole request.
     pub accepted: bool,
@@ -118,15 +118,15 @@ pub(crate) fn preflight(
 ) -> Preflight {
     let image = state.image();
     let endpoints = &admin_endpoints(image);
-    let mut cluster = FeatureState::from_image(image, overrides);
+    let mut cluster = ClusterFeatures::from_image(image, overrides);
     let request = request.clone().adjust_for_cli(cluster.active_controller.release);
     let retirements: Vec<_> =
         request.retirements.iter().map(|&(kind, id)| Retirement::decide(kind, id, &mut cluster)).collect();
     let adviser = Adviser { image, cluster: &cluster, request: &request, endpoints };
     let steps = retirements.iter().flat_map(|retirement| adviser.retirement_steps(retirement)).collect();
     let notes = collect_notes(image, &cluster, &request, variants);
-    let variants: Vec<_> = variants.iter().map(|&variant| answer(&adviser, variant)).collect();
-    let configs = ConfigCheck::new(image, &cluster, &request, files);
+    let variants: Vec<_> = variants.iter().map(|&variant| decide_for_variant(&adviser, variant)).collect();
+    let configs = StaticConfigCheck::new(image, &cluster, &request, files);
 
     let accepted = retirements.iter().all(Retirement::is_accepted) && variants.first().is_none_or(|a| a.accepted);
     let safe = configs.refused.is_empty() && !retirements.iter().any(Retirement::is_unsafe);
@@ -141,15 +141,15 @@ pub(crate) fn preflight(
     preflight
 }
 
-fn answer(adviser: &Adviser<'_>, variant: KafkaVariant) -> VariantAnswer {
+fn decide_for_variant(adviser: &Adviser<'_>, variant: KafkaVariant) -> VariantVerdict {
     let Adviser { image, cluster, request, .. } = *adviser;
-    let verdicts = decide(cluster, &request.changes, variant);
+    let verdicts = decide_feature_updates(cluster, &request.changes, variant);
     let accepted = verdicts.iter().all(FeatureVerdict::is_accepted);
     let skips = variant == KafkaVariant::Patched && cluster.checks_controllers();
     let leader = cluster.active_controller.id();
     let skipped = cluster.controllers.values().filter(|c| skips && c.decommissioned && Some(c.id) != leader);
     let remedy = (!accepted).then(|| find_remedy(cluster, request, variant));
-    VariantAnswer {
+    VariantVerdict {
         variant,
         accepted,
         blockers: find_blockers(image, cluster, variant, &verdicts),

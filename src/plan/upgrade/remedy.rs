@@ -7,8 +7,8 @@ use crate::kafka::features::{self, KRAFT_VERSION};
 use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::kafka::releases::Release;
 use crate::predict::upgrade::{
-    BlockingNode, FIRST_KRAFT_UPGRADE_RELEASE, FeatureChange, FeatureState, FeatureVerdict, KafkaVariant, Refusal,
-    RegisteredNode, Request, UpgradeType, decide, release_ranges,
+    BlockingNode, ClusterFeatures, FIRST_KRAFT_UPGRADE_RELEASE, FeatureChange, FeatureVerdict, KafkaVariant, Refusal,
+    RegisteredNode, Request, UpgradeType, decide_feature_updates, release_ranges,
 };
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -68,7 +68,7 @@ pub(crate) struct Remedy {
 }
 
 /// Finds the actions that make stock or patched Kafka accept a request.
-pub(crate) fn find_remedy(cluster: &FeatureState, request: &Request, variant: KafkaVariant) -> Remedy {
+pub(crate) fn find_remedy(cluster: &ClusterFeatures, request: &Request, variant: KafkaVariant) -> Remedy {
     let start = cluster;
     let (mut cluster, mut changes) = (start.clone(), request.changes.clone());
     let mut actions = Vec::new();
@@ -77,7 +77,7 @@ pub(crate) fn find_remedy(cluster: &FeatureState, request: &Request, variant: Ka
     if cluster.has_unfinished_migration && first.is_some_and(|release| release.major >= 4) {
         actions.push(RemedyAction::FinishMigration);
     }
-    if let Some(action) = intermediate_upgrade(&cluster, first) {
+    if let Some(action) = find_intermediate_upgrade(&cluster, first) {
         action.apply(&mut cluster, &mut changes);
         actions.push(action);
     }
@@ -85,10 +85,10 @@ pub(crate) fn find_remedy(cluster: &FeatureState, request: &Request, variant: Ka
     // and requirements are never nested.
     const MAX_ROUNDS: usize = 8;
     for _ in 0..MAX_ROUNDS {
-        let verdicts = decide(&cluster, &changes, variant);
-        let mut next = request_actions(&verdicts, request);
+        let verdicts = decide_feature_updates(&cluster, &changes, variant);
+        let mut next = find_request_edits(&verdicts, request);
         if next.is_empty() {
-            next = node_actions(&cluster, &changes, &verdicts, variant);
+            next = find_node_actions(&cluster, &changes, &verdicts, variant);
         }
         if next.is_empty() {
             break;
@@ -99,7 +99,9 @@ pub(crate) fn find_remedy(cluster: &FeatureState, request: &Request, variant: Ka
         }
     }
     // Dropping every change is no remedy.
-    if !changes.is_empty() && decide(&cluster, &changes, variant).iter().all(FeatureVerdict::is_accepted) {
+    if !changes.is_empty()
+        && decide_feature_updates(&cluster, &changes, variant).iter().all(FeatureVerdict::is_accepted)
+    {
         remove_needless_edits(&mut actions, start, &request.changes, variant);
     } else {
         actions.clear();
@@ -108,7 +110,7 @@ pub(crate) fn find_remedy(cluster: &FeatureState, request: &Request, variant: Ka
 }
 
 /// The intermediate upgrade for a cluster that is too old for 4.x to start on.
-fn intermediate_upgrade(cluster: &FeatureState, first: Option<Release>) -> Option<RemedyAction> {
+fn find_intermediate_upgrade(cluster: &ClusterFeatures, first: Option<Release>) -> Option<RemedyAction> {
     let is_old = cluster.metadata_version.is_some_and(|level| level < levels::MIN_LEVEL_FOR_4X);
     let (release, level) = levels::releases().filter(|(release, _)| release.major < 4).last()?;
     let lacks = |node: &RegisteredNode| node.range(METADATA_VERSION).1 < level;
@@ -119,7 +121,7 @@ fn intermediate_upgrade(cluster: &FeatureState, first: Option<Release>) -> Optio
 /// Removes request edits that the node actions make unnecessary: upgraded software may support a dropped feature.
 fn remove_needless_edits(
     actions: &mut Vec<RemedyAction>,
-    cluster: &FeatureState,
+    cluster: &ClusterFeatures,
     changes: &[FeatureChange],
     variant: KafkaVariant,
 ) {
@@ -128,7 +130,7 @@ fn remove_needless_edits(
         for action in actions {
             action.apply(&mut cluster, &mut changes);
         }
-        decide(&cluster, &changes, variant).iter().all(FeatureVerdict::is_accepted)
+        decide_feature_updates(&cluster, &changes, variant).iter().all(FeatureVerdict::is_accepted)
     };
     let mut index = 0;
     while let Some(action) = actions.get(index) {
@@ -148,7 +150,7 @@ fn remove_needless_edits(
 }
 
 /// The edits that a request needs, whatever the nodes run.
-fn request_actions(verdicts: &[FeatureVerdict], request: &Request) -> Vec<RemedyAction> {
+fn find_request_edits(verdicts: &[FeatureVerdict], request: &Request) -> Vec<RemedyAction> {
     let (mut actions, mut required) = (Vec::new(), BTreeMap::new());
     for verdict in verdicts {
         let feature = verdict.change.feature.clone();
@@ -189,8 +191,8 @@ fn request_actions(verdicts: &[FeatureVerdict], request: &Request) -> Vec<Remedy
 }
 
 /// One action for each node that blocks.
-fn node_actions(
-    cluster: &FeatureState,
+fn find_node_actions(
+    cluster: &ClusterFeatures,
     changes: &[FeatureChange],
     verdicts: &[FeatureVerdict],
     variant: KafkaVariant,
@@ -240,7 +242,7 @@ fn node_actions(
 }
 
 /// The first release that supports all requested levels, and all finalized ones, which a node needs in order to start.
-fn first_supporting_release(cluster: &FeatureState, changes: &[FeatureChange]) -> Option<Release> {
+fn first_supporting_release(cluster: &ClusterFeatures, changes: &[FeatureChange]) -> Option<Release> {
     let finalized = cluster.finalized_levels().chain([(KRAFT_VERSION, cluster.kraft_version)]);
     let wanted = changes.iter().map(|c| (&*c.feature, c.level));
     let all: Vec<(&str, i16)> = finalized.chain(wanted).collect();
@@ -276,7 +278,7 @@ impl Remedy {
 
 impl RemedyAction {
     /// Simulates the action on the cluster and the request.
-    pub(super) fn apply(&self, cluster: &mut FeatureState, changes: &mut Vec<FeatureChange>) {
+    pub(super) fn apply(&self, cluster: &mut ClusterFeatures, changes: &mut Vec<FeatureChange>) {
         match self {
             Self::RunRelease { node, release } => {
                 let ranges = release_ranges(*release);

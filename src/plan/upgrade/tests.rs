@@ -5,7 +5,7 @@ use crate::predict::upgrade::tests::*;
 use crate::predict::upgrade::*;
 use std::sync::Arc;
 
-fn remedy_for(cluster: &FeatureState, changes: Vec<FeatureChange>, variant: KafkaVariant) -> Remedy {
+fn remedy_for(cluster: &ClusterFeatures, changes: Vec<FeatureChange>, variant: KafkaVariant) -> Remedy {
     let request = Request { changes, ..Request::default() };
     find_remedy(cluster, &request, variant)
 }
@@ -14,10 +14,10 @@ fn remedy_for(cluster: &FeatureState, changes: Vec<FeatureChange>, variant: Kafk
 /// from controller.quorum.voters first. Brokers: unregister.
 #[test]
 fn remedy_depends_on_level_and_variant() {
-    let stale = |level| with_controller(level, member(9, release_ranges(R43)));
+    let stale = |level| with_controller(level, node_with_ranges(9, release_ranges(R43)));
     let asked = || upgrade("share.version", 2);
     let run = |who| RemedyAction::RunRelease { node: who, release: R44 };
-    let actions = |cluster: &FeatureState, variant| remedy_for(cluster, asked(), variant).actions;
+    let actions = |cluster: &ClusterFeatures, variant| remedy_for(cluster, asked(), variant).actions;
     let ninth = BlockingNode::Controller(9);
     assert_eq!(actions(&stale(32), KafkaVariant::Stock), [run(ninth)]);
     assert_eq!(actions(&stale(32), KafkaVariant::Patched), [RemedyAction::Decommission { id: 9 }]);
@@ -32,7 +32,7 @@ fn remedy_depends_on_level_and_variant() {
     listed.static_voters.ids = vec![9];
     assert_eq!(actions(&listed, KafkaVariant::Patched), [RemedyAction::LeaveStaticVoters { id: 9 }]);
     let mut gone = cluster(33);
-    let broker = RegisteredNode { fenced: true, ..member(5, release_ranges(R43)) };
+    let broker = RegisteredNode { fenced: true, ..node_with_ranges(5, release_ranges(R43)) };
     gone.brokers.insert(5, broker);
     assert_eq!(actions(&gone, KafkaVariant::Stock), [RemedyAction::UnregisterBroker { id: 5 }]);
     gone.brokers.get_mut(&5).unwrap().fenced = false;
@@ -42,13 +42,13 @@ fn remedy_depends_on_level_and_variant() {
 #[test]
 fn impossible_requests_have_no_remedy() {
     for (from, asked) in [
-        (30, ask(MV, 29, UpgradeType::SafeDowngrade)),
+        (30, feature_change(MV, 29, UpgradeType::SafeDowngrade)),
         (30, upgrade(MV, 29)),
         (30, upgrade(MV, 99)),
         (30, upgrade("no.such", 1)),
-        (30, ask("kraft.version", 0, UpgradeType::SafeDowngrade)),
+        (30, feature_change("kraft.version", 0, UpgradeType::SafeDowngrade)),
     ] {
-        assert_ne!(refusals(&cluster(from), &asked, KafkaVariant::Stock), NONE, "{asked:?}");
+        assert_ne!(refusals(&cluster(from), &asked, KafkaVariant::Stock), NO_REFUSALS, "{asked:?}");
         let found = remedy_for(&cluster(from), asked.clone(), KafkaVariant::Stock);
         assert!(found.actions.is_empty(), "{asked:?}: {found:?}");
     }
@@ -85,23 +85,23 @@ impl Random {
         from[self.below(from.len())].clone()
     }
 
-    fn cluster(&mut self) -> FeatureState {
+    fn cluster(&mut self) -> ClusterFeatures {
         let mut cluster = cluster(self.pick(&[14, 15, 21, 25, 30, 32, 33]));
         let releases = [R37, R40, R43, R44];
         for id in 4..8 {
             let release = self.pick(&releases);
             let fenced = self.below(2) == 0;
-            let broker = RegisteredNode { fenced, ..member(id, release_ranges(release)) };
+            let broker = RegisteredNode { fenced, ..node_with_ranges(id, release_ranges(release)) };
             cluster.brokers.insert(id, broker);
         }
         for id in 2..10 {
             let release = self.pick(&releases);
             let ranges = match self.below(4) {
-                0 => permissive(release),
+                0 => permissive_ranges(release),
                 1 => Arc::default(),
                 _ => release_ranges(release),
             };
-            let controller = RegisteredNode { decommissioned: self.below(3) == 0, ..member(id, ranges) };
+            let controller = RegisteredNode { decommissioned: self.below(3) == 0, ..node_with_ranges(id, ranges) };
             cluster.controllers.insert(id, controller);
         }
         for id in 1..12 {
@@ -165,10 +165,10 @@ fn remedy_is_sufficient_and_minimal() {
                 for action in &found.actions[n + 1..] {
                     action.apply(&mut without, &mut asked);
                 }
-                assert_ne!(refusals(&without, &asked, variant), NONE, "round {round}: {spared:?} is not needed");
+                assert_ne!(refusals(&without, &asked, variant), NO_REFUSALS, "round {round}: {spared:?} is not needed");
                 spared.apply(&mut done, &mut changes);
             }
-            assert_eq!(refusals(&done, &changes, variant), NONE, "round {round}: {found:?}");
+            assert_eq!(refusals(&done, &changes, variant), NO_REFUSALS, "round {round}: {found:?}");
             cured += 1;
         }
     }

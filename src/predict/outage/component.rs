@@ -62,7 +62,7 @@ impl fmt::Display for Component {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-pub struct FailedNodes {
+pub struct FailedComponents {
     /// What was asked for, such as `rack a`.
     pub components: Vec<String>,
     /// Brokers that stop.
@@ -79,7 +79,7 @@ pub struct FailedNodes {
     pub unknown_rack: BTreeSet<i32>,
 }
 
-impl FailedNodes {
+impl FailedComponents {
     /// Resolves the parts in a cluster.
     ///
     /// # Errors
@@ -107,7 +107,7 @@ impl FailedNodes {
                     is_controller(id)
                 }
                 Component::Rack(name) => {
-                    let in_rack = racks(image).filter(|(_, rack)| rack.as_ref() == Some(name));
+                    let in_rack = broker_racks(image).filter(|(_, rack)| rack.as_ref() == Some(name));
                     let ids: Vec<i32> = in_rack.map(|(id, _)| id).collect();
                     failed.brokers.extend(&ids);
                     // A combined node is in the rack of its broker.
@@ -115,7 +115,7 @@ impl FailedNodes {
                     !ids.is_empty()
                 }
                 Component::Directory(id) => {
-                    let is_log_dir = directories(image).any(|(_, all)| all.contains(id));
+                    let is_log_dir = broker_log_dirs(image).any(|(_, all)| all.contains(id));
                     failed.directories.extend(is_log_dir.then_some(*id));
                     let voter = find_voter(image, *id);
                     failed.controllers.extend(voter);
@@ -132,7 +132,7 @@ impl FailedNodes {
             }
         }
         // Kafka: LogManager.handleLogDirFailure halts a broker without any log directory.
-        for (id, all) in directories(image) {
+        for (id, all) in broker_log_dirs(image) {
             if !all.is_empty() && all.iter().all(|dir| failed.directories.contains(dir)) {
                 failed.brokers.insert(id);
                 failed.controllers.extend(Some(id).filter(is_controller));
@@ -153,17 +153,17 @@ impl FailedNodes {
     }
 }
 
-fn racks(image: &Image) -> impl Iterator<Item = (i32, Option<String>)> {
+fn broker_racks(image: &Image) -> impl Iterator<Item = (i32, Option<String>)> {
     image.cluster().brokers().values().map(|broker| {
-        let record = image.records().broker(broker.registration);
+        let record = image.records().broker_record(broker.registration);
         let rack = record.and_then(|record| Some(record.rack?.to_str().into_owned()));
         (broker.id, rack)
     })
 }
 
-fn directories(image: &Image) -> impl Iterator<Item = (i32, Vec<Uuid>)> {
+fn broker_log_dirs(image: &Image) -> impl Iterator<Item = (i32, Vec<Uuid>)> {
     image.cluster().brokers().values().map(|broker| {
-        let view = image.broker(broker);
+        let view = image.broker_view(broker);
         (broker.id, view.map_or_else(Vec::new, |view| view.log_dirs.iter().collect()))
     })
 }
@@ -201,11 +201,11 @@ fn list_known_components(image: &Image, component: &Component) -> String {
         Component::Broker(_) => brokers(),
         Component::Controller(_) => voters(),
         Component::Rack(_) => {
-            let names: BTreeSet<String> = racks(image).filter_map(|(_, rack)| rack).collect();
+            let names: BTreeSet<String> = broker_racks(image).filter_map(|(_, rack)| rack).collect();
             list("racks", names.into_iter().collect())
         }
         Component::Directory(_) => {
-            let all = directories(image).flat_map(|(_, all)| all);
+            let all = broker_log_dirs(image).flat_map(|(_, all)| all);
             list("directories", all.map(|id| id.to_string()).collect())
         }
     }

@@ -7,11 +7,13 @@
 mod component;
 
 pub(crate) use component::InvalidComponent;
-pub use component::{Component, FailedNodes};
+pub use component::{Component, FailedComponents};
 
 use crate::image::{Image, Partition, PartitionView, Topic};
 use crate::kafka::features::ELR_VERSION;
-use crate::model::analysis::{ConfigSource, EffectiveConfigs, LeaderCandidates, MinIsr, ReplicaSet, UncleanElections};
+use crate::model::analysis::{
+    ConfigSource, EffectiveConfigs, LeaderCandidates, MinIsr, ReplicaSet, UncleanElectionPolicy,
+};
 use serde::Serialize;
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
@@ -91,11 +93,11 @@ pub struct Outage<'a> {
     min_isr: MinIsr<'a>,
     /// Which topics allow unclean leader election.
     #[serde(skip)]
-    pub unclean_elections: UncleanElections<'a>,
+    pub unclean_elections: UncleanElectionPolicy<'a>,
     #[serde(skip)]
     elr_enabled: bool,
     /// What fails.
-    pub failed: FailedNodes,
+    pub failed: FailedComponents,
     /// How many partitions lose a replica.
     pub touched: u64,
     /// How many of these were already offline.
@@ -114,17 +116,17 @@ pub struct Outage<'a> {
 
 impl<'a> Outage<'a> {
     /// Simulates the loss of `failed`.
-    pub fn simulate(configs: EffectiveConfigs<'a>, failed: FailedNodes) -> Self {
+    pub fn simulate(configs: EffectiveConfigs<'a>, failed: FailedComponents) -> Self {
         let mut outage = Self::new(configs, failed);
         if outage.failed.brokers.is_empty() && outage.failed.directories.is_empty() {
             return outage;
         }
         for topic in configs.image().topics().iter() {
             for partition in topic.partitions() {
-                outage.check_partition(topic, &configs.image().partition(partition));
+                outage.check_partition(topic, &configs.image().partition_view(partition));
             }
         }
-        outage.affected_partitions.sort_by(worst_first);
+        outage.affected_partitions.sort_by(compare_worst_first);
         outage
     }
 
@@ -133,11 +135,11 @@ impl<'a> Outage<'a> {
         let image = configs.image();
         let ids = image.cluster().brokers().keys();
         let outage =
-            |id: &i32| Some((*id, Self::new(configs, FailedNodes::resolve(image, &[Component::Node(*id)]).ok()?)));
+            |id: &i32| Some((*id, Self::new(configs, FailedComponents::resolve(image, &[Component::Node(*id)]).ok()?)));
         let mut all: BTreeMap<i32, Self> = ids.filter_map(outage).collect();
         for topic in image.topics().iter() {
             for partition in topic.partitions() {
-                let view = image.partition(partition);
+                let view = image.partition_view(partition);
                 for id in view.replicas.iter() {
                     if let Some(outage) = all.get_mut(&id) {
                         outage.check_partition(topic, &view);
@@ -146,18 +148,18 @@ impl<'a> Outage<'a> {
             }
         }
         for outage in all.values_mut() {
-            outage.affected_partitions.sort_by(worst_first);
+            outage.affected_partitions.sort_by(compare_worst_first);
         }
         all
     }
 
     /// The initial value, before any partition is checked.
-    fn new(configs: EffectiveConfigs<'a>, failed: FailedNodes) -> Self {
+    fn new(configs: EffectiveConfigs<'a>, failed: FailedComponents) -> Self {
         let image = configs.image();
         Self {
             image,
             min_isr: MinIsr::from_configs(configs),
-            unclean_elections: UncleanElections::new(configs),
+            unclean_elections: UncleanElectionPolicy::new(configs),
             elr_enabled: image.features().level(ELR_VERSION) > 0,
             touched: 0,
             already_offline: 0,
@@ -205,7 +207,7 @@ impl<'a> Outage<'a> {
 
     /// Whether all replicas that may lead a partition without loss are gone.
     fn loses_last_replica(&self, view: &PartitionView<'a>, candidates: &LeaderCandidates) -> bool {
-        let complete = candidates.electable.iter().chain(&candidates.inactive_complete);
+        let complete = candidates.electable.iter().chain(&candidates.electable_once_active);
         let complete: BTreeSet<i32> = complete.chain(&candidates.last_known_leader).copied().collect();
         let mut replicas = self.replica_failures(view).filter(|(id, _)| complete.contains(id));
         // The last running member of the ELR is the only one that can be elected now.
@@ -228,7 +230,7 @@ impl<'a> Outage<'a> {
 
     /// Simulates the leader election for a partition.
     pub fn predict_election(&self, topic: &Topic, partition: &'a Partition) -> ElectionOutcome {
-        self.elect(topic, &self.image.partition(partition))
+        self.elect(topic, &self.image.partition_view(partition))
     }
 
     // Kafka: ReplicationControlManager.generateLeaderAndIsrUpdates and PartitionChangeBuilder.tryElection.
@@ -259,7 +261,7 @@ impl<'a> Outage<'a> {
 
     /// How many of `awaited` complete replicas that failed together are electable when they return. Brokers are fenced
     /// one at a time, and one that leaves while enough others are in sync no longer counts as complete.
-    pub(crate) fn electable_count(&self, affected: &AffectedPartition<'_>, awaited: usize) -> usize {
+    pub(crate) fn count_electable_on_return(&self, affected: &AffectedPartition<'_>, awaited: usize) -> usize {
         let wanted = usize::try_from(affected.min_isr.0).unwrap_or(1).max(1);
         awaited.min(if self.elr_enabled { wanted } else { 1 })
     }
@@ -270,24 +272,24 @@ impl<'a> Outage<'a> {
     }
 
     /// Whether a failed broker is fenced already.
-    pub(crate) fn is_already_down(&self) -> bool {
+    pub(crate) fn includes_fenced_broker(&self) -> bool {
         self.failed.brokers.iter().any(|id| self.image.cluster().brokers().get(id).is_some_and(|broker| broker.fenced))
     }
 
     /// Whether the failed brokers run, and can be switched off without harm.
     pub(crate) fn is_safe_to_stop(&self) -> bool {
-        !self.is_harmful() && !self.is_already_down()
+        !self.is_harmful() && !self.includes_fenced_broker()
     }
 }
 
 /// The worst first, then by topic and number.
-fn worst_first(a: &AffectedPartition<'_>, b: &AffectedPartition<'_>) -> Ordering {
+fn compare_worst_first(a: &AffectedPartition<'_>, b: &AffectedPartition<'_>) -> Ordering {
     let names = || a.topic.name().cmp(b.topic.name());
     a.impact.cmp(&b.impact).then_with(names).then_with(|| a.partition.id().cmp(&b.partition.id()))
 }
 
 // Kafka: VoterSet and LeaderState.updateHighWatermark require more than half of the voters.
-fn predict_quorum(image: &Image, failed: &FailedNodes) -> QuorumOutcome {
+fn predict_quorum(image: &Image, failed: &FailedComponents) -> QuorumOutcome {
     let all = component::voters(image);
     let remaining: Vec<i32> = all.iter().copied().filter(|id| !failed.controllers.contains(id)).collect();
     let unknown_rack: Vec<i32> = remaining.iter().copied().filter(|id| failed.unknown_rack.contains(id)).collect();

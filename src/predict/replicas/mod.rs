@@ -57,7 +57,7 @@ named! {
 named! {
     /// What a broker does with a directory at its next start.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-    pub enum DirFate {
+    pub enum DirStartupAction {
         /// Opens it as the replica.
         Opens = "opens",
         /// Renames it to `-stray`, which takes it out of use.
@@ -81,11 +81,11 @@ named! {
 
 /// A directory's classification, and what a broker does with it at startup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Classification {
+pub struct DirClassification {
     /// How it fits the metadata.
     pub class: DirClass,
     /// What the broker does with it.
-    pub fate: DirFate,
+    pub fate: DirStartupAction,
     /// The id that the metadata expects: the current id of the topic with this name, or the assigned directory.
     pub expected_topic_or_dir_id: Option<Uuid>,
 }
@@ -127,9 +127,9 @@ pub(crate) struct AbsentDirReplicas {
 
 /// What a node's log directories hold and lack, compared with the metadata.
 #[derive(Debug, Default)]
-pub struct DiskReport {
+pub struct ReplicaInventory {
     /// Indexed by log directory, then by partition directory.
-    pub classifications: Vec<Vec<Classification>>,
+    pub classifications: Vec<Vec<DirClassification>>,
     /// Sorted by topic and partition.
     pub missing: Vec<MissingReplica>,
     /// By directory id.
@@ -139,33 +139,33 @@ pub struct DiskReport {
     pub lost_last_replicas: Vec<(Uuid, i32)>,
 }
 
-const fn classification(class: DirClass, fate: DirFate) -> Classification {
-    Classification { class, fate, expected_topic_or_dir_id: None }
+const fn classification(class: DirClass, fate: DirStartupAction) -> DirClassification {
+    DirClassification { class, fate, expected_topic_or_dir_id: None }
 }
 
-const UNCLASSIFIED: Classification = classification(DirClass::Unclassified, DirFate::Unknown);
+const UNCLASSIFIED: DirClassification = classification(DirClass::Unclassified, DirStartupAction::Unknown);
 
 /// Classifies a directory without the metadata, if possible.
-fn classify_without_metadata(partition_dir: &PartitionDir) -> Option<Classification> {
+fn classify_without_metadata(partition_dir: &PartitionDir) -> Option<DirClassification> {
     let (class, fate) = match (&partition_dir.topic_id, partition_dir.suffix) {
-        (TopicIdFile::Unreadable(_), _) => (DirClass::Unread, DirFate::Unknown),
+        (TopicIdFile::Unreadable(_), _) => (DirClass::Unread, DirStartupAction::Unknown),
         // Kafka: UnifiedLog.initializePartitionMetadata reads the file in every kind of directory. An empty file stops
         // the broker.
         (TopicIdFile::Malformed(why), _) if **why == *EMPTY_FILE_MESSAGE => {
-            (DirClass::BadTopicId, DirFate::RefusesToStart)
+            (DirClass::BadTopicId, DirStartupAction::RefusesToStart)
         }
-        (TopicIdFile::Malformed(_), _) => (DirClass::BadTopicId, DirFate::FailsDirectory),
-        (_, Some(DirSuffix::Stray)) => (DirClass::Stray, DirFate::Leaves),
-        (_, Some(DirSuffix::Delete)) => (DirClass::Delete, DirFate::Deletes),
+        (TopicIdFile::Malformed(_), _) => (DirClass::BadTopicId, DirStartupAction::FailsDirectory),
+        (_, Some(DirSuffix::Stray)) => (DirClass::Stray, DirStartupAction::Leaves),
+        (_, Some(DirSuffix::Delete)) => (DirClass::Delete, DirStartupAction::Deletes),
         // Kafka: BrokerMetadataPublisher.initializeManagers treats a log without a topic id as a stray.
-        (TopicIdFile::Missing, Some(DirSuffix::Future)) => (DirClass::Future, DirFate::RenamesToStray),
-        (TopicIdFile::Missing, None) => (DirClass::NoTopicId, DirFate::RenamesToStray),
+        (TopicIdFile::Missing, Some(DirSuffix::Future)) => (DirClass::Future, DirStartupAction::RenamesToStray),
+        (TopicIdFile::Missing, None) => (DirClass::NoTopicId, DirStartupAction::RenamesToStray),
         (TopicIdFile::Valid(_), _) => return None,
     };
     Some(classification(class, fate))
 }
 
-fn classify(partition_dir: &PartitionDir, directory: Option<Uuid>, image: &Image, node: i32) -> Classification {
+fn classify(partition_dir: &PartitionDir, directory: Option<Uuid>, image: &Image, node: i32) -> DirClassification {
     let named = || image.topics().by_name(partition_dir.topic()).map(|topic| topic.id());
     if let Some(mut classified) = classify_without_metadata(partition_dir) {
         if classified.class == DirClass::NoTopicId {
@@ -178,9 +178,9 @@ fn classify(partition_dir: &PartitionDir, directory: Option<Uuid>, image: &Image
     };
     let is_future = partition_dir.suffix == Some(DirSuffix::Future);
     // Kafka: LogManager.isStrayReplica uses the topic id, not the name.
-    let stray = |class, expected_id| Classification {
+    let stray = |class, expected_id| DirClassification {
         class: if is_future { DirClass::Future } else { class },
-        fate: DirFate::RenamesToStray,
+        fate: DirStartupAction::RenamesToStray,
         expected_topic_or_dir_id: expected_id,
     };
     let Some(topic) = image.topics().by_id(id) else {
@@ -192,24 +192,24 @@ fn classify(partition_dir: &PartitionDir, directory: Option<Uuid>, image: &Image
     let Some(partition) = topic.partition(partition_dir.partition) else {
         return stray(DirClass::UnknownPartition, None);
     };
-    let view = image.partition(partition);
+    let view = image.partition_view(partition);
     let Some(assigned) = assigned_directory(&view, node) else {
         return stray(DirClass::NotAReplica, None);
     };
     let here = directory == Some(assigned);
     if is_future {
-        let fate = if here { DirFate::Promotes } else { DirFate::ContinuesCopying };
+        let fate = if here { DirStartupAction::Promotes } else { DirStartupAction::ContinuesCopying };
         return classification(DirClass::Future, fate);
     }
     if **topic.name() != *partition_dir.topic() {
-        return classification(DirClass::Misnamed, DirFate::Opens);
+        return classification(DirClass::Misnamed, DirStartupAction::Opens);
     }
     if here || assigned.is_reserved() || directory.is_none() {
-        return classification(DirClass::Expected, DirFate::Opens);
+        return classification(DirClass::Expected, DirStartupAction::Opens);
     }
-    Classification {
+    DirClassification {
         expected_topic_or_dir_id: Some(assigned),
-        ..classification(DirClass::WrongDirectory, DirFate::Opens)
+        ..classification(DirClass::WrongDirectory, DirStartupAction::Opens)
     }
 }
 
@@ -219,7 +219,7 @@ fn assigned_directory(view: &PartitionView<'_>, node: i32) -> Option<Uuid> {
     replicas.find(|(id, _)| *id == node).map(|(_, dir)| dir)
 }
 
-impl DiskReport {
+impl ReplicaInventory {
     /// Compares a node's log directories with `image`, if there is one that applies to them.
     pub(crate) fn new(node: &Node, image: Option<&Image>) -> Self {
         let known = image.zip(node.id().map(|id| id.0)).filter(|_| !node.log_dirs.is_empty());
@@ -243,7 +243,7 @@ impl DiskReport {
     pub(crate) fn partitions<'a>(
         &self,
         dirs: &'a [LogDir],
-    ) -> impl Iterator<Item = (&'a LogDir, &'a PartitionDir, &Classification)> {
+    ) -> impl Iterator<Item = (&'a LogDir, &'a PartitionDir, &DirClassification)> {
         let dirs = dirs.iter().zip(&self.classifications);
         dirs.flat_map(|(dir, all)| dir.partitions.iter().zip(all).map(move |(partition, own)| (dir, partition, own)))
     }
@@ -262,7 +262,7 @@ impl DiskReport {
             reports.iter_mut().flat_map(|(_, report)| &mut report.missing).filter(|own| own.is_in_offset_checkpoints)
         {
             let partition = image.topics().by_id(replica.topic_id).and_then(|topic| topic.partition(replica.partition));
-            let Some(view) = partition.map(|partition| image.partition(partition)) else { continue };
+            let Some(view) = partition.map(|partition| image.partition_view(partition)) else { continue };
             let mut complete = view.isr.iter().chain(view.elr.iter()).peekable();
             if complete.peek().is_some()
                 && complete.all(|id| lacking.contains(&(replica.topic_id, replica.partition, id)))
@@ -276,9 +276,9 @@ impl DiskReport {
     // Kafka: LogDirFailureChannel, ReplicaManager.handleLogDirFailure.
     fn mark_failed_log_dirs(&mut self) {
         for all in &mut self.classifications {
-            let fails = |classified: &Classification| classified.fate == DirFate::FailsDirectory;
+            let fails = |classified: &DirClassification| classified.fate == DirStartupAction::FailsDirectory;
             if all.iter().any(fails) {
-                all.iter_mut().for_each(|classified| classified.fate = DirFate::FailsDirectory);
+                all.iter_mut().for_each(|classified| classified.fate = DirStartupAction::FailsDirectory);
             }
         }
     }
@@ -286,17 +286,20 @@ impl DiskReport {
     /// Finds partitions that several directories claim.
     // Kafka: LogManager.loadLog throws an IllegalStateException at the second.
     fn mark_duplicates(&mut self, dirs: &[LogDir]) {
-        let mut seen: HashMap<_, &mut Classification> = HashMap::new();
+        let mut seen: HashMap<_, &mut DirClassification> = HashMap::new();
         for (dir, all) in dirs.iter().zip(&mut self.classifications) {
             for (partition_dir, classified) in dir.partitions.iter().zip(all) {
-                let opened = matches!(classified.fate, DirFate::Opens | DirFate::Promotes | DirFate::ContinuesCopying);
+                let opened = matches!(
+                    classified.fate,
+                    DirStartupAction::Opens | DirStartupAction::Promotes | DirStartupAction::ContinuesCopying
+                );
                 if !opened {
                     continue;
                 }
                 let key = (partition_dir.topic(), partition_dir.partition, partition_dir.suffix);
-                let mark = |classified: &mut Classification| {
+                let mark = |classified: &mut DirClassification| {
                     classified.class = DirClass::Duplicate;
-                    classified.fate = DirFate::RefusesToStart;
+                    classified.fate = DirStartupAction::RefusesToStart;
                 };
                 if let Some(first) = seen.get_mut(&key) {
                     mark(first);
@@ -325,7 +328,7 @@ impl DiskReport {
                     let set = if partition_dir.has_lost_messages { &mut incomplete } else { &mut present };
                     set.insert((*id, partition_dir.partition));
                 }
-                (TopicIdFile::Valid(id), DirClass::Future) if classified.fate == DirFate::Promotes => {
+                (TopicIdFile::Valid(id), DirClass::Future) if classified.fate == DirStartupAction::Promotes => {
                     futures.insert((*id, partition_dir.partition));
                 }
                 // Counts as present by name; its problem is reported separately.
@@ -341,7 +344,7 @@ impl DiskReport {
         // A topic named like the metadata log never gets its directory.
         for topic in image.topics().iter().filter(|topic| **topic.name() != *METADATA_TOPIC) {
             for partition in topic.partitions() {
-                let view = image.partition(partition);
+                let view = image.partition_view(partition);
                 let Some(directory) = assigned_directory(&view, node) else {
                     continue;
                 };

@@ -3,7 +3,7 @@
 use crate::evidence::log_dirs::LogDir;
 use crate::image::{Image, PartitionView, Topic};
 use crate::kafka::features::ELR_VERSION;
-use crate::model::analysis::{EffectiveConfigs, UncleanElections};
+use crate::model::analysis::{EffectiveConfigs, UncleanElectionPolicy};
 use crate::record::Array;
 
 /// What happens to the records of a missing replica. The lists contain broker ids.
@@ -41,7 +41,7 @@ pub(super) struct BrokerRestart<'a> {
     node: i32,
     has_elr: bool,
     was_clean_shutdown: bool,
-    unclean_elections: UncleanElections<'a>,
+    unclean_elections: UncleanElectionPolicy<'a>,
 }
 
 impl<'a> BrokerRestart<'a> {
@@ -55,7 +55,7 @@ impl<'a> BrokerRestart<'a> {
             node,
             has_elr: image.features().level(ELR_VERSION) > 0,
             was_clean_shutdown: dirs.iter().all(clean),
-            unclean_elections: UncleanElections::new(EffectiveConfigs::new(image, None)),
+            unclean_elections: UncleanElectionPolicy::new(EffectiveConfigs::new(image, None)),
         }
     }
 

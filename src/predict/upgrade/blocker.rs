@@ -1,6 +1,6 @@
 //! The nodes that block a request, with what identifies them to an operator.
 
-use super::cluster::{FeatureState, RangeSource};
+use super::cluster::{ClusterFeatures, RangeSource};
 use super::decide::{FeatureVerdict, KafkaVariant, Refusal};
 use super::node::BlockingNode;
 use crate::image::Image;
@@ -62,7 +62,7 @@ pub(crate) enum NodeStatus {
 /// The blocking nodes of all verdicts, each once, in the order in which Kafka checks them.
 pub(crate) fn find_blockers(
     image: &Image,
-    cluster: &FeatureState,
+    cluster: &ClusterFeatures,
     variant: KafkaVariant,
     verdicts: &[FeatureVerdict],
 ) -> Vec<Blocker> {
@@ -89,7 +89,7 @@ pub(crate) fn find_blockers(
             Refusal::VoterTooOld { id } => (BlockingNode::Controller(id), BlockerCause::TooOld),
             _ => continue,
         };
-        let node = cluster.identify_leader(refused_by);
+        let node = cluster.resolve_active_controller(refused_by);
         if !seen.insert(node) {
             continue;
         }

@@ -133,7 +133,7 @@ pub struct StaticVoters {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-pub struct FeatureState {
+pub struct ClusterFeatures {
     /// The finalized level; `None` in a log created by 3.0 to 3.2.
     pub metadata_version: Option<i16>,
     /// 0 in a static quorum.
@@ -161,21 +161,22 @@ pub struct FeatureState {
     pub zk_brokers_after_migration: Vec<i32>,
 }
 
-impl FeatureState {
+impl ClusterFeatures {
     /// Collects the finalized levels and the registrations.
     pub fn from_image(image: &Image, overrides: &ClusterOverrides) -> Self {
         let records = image.records();
         let metadata_version = image.features().metadata_version().map(|(level, _)| level);
         let (mut brokers, mut controllers, mut zk_brokers) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
         for (&id, broker) in image.cluster().brokers() {
-            let record = records.broker(broker.registration);
+            let record = records.broker_record(broker.registration);
             zk_brokers.extend(record.filter(|record| record.is_migrating_zk_broker.value()).map(|_| id));
             let features = record.iter().flat_map(|record| record.features.iter());
             let listed = features.map(|f| (f.name, f.min_supported_version, f.max_supported_version));
             brokers.insert(id, parse_registration(id, broker.registration, broker.fenced, listed));
         }
         for (&id, controller) in image.cluster().controllers() {
-            let features = records.controller(controller.registration).into_iter().flat_map(|r| r.features.iter());
+            let features =
+                records.controller_record(controller.registration).into_iter().flat_map(|r| r.features.iter());
             let listed = features.map(|f| (f.name, f.min_supported_version, f.max_supported_version));
             controllers.insert(id, parse_registration(id, controller.registration, false, listed));
         }
@@ -254,7 +255,7 @@ impl FeatureState {
     }
 
     /// Names the active controller by its id, where that is known.
-    pub(crate) fn identify_leader(&self, node: BlockingNode) -> BlockingNode {
+    pub(crate) fn resolve_active_controller(&self, node: BlockingNode) -> BlockingNode {
         let leader = self.active_controller.id();
         leader.filter(|_| node == BlockingNode::ActiveController).map_or(node, BlockingNode::Controller)
     }

@@ -1,6 +1,6 @@
 //! Checks each node's static configs against the release that it is going to run.
 
-use super::cluster::FeatureState;
+use super::cluster::ClusterFeatures;
 use super::node::{BlockingNode, RegisteredNode};
 use super::request::{FeatureChange, Request};
 use crate::image::Image;
@@ -17,7 +17,7 @@ use serde::Serialize;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct ConfigCheck {
+pub(crate) struct StaticConfigCheck {
     /// Values with which a node does not start.
     pub refused: Vec<ConfigProblem>,
     /// Keys that the release no longer has and silently ignores, unless they had their default.
@@ -45,8 +45,8 @@ pub(crate) struct ConfigProblem {
     pub reason: Option<String>,
 }
 
-impl ConfigCheck {
-    pub(crate) fn new(image: &Image, cluster: &FeatureState, request: &Request, files: &[ServerProperties]) -> Self {
+impl StaticConfigCheck {
+    pub(crate) fn new(image: &Image, cluster: &ClusterFeatures, request: &Request, files: &[ServerProperties]) -> Self {
         let mut check = Self::default();
         let is_upgrade = request.changes.iter().all(|change| change.kind == UpgradeType::Upgrade);
         let target = match request.release {

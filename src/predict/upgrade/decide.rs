@@ -1,6 +1,6 @@
 //! Decides whether Kafka accepts a feature update.
 
-use super::cluster::{FIRST_KRAFT_UPGRADE_RELEASE, FeatureState};
+use super::cluster::{ClusterFeatures, FIRST_KRAFT_UPGRADE_RELEASE};
 use super::node::{BlockingNode, range};
 use super::request::FeatureChange;
 use crate::base::text::named;
@@ -114,7 +114,11 @@ pub struct FeatureVerdict {
 
 /// Decides each change, treating all as one request.
 // Kafka: FeatureControlManager.updateFeatures and updateFeature.
-pub fn decide(cluster: &FeatureState, changes: &[FeatureChange], variant: KafkaVariant) -> Vec<FeatureVerdict> {
+pub fn decide_feature_updates(
+    cluster: &ClusterFeatures,
+    changes: &[FeatureChange],
+    variant: KafkaVariant,
+) -> Vec<FeatureVerdict> {
     let decide_one = |change: &FeatureChange| {
         let mut refusals = Vec::new();
         let mut conditions = Vec::new();
@@ -141,7 +145,12 @@ pub fn decide(cluster: &FeatureState, changes: &[FeatureChange], variant: KafkaV
 }
 
 // Kafka: FeatureControlManager.reasonNotSupported.
-fn check_support(cluster: &FeatureState, change: &FeatureChange, variant: KafkaVariant, refusals: &mut Vec<Refusal>) {
+fn check_support(
+    cluster: &ClusterFeatures,
+    change: &FeatureChange,
+    variant: KafkaVariant,
+    refusals: &mut Vec<Refusal>,
+) {
     let FeatureChange { feature, level, .. } = change;
     let mut check_range = |node, range: (i16, i16)| {
         if !(range.0..=range.1).contains(level) {
@@ -170,7 +179,7 @@ fn check_support(cluster: &FeatureState, change: &FeatureChange, variant: KafkaV
     }
 }
 
-fn check_direction(cluster: &FeatureState, change: &FeatureChange, refusals: &mut Vec<Refusal>) {
+fn check_direction(cluster: &ClusterFeatures, change: &FeatureChange, refusals: &mut Vec<Refusal>) {
     let from = cluster.level(&change.feature);
     if change.level < from && change.level >= 0 && change.kind == UpgradeType::Upgrade {
         refusals.push(Refusal::IsDowngrade);
@@ -181,7 +190,7 @@ fn check_direction(cluster: &FeatureState, change: &FeatureChange, refusals: &mu
 }
 
 // Kafka: FeatureControlManager.updateMetadataVersion. An unsafe downgrade is refused like a safe one.
-fn check_metadata_version(cluster: &FeatureState, change: &FeatureChange, refusals: &mut Vec<Refusal>) {
+fn check_metadata_version(cluster: &ClusterFeatures, change: &FeatureChange, refusals: &mut Vec<Refusal>) {
     let lowest = cluster.active_controller.release.map_or(MIN_LEVEL_FOR_4X, levels::lowest_supported_level);
     if change.level < 0 {
         return;
@@ -197,7 +206,7 @@ fn check_metadata_version(cluster: &FeatureState, change: &FeatureChange, refusa
 
 // Kafka: LeaderState.maybeAppendUpgradedKRaftVersion; a downgrade to the same level is accepted.
 fn check_kraft_version(
-    cluster: &FeatureState,
+    cluster: &ClusterFeatures,
     change: &FeatureChange,
     refusals: &mut Vec<Refusal>,
     conditions: &mut Vec<Condition>,
@@ -225,7 +234,7 @@ fn check_kraft_version(
 
 // Kafka: Feature.featureFromName, fromFeatureLevel and validateVersion.
 fn check_other_feature(
-    cluster: &FeatureState,
+    cluster: &ClusterFeatures,
     change: &FeatureChange,
     all: &[FeatureChange],
     refusals: &mut Vec<Refusal>,

@@ -1,10 +1,10 @@
 //! What a feature upgrade adds and a downgrade removes.
 
-use super::cluster::FeatureState;
+use super::cluster::ClusterFeatures;
 use super::request::{FeatureChange, Request};
 use crate::image::Image;
 use crate::kafka::features::ELR_VERSION;
-use crate::kafka::levels::{self, LevelText, METADATA_VERSION};
+use crate::kafka::levels::{self, METADATA_VERSION, MetadataVersionText};
 use serde::Serialize;
 
 /// What downgrading one feature removes.
@@ -39,7 +39,7 @@ const FEATURE_GATES: &[(&str, i16, &str)] = &[
 ];
 
 /// Returns the loss for each change that lowers a feature.
-pub(crate) fn find_losses(image: &Image, cluster: &FeatureState, request: &Request) -> Vec<DowngradeLoss> {
+pub(crate) fn find_losses(image: &Image, cluster: &ClusterFeatures, request: &Request) -> Vec<DowngradeLoss> {
     let lowered = request.changes.iter().filter(|change| (0..cluster.level(&change.feature)).contains(&change.level));
     let loss = |FeatureChange { feature, level: target, .. }: &FeatureChange| {
         let is_lost = |level: i16| *target < level && level <= cluster.level(feature);
@@ -58,22 +58,22 @@ pub(crate) fn find_losses(image: &Image, cluster: &FeatureState, request: &Reque
 
 // Kafka: FeaturesImage.isElrEnabled decides whether an image still writes the ELRs.
 fn find_lost_elrs(image: &Image) -> Option<LostObjects> {
-    let partitions = image.topics().iter().flat_map(|topic| topic.partitions()).map(|p| image.partition(p));
+    let partitions = image.topics().iter().flat_map(|topic| topic.partitions()).map(|p| image.partition_view(p));
     let count = partitions.filter(|view| !view.elr.is_empty() || !view.last_known_elr.is_empty()).count();
     (count > 0).then_some(LostObjects { description: "partitions with eligible leader replicas", count })
 }
 
 impl DowngradeLoss {
     /// The lowest metadata.version reachable by a downgrade from `from`.
-    pub(crate) fn lowest_reachable(from: i16) -> Option<LevelText> {
+    pub(crate) fn lowest_downgrade_target(from: i16) -> Option<MetadataVersionText> {
         let mut levels = levels::LEVELS.iter().rev();
         let blocker = levels.find(|l| l.level <= from && l.changes_metadata)?;
-        Some(LevelText(blocker.level))
+        Some(MetadataVersionText(blocker.level))
     }
 }
 
 /// What a request adds: new kinds of metadata, and the levels of other features.
-pub(crate) fn gained_capabilities(cluster: &FeatureState, request: &Request) -> Vec<&'static str> {
+pub(crate) fn gained_capabilities(cluster: &ClusterFeatures, request: &Request) -> Vec<&'static str> {
     let metadata_gates = levels::LEVELS
         .iter()
         .filter(|row| row.changes_metadata)

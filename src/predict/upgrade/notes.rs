@@ -1,14 +1,14 @@
 //! Notes for the operator that do not affect the decision.
 
-use super::cluster::FeatureState;
-use super::decide::{FeatureVerdict, KafkaVariant, decide};
+use super::cluster::ClusterFeatures;
+use super::decide::{FeatureVerdict, KafkaVariant, decide_feature_updates};
 use super::node::range;
 use super::request::Request;
 use crate::base::text::Thousands;
 use crate::image::{Image, Resource};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::features::{self, ELR_VERSION};
-use crate::kafka::levels::{self, LevelText, METADATA_VERSION};
+use crate::kafka::levels::{self, METADATA_VERSION, MetadataVersionText};
 use crate::kafka::tools::UpgradeType;
 use crate::model::analysis::MIN_ISR;
 use serde::Serialize;
@@ -48,7 +48,7 @@ const FIRST_4X_LEVEL: i16 = 22;
 /// What an operator should know about the request and this cluster.
 pub(crate) fn collect_notes(
     image: &Image,
-    cluster: &FeatureState,
+    cluster: &ClusterFeatures,
     request: &Request,
     variants: &[KafkaVariant],
 ) -> Vec<Note> {
@@ -59,7 +59,7 @@ pub(crate) fn collect_notes(
         let message = format!("missing records may change the answer ({location}: {})", missing.summary);
         add("records-missing", message + "; check a complete copy");
     }
-    let current_level = LevelText(cluster.metadata_version.unwrap_or(0));
+    let current_level = MetadataVersionText(cluster.metadata_version.unwrap_or(0));
     let (min, max) = range(&cluster.active_controller.ranges, METADATA_VERSION);
     if cluster.metadata_version.is_some_and(|level| !(min..=max).contains(&level)) {
         let message =
@@ -163,7 +163,7 @@ fn describe_elr_changes(image: &Image) -> String {
 }
 
 /// Reports the outcome for the other levels that an upcoming release may end up with.
-fn describe_candidate_levels(cluster: &FeatureState, request: &Request, variants: &[KafkaVariant]) -> Option<Note> {
+fn describe_candidate_levels(cluster: &ClusterFeatures, request: &Request, variants: &[KafkaVariant]) -> Option<Note> {
     let requested = request.release?;
     let kind = request.changes.first()?.kind;
     let others = request
@@ -173,9 +173,10 @@ fn describe_candidate_levels(cluster: &FeatureState, request: &Request, variants
         .filter(|level| level.level != requested.level);
     let others = others.map(|level| {
         let changes = Request::for_release(level, kind).adjust_for_cli(cluster.active_controller.release).changes;
-        let accepts = |variant| decide(cluster, &changes, variant).iter().all(FeatureVerdict::is_accepted);
+        let accepts =
+            |variant| decide_feature_updates(cluster, &changes, variant).iter().all(FeatureVerdict::is_accepted);
         let refusing: Vec<_> = variants.iter().filter(|variant| !accepts(**variant)).map(|v| v.name()).collect();
-        let level = LevelText(level.level);
+        let level = MetadataVersionText(level.level);
         match refusing.len() {
             0 => format!("{level} would be accepted"),
             all if all == variants.len() => format!("{level} would be refused"),

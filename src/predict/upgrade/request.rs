@@ -12,7 +12,7 @@ named! {
     #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
     #[cfg_attr(test, derive(schemars::JsonSchema))]
     #[serde(rename_all = "kebab-case")]
-    pub enum RetireKind {
+    pub enum RetirementKind {
         /// On patched Kafka (KAFKA-20395).
         Decommission = "decommission",
         /// On stock Kafka 4.4 and later (KIP-1312).
@@ -43,13 +43,13 @@ impl FeatureChange {
 }
 
 /// The first release whose `kafka-features.sh` sets all features from a release version.
-const FIRST_RELEASE_VERSION_TOOLS: Release = Release::new(4, 0);
+const RELEASE_VERSION_OPTION_SINCE: Release = Release::new(4, 0);
 
 /// Changes that are requested together.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Request {
     /// Controllers to retire, in this order and before the changes.
-    pub retirements: Vec<(RetireKind, i32)>,
+    pub retirements: Vec<(RetirementKind, i32)>,
     /// At most one per feature.
     pub changes: Vec<FeatureChange>,
     /// The release that they represent, when one was named.
@@ -112,7 +112,7 @@ impl Request {
     // Kafka: FeatureCommand of 3.9; KIP-1022 brought --release-version.
     pub(crate) fn uses_pre_4_0_cli(&self, running: Option<Release>) -> bool {
         let (Some(level), Some(_)) = (self.release, running) else { return false };
-        running.max(levels::first_production_release(level.level)) < Some(FIRST_RELEASE_VERSION_TOOLS)
+        running.max(levels::first_production_release(level.level)) < Some(RELEASE_VERSION_OPTION_SINCE)
     }
 
     /// The request that `kafka-features.sh` sends for a release.

@@ -1,15 +1,15 @@
 //! Requests to decommission or unregister a controller.
 
-use super::cluster::{FeatureState, VoterSource};
-use super::request::RetireKind;
-use crate::kafka::levels::{CONTROLLER_REGISTRATION, CONTROLLER_UNREGISTRATION, LevelText};
+use super::cluster::{ClusterFeatures, VoterSource};
+use super::request::RetirementKind;
+use crate::kafka::levels::{CONTROLLER_REGISTRATION, CONTROLLER_UNREGISTRATION, MetadataVersionText};
 use serde::Serialize;
 
 /// What the active controller does with such a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum RetireOutcome {
+pub(crate) enum RetirementOutcome {
     /// It writes a RegisterControllerRecord with the decommission entry.
     Decommissions,
     /// It writes an UnregisterControllerRecord.
@@ -30,9 +30,9 @@ pub(crate) enum RetireOutcome {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Retirement {
-    pub kind: RetireKind,
+    pub kind: RetirementKind,
     pub id: i32,
-    pub outcome: RetireOutcome,
+    pub outcome: RetirementOutcome,
     /// Whether it is a voter, which makes an accepted request unsafe; null if the files do not name the voters.
     pub voter: Option<bool>,
     /// Why it is refused or unsafe, or else what is written, as a clause.
@@ -42,15 +42,16 @@ pub(crate) struct Retirement {
 impl Retirement {
     /// Decides a request, and applies it to `cluster` if Kafka accepts it.
     // Kafka: QuorumController.unregisterController and ClusterControlManager.unregisterController.
-    pub(crate) fn decide(kind: RetireKind, id: i32, cluster: &mut FeatureState) -> Self {
-        use RetireOutcome as Outcome;
+    pub(crate) fn decide(kind: RetirementKind, id: i32, cluster: &mut ClusterFeatures) -> Self {
+        use RetirementOutcome as Outcome;
         let level = cluster.metadata_version.unwrap_or(0);
-        let needed = if kind == RetireKind::Decommission { CONTROLLER_REGISTRATION } else { CONTROLLER_UNREGISTRATION };
+        let needed =
+            if kind == RetirementKind::Decommission { CONTROLLER_REGISTRATION } else { CONTROLLER_UNREGISTRATION };
         let is_static_voter = cluster.static_voters.ids.contains(&id);
         let outcome = match cluster.controllers.get(&id) {
             _ if level < needed => Outcome::LevelTooLow,
             _ if cluster.active_controller.id() == Some(id) => Outcome::ActiveController,
-            _ if is_static_voter && kind == RetireKind::Decommission => Outcome::StaticVoter,
+            _ if is_static_voter && kind == RetirementKind::Decommission => Outcome::StaticVoter,
             None => Outcome::NotRegistered,
             Some(_) if level >= CONTROLLER_UNREGISTRATION => Outcome::Unregisters,
             Some(controller) if controller.decommissioned => Outcome::Unchanged,
@@ -61,7 +62,11 @@ impl Retirement {
 
         let message = match outcome {
             Outcome::LevelTooLow => {
-                format!("that needs metadata.version {}, and the cluster is at {}", LevelText(needed), LevelText(level))
+                format!(
+                    "that needs metadata.version {}, and the cluster is at {}",
+                    MetadataVersionText(needed),
+                    MetadataVersionText(level)
+                )
             }
             Outcome::NotRegistered => "it is not registered".to_owned(),
             Outcome::ActiveController => "it is the active controller".to_owned(),
@@ -82,12 +87,15 @@ impl Retirement {
 
     /// Whether Kafka accepts the request.
     pub(crate) fn is_accepted(&self) -> bool {
-        matches!(self.outcome, RetireOutcome::Decommissions | RetireOutcome::Unregisters | RetireOutcome::Unchanged)
+        matches!(
+            self.outcome,
+            RetirementOutcome::Decommissions | RetirementOutcome::Unregisters | RetirementOutcome::Unchanged
+        )
     }
 
     /// Whether no preparation makes the request work.
     pub(crate) fn is_impossible(&self) -> bool {
-        matches!(self.outcome, RetireOutcome::LevelTooLow | RetireOutcome::NotRegistered)
+        matches!(self.outcome, RetirementOutcome::LevelTooLow | RetirementOutcome::NotRegistered)
     }
 
     /// Whether Kafka accepts the request although the controller is a voter.

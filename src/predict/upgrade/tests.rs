@@ -13,7 +13,7 @@ pub(crate) const R40: Release = Release::new(4, 0);
 pub(crate) const R43: Release = Release::new(4, 3);
 pub(crate) const R44: Release = Release::new(4, 4);
 
-pub(crate) fn member(id: i32, ranges: Arc<SupportedRanges>) -> RegisteredNode {
+pub(crate) fn node_with_ranges(id: i32, ranges: Arc<SupportedRanges>) -> RegisteredNode {
     RegisteredNode {
         id,
         ranges,
@@ -25,20 +25,20 @@ pub(crate) fn member(id: i32, ranges: Arc<SupportedRanges>) -> RegisteredNode {
 }
 
 pub(crate) fn decommissioned(id: i32, ranges: Arc<SupportedRanges>) -> RegisteredNode {
-    RegisteredNode { decommissioned: true, ..member(id, ranges) }
+    RegisteredNode { decommissioned: true, ..node_with_ranges(id, ranges) }
 }
 
 /// The ranges of a release, each extended to 32767.
-pub(crate) fn permissive(release: Release) -> Arc<SupportedRanges> {
+pub(crate) fn permissive_ranges(release: Release) -> Arc<SupportedRanges> {
     let ranges = release_ranges(release);
     let open = ranges.iter().map(|(name, (min, _))| (name.clone(), (*min, i16::MAX)));
     Arc::new(open.collect())
 }
 
 /// Controllers 1 to 3 and broker 4 on 4.4, finalized at a level; controller 1 leads.
-pub(crate) fn cluster(level: i16) -> FeatureState {
-    let on_44 = |id| (id, member(id, release_ranges(R44)));
-    FeatureState {
+pub(crate) fn cluster(level: i16) -> ClusterFeatures {
+    let on_44 = |id| (id, node_with_ranges(id, release_ranges(R44)));
+    ClusterFeatures {
         metadata_version: Some(level),
         kraft_version: 1,
         features: BTreeMap::new(),
@@ -58,30 +58,30 @@ pub(crate) fn cluster(level: i16) -> FeatureState {
 }
 
 /// Like `cluster`, plus a controller that is not a voter.
-pub(crate) fn with_controller(level: i16, controller: RegisteredNode) -> FeatureState {
+pub(crate) fn with_controller(level: i16, controller: RegisteredNode) -> ClusterFeatures {
     let mut cluster = cluster(level);
     cluster.controllers.insert(controller.id, controller);
     cluster
 }
 
 pub(crate) fn upgrade(feature: &str, level: i16) -> Vec<FeatureChange> {
-    ask(feature, level, UpgradeType::Upgrade)
+    feature_change(feature, level, UpgradeType::Upgrade)
 }
 
-pub(crate) fn ask(feature: &str, level: i16, kind: UpgradeType) -> Vec<FeatureChange> {
+pub(crate) fn feature_change(feature: &str, level: i16, kind: UpgradeType) -> Vec<FeatureChange> {
     vec![FeatureChange { feature: feature.into(), level, kind }]
 }
 
-pub(crate) fn refusals(cluster: &FeatureState, changes: &[FeatureChange], variant: KafkaVariant) -> Vec<Refusal> {
-    let verdicts = decide(cluster, changes, variant);
+pub(crate) fn refusals(cluster: &ClusterFeatures, changes: &[FeatureChange], variant: KafkaVariant) -> Vec<Refusal> {
+    let verdicts = decide_feature_updates(cluster, changes, variant);
     verdicts.into_iter().flat_map(|v| v.refusals).collect()
 }
 
-fn blocks(id: i32, range: (i16, i16)) -> Refusal {
+fn unsupported_by_controller(id: i32, range: (i16, i16)) -> Refusal {
     Refusal::Unsupported { node: BlockingNode::Controller(id), range }
 }
 
-pub(crate) const NONE: [Refusal; 0] = [];
+pub(crate) const NO_REFUSALS: [Refusal; 0] = [];
 pub(crate) const MV: &str = "metadata.version";
 
 /// A decommissioned controller that keeps its ranges blocks stock Kafka only for levels outside them.
@@ -89,9 +89,9 @@ pub(crate) const MV: &str = "metadata.version";
 fn decommissioned_with_ranges_blocks_stock_outside_them() {
     let a = with_controller(25, decommissioned(9, release_ranges(R40)));
     let asked = upgrade(MV, 26);
-    assert_eq!(refusals(&a, &asked, KafkaVariant::Stock), [blocks(9, (7, 25))]);
-    assert_eq!(refusals(&a, &asked, KafkaVariant::Patched), NONE);
-    assert_eq!(refusals(&a, &upgrade(MV, 25), KafkaVariant::Stock), NONE);
+    assert_eq!(refusals(&a, &asked, KafkaVariant::Stock), [unsupported_by_controller(9, (7, 25))]);
+    assert_eq!(refusals(&a, &asked, KafkaVariant::Patched), NO_REFUSALS);
+    assert_eq!(refusals(&a, &upgrade(MV, 25), KafkaVariant::Stock), NO_REFUSALS);
 }
 
 /// A decommissioned controller without ranges blocks every level above 0 on stock Kafka.
@@ -99,26 +99,26 @@ fn decommissioned_with_ranges_blocks_stock_outside_them() {
 fn decommissioned_without_ranges_blocks_stock_at_every_level() {
     let bare = with_controller(25, decommissioned(9, Arc::default()));
     for asked in [upgrade(MV, 25), upgrade(MV, 26), upgrade("group.version", 1)] {
-        assert_eq!(refusals(&bare, &asked, KafkaVariant::Stock), [blocks(9, (0, 0))]);
-        assert_eq!(refusals(&bare, &asked, KafkaVariant::Patched), NONE);
+        assert_eq!(refusals(&bare, &asked, KafkaVariant::Stock), [unsupported_by_controller(9, (0, 0))]);
+        assert_eq!(refusals(&bare, &asked, KafkaVariant::Patched), NO_REFUSALS);
     }
     // Level 0 is in 0 to 0.
-    assert_eq!(refusals(&bare, &upgrade("group.version", 0), KafkaVariant::Stock), NONE);
+    assert_eq!(refusals(&bare, &upgrade("group.version", 0), KafkaVariant::Stock), NO_REFUSALS);
 }
 
 /// Open ranges cover the features known when they were written. A later feature is absent, so it is blocked.
 #[test]
 fn open_ranges_cover_only_listed_features() {
-    let open = permissive(R40);
-    for controller in [member(9, open.clone()), decommissioned(9, open.clone())] {
+    let open = permissive_ranges(R40);
+    for controller in [node_with_ranges(9, open.clone()), decommissioned(9, open.clone())] {
         let is_decommissioned = controller.decommissioned;
         let cluster = with_controller(30, controller);
         for variant in [KafkaVariant::Stock, KafkaVariant::Patched] {
-            assert_eq!(refusals(&cluster, &upgrade(MV, 33), variant), NONE);
+            assert_eq!(refusals(&cluster, &upgrade(MV, 33), variant), NO_REFUSALS);
         }
         // share.version came with 4.1.
         let later = upgrade("share.version", 1);
-        let blocked = [blocks(9, (0, 0))];
+        let blocked = [unsupported_by_controller(9, (0, 0))];
         assert_eq!(refusals(&cluster, &later, KafkaVariant::Stock), blocked);
         let marker = refusals(&cluster, &later, KafkaVariant::Patched);
         assert_eq!(marker, if is_decommissioned { &[][..] } else { &blocked[..] });
@@ -129,15 +129,15 @@ fn open_ranges_cover_only_listed_features() {
 /// accepts.
 #[test]
 fn decommissioned_static_voter_blocks_patched_kafka() {
-    let mut cluster = with_controller(25, decommissioned(9, permissive(R44)));
+    let mut cluster = with_controller(25, decommissioned(9, permissive_ranges(R44)));
     cluster.static_voters.ids = vec![1, 2, 3, 9];
     let asked = upgrade(MV, 26);
-    assert_eq!(refusals(&cluster, &asked, KafkaVariant::Stock), NONE);
+    assert_eq!(refusals(&cluster, &asked, KafkaVariant::Stock), NO_REFUSALS);
     let missing = Refusal::NotRegistered { id: 9, decommissioned: true };
     assert_eq!(refusals(&cluster, &asked, KafkaVariant::Patched), [missing]);
     // With kept ranges both refuse, each for its own reason.
     cluster.controllers.insert(9, decommissioned(9, release_ranges(R40)));
-    assert_eq!(refusals(&cluster, &asked, KafkaVariant::Stock), [blocks(9, (7, 25))]);
+    assert_eq!(refusals(&cluster, &asked, KafkaVariant::Stock), [unsupported_by_controller(9, (7, 25))]);
     assert_eq!(refusals(&cluster, &asked, KafkaVariant::Patched).len(), 1);
 }
 
@@ -160,7 +160,7 @@ fn static_voters_except_leader_must_be_registered() {
 fn active_controller_is_checked_by_release() {
     let mut cluster = cluster(25);
     cluster.controllers.insert(1, decommissioned(1, Arc::default()));
-    assert_eq!(refusals(&cluster, &upgrade(MV, 26), KafkaVariant::Stock), NONE);
+    assert_eq!(refusals(&cluster, &upgrade(MV, 26), KafkaVariant::Stock), NO_REFUSALS);
     cluster.active_controller.ranges = release_ranges(R40);
     let own = Refusal::Unsupported { node: BlockingNode::ActiveController, range: (7, 25) };
     assert_eq!(refusals(&cluster, &upgrade(MV, 26), KafkaVariant::Patched), [own]);
@@ -169,17 +169,17 @@ fn active_controller_is_checked_by_release() {
 /// The level before the change determines whether controllers are checked.
 #[test]
 fn controllers_are_unchecked_below_level_15() {
-    let stale = with_controller(14, member(9, release_ranges(R37)));
-    assert_eq!(refusals(&stale, &upgrade(MV, 33), KafkaVariant::Stock), NONE);
-    let counted = with_controller(15, member(9, release_ranges(R37)));
-    assert_eq!(refusals(&counted, &upgrade(MV, 33), KafkaVariant::Stock), [blocks(9, (1, 19))]);
+    let stale = with_controller(14, node_with_ranges(9, release_ranges(R37)));
+    assert_eq!(refusals(&stale, &upgrade(MV, 33), KafkaVariant::Stock), NO_REFUSALS);
+    let counted = with_controller(15, node_with_ranges(9, release_ranges(R37)));
+    assert_eq!(refusals(&counted, &upgrade(MV, 33), KafkaVariant::Stock), [unsupported_by_controller(9, (1, 19))]);
 }
 
 /// Stale brokers count, fenced or not, on both stock and patched Kafka.
 #[test]
 fn every_registered_broker_counts() {
     let mut cluster = cluster(14);
-    let gone = RegisteredNode { fenced: true, ..member(5, release_ranges(R37)) };
+    let gone = RegisteredNode { fenced: true, ..node_with_ranges(5, release_ranges(R37)) };
     cluster.brokers.insert(5, gone);
     let blocked = Refusal::Unsupported { node: BlockingNode::Broker(5), range: (1, 19) };
     for variant in [KafkaVariant::Stock, KafkaVariant::Patched] {
@@ -190,32 +190,32 @@ fn every_registered_broker_counts() {
 // Checked against the real class: 29 to 23 is accepted; 30 to 29 is refused, even as an unsafe downgrade.
 #[test]
 fn downgrade_cannot_cross_metadata_changes() {
-    let stock = |from, to, kind| refusals(&cluster(from), &ask(MV, to, kind), KafkaVariant::Stock);
+    let stock = |from, to, kind| refusals(&cluster(from), &feature_change(MV, to, kind), KafkaVariant::Stock);
     use UpgradeType as K;
-    assert_eq!(stock(29, 23, K::SafeDowngrade), NONE);
+    assert_eq!(stock(29, 23, K::SafeDowngrade), NO_REFUSALS);
     assert_eq!(stock(29, 23, K::Upgrade), [Refusal::IsDowngrade]);
     for kind in [K::SafeDowngrade, K::UnsafeDowngrade] {
         let crossed = Refusal::CrossesMetadataChange { level: 30 };
         assert_eq!(stock(30, 29, kind), [crossed]);
     }
     assert_eq!(stock(29, 30, K::SafeDowngrade), [Refusal::IsUpgrade]);
-    assert_eq!(stock(29, 29, K::UnsafeDowngrade), NONE);
+    assert_eq!(stock(29, 29, K::UnsafeDowngrade), NO_REFUSALS);
     let own = Refusal::Unsupported { node: BlockingNode::ActiveController, range: (7, 33) };
     assert_eq!(stock(33, 34, K::Upgrade).first(), Some(&own));
-    assert_eq!(DowngradeLoss::lowest_reachable(29).map(|l| l.0), Some(23));
-    assert_eq!(DowngradeLoss::lowest_reachable(33).map(|l| l.0), Some(33));
+    assert_eq!(DowngradeLoss::lowest_downgrade_target(29).map(|l| l.0), Some(23));
+    assert_eq!(DowngradeLoss::lowest_downgrade_target(33).map(|l| l.0), Some(33));
 }
 
 #[test]
 fn other_features_check_levels_and_dependencies() {
     let at = |level| cluster(level);
-    let stock = |cluster: &FeatureState, changes: &[FeatureChange]| refusals(cluster, changes, KafkaVariant::Stock);
+    let stock = |cluster: &ClusterFeatures, changes: &[FeatureChange]| refusals(cluster, changes, KafkaVariant::Stock);
     let elr = upgrade("eligible.leader.replicas.version", 1);
     let needs = Refusal::Requires { feature: MV, level: 23, has: 22 };
     assert_eq!(stock(&at(22), &elr), [needs]);
-    assert_eq!(stock(&at(23), &elr), NONE);
+    assert_eq!(stock(&at(23), &elr), NO_REFUSALS);
     // A change in the same request satisfies the dependency.
-    assert_eq!(stock(&at(22), &[elr, upgrade(MV, 25)].concat()), NONE);
+    assert_eq!(stock(&at(22), &[elr, upgrade(MV, 25)].concat()), NO_REFUSALS);
     // Dependencies are checked only for the feature being set, not when a dependency is lowered.
     assert_eq!(stock(&at(30), &upgrade("no.such", 0)), [Refusal::NotAFeature]);
     assert_eq!(stock(&at(30), &upgrade("group.version", -1)), [Refusal::Negative]);
@@ -226,8 +226,9 @@ fn other_features_check_levels_and_dependencies() {
 #[test]
 fn kraft_version_cannot_be_downgraded() {
     let mut cluster = cluster(25);
-    let ask = |cluster: &FeatureState, level, kind| {
-        let verdicts = decide(cluster, &ask("kraft.version", level, kind), KafkaVariant::Stock);
+    let ask = |cluster: &ClusterFeatures, level, kind| {
+        let verdicts =
+            decide_feature_updates(cluster, &feature_change("kraft.version", level, kind), KafkaVariant::Stock);
         let verdict = verdicts.into_iter().next().unwrap();
         (verdict.refusals, verdict.conditions)
     };
@@ -250,7 +251,7 @@ fn release_4_5_checks_live_voters() {
     let missing = |id| [Refusal::NotRegistered { id, decommissioned: false }];
     assert_eq!(refusals(&cluster, &upgrade(MV, 33), KafkaVariant::Stock), missing(9));
     cluster.active_controller.release = Some(crate::kafka::levels::NEXT_RELEASE.0);
-    assert_eq!(refusals(&cluster, &upgrade(MV, 33), KafkaVariant::Stock), NONE);
+    assert_eq!(refusals(&cluster, &upgrade(MV, 33), KafkaVariant::Stock), NO_REFUSALS);
     cluster.controllers.remove(&3);
     assert_eq!(refusals(&cluster, &upgrade(MV, 33), KafkaVariant::Stock), missing(3));
 }

@@ -31,13 +31,13 @@ impl PartialEq for OrderedValue {
 impl Eq for OrderedValue {}
 
 /// Reduces secrets, named fields, ranges and endpoints to text so that they can be compared.
-pub(super) fn comparable(value: Value, reveal: bool) -> Value {
+pub(super) fn to_comparable(value: Value, reveal: bool) -> Value {
     match value {
         Value::Secret(text) => Value::Text(if reveal { text } else { REDACTED.to_owned() }),
         // Text and JSON output also treat negative times as null.
         Value::Time(time) | Value::AtOrBefore(time) if time.0 < 0 => Value::Null,
         Value::AtOrBefore(time) => Value::Time(time),
-        Value::List(all) => Value::List(all.into_iter().map(|value| comparable(value, reveal)).collect()),
+        Value::List(all) => Value::List(all.into_iter().map(|value| to_comparable(value, reveal)).collect()),
         Value::Fields(all) => {
             let part = |NamedValue { name, value }| Value::Text(format!("{name} {}", value.format(ValueFormat::Cell)));
             Value::List(all.into_iter().map(part).collect())

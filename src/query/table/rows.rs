@@ -92,7 +92,7 @@ impl<'a> Table<'a> {
 
     /// A value normalized for comparing, counting and searching: secrets as displayed, and subfields as text.
     pub(crate) fn value(&self, field: &Field, object: &Object<'a>) -> Value {
-        order::comparable(field.value(object, Some(&self.derived)), self.reveal_secrets)
+        order::to_comparable(field.value(object, Some(&self.derived)), self.reveal_secrets)
     }
 }
 

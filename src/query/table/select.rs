@@ -43,7 +43,7 @@ fn filter_rows(table: &Table<'_>, mut rows: Range<RowIndex>, filters: &[Filter])
         let run = cursor.same_topic_run(&rows);
         rows.start = run.end;
         // Test topic-level conditions once for all partitions of the topic.
-        match cursor.seek(run.start).and_then(|first| Filter::matches_topic(filters, table, first)) {
+        match cursor.seek(run.start).and_then(|first| Filter::eval_all_for_topic(filters, table, first)) {
             Some(true) => selected.extend(run),
             Some(false) => {}
             None => selected.extend(run.filter(|row| {
@@ -68,7 +68,8 @@ pub(crate) fn sort(
         let values: Vec<Value> = match field.value_type {
             FieldType::Number | FieldType::Size | FieldType::Time | FieldType::Bool => Vec::new(),
             _ => {
-                let counts = tally(table, &rows, &|_| progress(0), |object, add| add(table.value(field, object)))?;
+                let counts =
+                    count_values(table, &rows, &|_| progress(0), |object, add| add(table.value(field, object)))?;
                 counts.into_keys().map(|value| value.0).collect()
             }
         };
@@ -141,7 +142,7 @@ pub(crate) fn count(
     field: &'static Field,
     progress: ProgressFn<'_>,
 ) -> Option<Vec<(Value, u64)>> {
-    let counts = tally(table, rows, progress, |object, add| match table.value(field, object) {
+    let counts = count_values(table, rows, progress, |object, add| match table.value(field, object) {
         Value::List(list) if list.is_empty() => add(Value::Null),
         Value::List(list) => list.into_iter().sorted_by(value_order).dedup().for_each(add),
         value => add(value),
@@ -153,7 +154,7 @@ pub(crate) fn count(
 }
 
 /// How often `values` yields each value for the objects in `rows`.
-fn tally<'a>(
+fn count_values<'a>(
     table: &Table<'a>,
     rows: &[RowIndex],
     progress: ProgressFn<'_>,

@@ -2,7 +2,7 @@
 //! hundred thousand topics.
 
 use super::{Component, Node, TopicsBy, Tree, split};
-use crate::base::text::{edit_distance, java_cmp};
+use crate::base::text::{distance_if_similar, java_cmp};
 use itertools::Itertools;
 
 /// The names that match a prefix.
@@ -45,7 +45,7 @@ impl Tree<'_> {
     }
 
     /// The first component of a path that names no child, and the node that lacks it.
-    pub(crate) fn first_missing(&self, path: &str) -> Option<(Node, Component)> {
+    pub(crate) fn first_missing_component(&self, path: &str) -> Option<(Node, Component)> {
         let mut parent = Node::Root;
         for component in split(path) {
             let (Component::Quoted(name) | Component::Unquoted(name)) = &component;
@@ -58,7 +58,7 @@ impl Tree<'_> {
     /// The name among the first `limit` children that is most like a misspelled one.
     pub(crate) fn nearest_child(&self, parent: &Node, name: &str, limit: usize) -> Option<String> {
         let names = self.complete(parent, "", limit).matches.into_iter();
-        names.filter_map(|(other, _)| Some((edit_distance(name, &other)?, other))).min().map(|(_, other)| other)
+        names.filter_map(|(other, _)| Some((distance_if_similar(name, &other)?, other))).min().map(|(_, other)| other)
     }
 }
 

@@ -36,11 +36,11 @@ impl Tree<'_> {
     ///
     /// # Errors
     /// Returns the first error from `line`.
-    pub fn kafka_lines<E>(&self, line: &mut impl FnMut(KafkaLine) -> Result<(), E>) -> Result<(), E> {
-        self.kafka_node("", &Node::Image, line)
+    pub fn for_each_kafka_line<E>(&self, line: &mut impl FnMut(KafkaLine) -> Result<(), E>) -> Result<(), E> {
+        self.visit_kafka_lines("", &Node::Image, line)
     }
 
-    fn kafka_node<E>(
+    fn visit_kafka_lines<E>(
         &self,
         path: &str,
         node: &Node,
@@ -52,7 +52,7 @@ impl Tree<'_> {
         }
         line(KafkaLine { path: shown, text: None })?;
         for (name, child) in self.kafka_children(node) {
-            child.map_or(Ok(()), |child| self.kafka_node(&format!("{path}/{name}"), &child, line))?;
+            child.map_or(Ok(()), |child| self.visit_kafka_lines(&format!("{path}/{name}"), &child, line))?;
         }
         Ok(())
     }

@@ -2,7 +2,7 @@
 //! and only the records that release can read.
 
 use super::kafka_lines::is_known_to_kafka;
-use super::{Completions, Node, Pattern, Tree};
+use super::{Completions, GlobPattern, Node, Tree};
 use crate::image::{DecodedRecord, METADATA_VERSION, Provenance, State};
 use crate::kafka::levels::{self, Level};
 use crate::kafka::releases::Release;
@@ -17,7 +17,7 @@ const SHELL_RELEASE: Release = Release::new(4, 3);
 
 /// The tree as kafka-metadata-shell shows it.
 #[derive(Clone, Copy, Debug)]
-pub struct ShellTree<'a> {
+pub struct KafkaShellTree<'a> {
     tree: Tree<'a>,
     provenance: Provenance,
 }
@@ -49,16 +49,16 @@ impl ShellEntry {
 
 /// Reads a file as the 4.3.1 shell does, skipping records it cannot read, config keys it drops and levels it does not
 /// know. With `--schema` or `--assume-compatible`, every record that can be decoded counts as readable.
-pub fn read_as_shell(log: Arc<Log>) -> State {
+pub fn read_as_kafka_shell(log: Arc<Log>) -> State {
     if !log.has_only_built_in_schemas() {
-        State::read_filtered(log, |parsed| is_applied(&parsed.record))
+        State::read_filtered(log, |parsed| is_applied_by_shell(&parsed.record))
     } else {
-        State::read_filtered(log, |parsed| is_readable(parsed) && is_applied(&parsed.record))
+        State::read_filtered(log, |parsed| is_readable_by_shell(parsed) && is_applied_by_shell(&parsed.record))
     }
 }
 
 /// Whether the release can read a record.
-fn is_readable(parsed: &ParsedRecord<'_>) -> bool {
+fn is_readable_by_shell(parsed: &ParsedRecord<'_>) -> bool {
     let (api_key, version) = (parsed.frame.api_key, parsed.frame.version);
     let is_known =
         |first: &Level| levels::first_release_knowing(first.level).is_some_and(|release| release <= SHELL_RELEASE);
@@ -66,7 +66,7 @@ fn is_readable(parsed: &ParsedRecord<'_>) -> bool {
 }
 
 /// Whether a record that the release can read changes its image.
-fn is_applied(record: &MetadataRecord<'_>) -> bool {
+fn is_applied_by_shell(record: &MetadataRecord<'_>) -> bool {
     match record {
         // Kafka: SupportedConfigChecker, in ConfigurationsDelta.replay.
         MetadataRecord::Config(r) => {
@@ -90,7 +90,7 @@ fn provenance(log: &Log) -> Provenance {
             return None;
         }
         let read = batch.records().flatten().filter(|record| match DecodedRecord::decode(log, record) {
-            DecodedRecord::Typed(parsed) if log.has_only_built_in_schemas() => is_readable(&parsed),
+            DecodedRecord::Typed(parsed) if log.has_only_built_in_schemas() => is_readable_by_shell(&parsed),
             DecodedRecord::SuppliedOnlyType(_) => true,
             other => other.parsed().is_some(),
         });
@@ -104,8 +104,8 @@ fn provenance(log: &Log) -> Provenance {
     log.batches().rev().find_map(batch_provenance).unwrap_or(Provenance::EMPTY)
 }
 
-impl<'a> ShellTree<'a> {
-    /// Wraps the tree of a state from [`read_as_shell`], or of any other state.
+impl<'a> KafkaShellTree<'a> {
+    /// Wraps the tree of a state from [`read_as_kafka_shell`], or of any other state.
     pub fn new(tree: Tree<'a>) -> Self {
         Self { tree, provenance: provenance(tree.state().image().log()) }
     }
@@ -169,8 +169,8 @@ impl<'a> ShellTree<'a> {
     /// literal (`GlobVisitor`).
     pub fn find(&self, from: &[String], path: &str) -> Vec<ShellEntry> {
         let mut found = vec![ShellEntry { path: Vec::new(), node: ShellNode::Node(Node::Root) }];
-        for component in components(from, path) {
-            let pattern = Pattern::new(&component);
+        for component in resolve_path(from, path) {
+            let pattern = GlobPattern::new(&component);
             let matching_children = |entry: &ShellEntry| {
                 let children: Vec<_> = match &pattern {
                     Some(glob) => self.reachable_children(&entry.node).filter(|(name, _)| glob.matches(name)).collect(),
@@ -188,7 +188,7 @@ impl<'a> ShellTree<'a> {
 }
 
 /// Splits a path, resolving `.` and `..` before any lookup (`CommandUtils.stripDotPathComponents`).
-fn components(from: &[String], path: &str) -> Vec<String> {
+fn resolve_path(from: &[String], path: &str) -> Vec<String> {
     let mut components = if path.starts_with('/') { Vec::new() } else { from.to_vec() };
     for component in path.split('/') {
         match component {

@@ -12,13 +12,13 @@ mod kafka_text;
 mod node;
 mod offline_reason;
 
-pub use crate::base::text::Pattern;
+pub use crate::base::text::GlobPattern;
 pub(crate) use crate::base::text::path::push as push_component;
 pub use crate::base::text::path::{Component, quote, split};
 pub(crate) use annotation::{Annotation, StatusMark, level_name};
 pub(crate) use completion::{Completions, split_partial_path};
+pub use kafka_shell::{KafkaShellTree, read_as_kafka_shell};
 pub(crate) use kafka_shell::{ShellEntry, ShellNode};
-pub use kafka_shell::{ShellTree, read_as_shell};
 pub use node::{Node, TopicsBy};
 
 use crate::base::ids::Uuid;
@@ -134,7 +134,7 @@ impl<'a> Tree<'a> {
             }
             N::Topic(by, id) => {
                 let Some(topic) = image.topics().by_id(*id) else { return Vec::new() };
-                let fields = topic_fields(topic).iter().map(|field| N::TopicField(*by, *id, field));
+                let fields = topic_field_names(topic).iter().map(|field| N::TopicField(*by, *id, field));
                 fields.chain(topic.partitions().iter().map(|p| N::Partition(*by, *id, p.id()))).collect()
             }
             N::Configs => image.configs().iter().map(|(resource, _)| N::ConfigResource(resource.clone())).collect(),
@@ -156,7 +156,8 @@ impl<'a> Tree<'a> {
                 users.map(|(code, user)| N::Object(Id::Scram(*code, user.clone()))).collect()
             }
             N::StaticConfigs => {
-                let reports = |record| image.records().broker(record).is_some_and(|r| r.static_configs.is_present());
+                let reports =
+                    |record| image.records().broker_record(record).is_some_and(|r| r.static_configs.is_present());
                 let brokers = image.cluster().brokers().values().filter(|broker| reports(broker.registration));
                 brokers.map(|broker| N::BrokerStaticConfigs(broker.id)).collect()
             }
@@ -195,7 +196,7 @@ impl<'a> Tree<'a> {
             N::TopicsBy(by @ TopicsBy::Name) => return Some(N::Topic(*by, topics.by_name(name)?.id())),
             N::Topic(by, id) => {
                 let topic = topics.by_id(*id)?;
-                return match topic_fields(topic).iter().find(|field| **field == name) {
+                return match topic_field_names(topic).iter().find(|field| **field == name) {
                     Some(field) => Some(N::TopicField(*by, *id, field)),
                     None => topic.partition(number()?).map(|p| N::Partition(*by, *id, p.id())),
                 };
@@ -290,7 +291,7 @@ impl<'a> Tree<'a> {
         for component in split(path) {
             let (name, pattern) = match &component {
                 Component::Quoted(name) => (name, None),
-                Component::Unquoted(name) => (name, Pattern::new(name)),
+                Component::Unquoted(name) => (name, GlobPattern::new(name)),
             };
             let matching_children = |node: &Node| match (self.child(node, name), &pattern) {
                 (None, Some(pattern)) => {
@@ -334,13 +335,13 @@ impl<'a> Tree<'a> {
 
 /// The topic fields that appear as child nodes, named as in Kafka's tree.
 // Kafka: TopicImageNode; the mirror fields exist from 4.5 on.
-pub(crate) fn topic_fields(topic: &Topic) -> &'static [&'static str] {
+pub(crate) fn topic_field_names(topic: &Topic) -> &'static [&'static str] {
     let all = &["id", "mirrorDesiredState", "mirrorName", "name"];
     if topic.mirror_record().is_some() { all } else { &["id", "name"] }
 }
 
 /// The partitions of a topic in the order of their names: 10 comes before 2.
-pub(crate) fn partitions_by_name(topic: &Topic) -> Vec<&Partition> {
+pub(crate) fn partitions_in_text_order(topic: &Topic) -> Vec<&Partition> {
     let mut all: Vec<&Partition> = topic.partitions().iter().collect();
     all.sort_by_cached_key(|partition| decimal_sort_key(partition.id()));
     all

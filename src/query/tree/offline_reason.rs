@@ -16,7 +16,7 @@ impl Tree<'_> {
         Some(
             match (
                 candidates.electable.as_slice(),
-                candidates.inactive_complete.as_slice(),
+                candidates.electable_once_active.as_slice(),
                 candidates.last_known_leader,
             ) {
                 ([first, ..], ..) => format!("broker {first} can lead, but no controller has elected it"),

@@ -41,7 +41,7 @@ pub enum KafkaDecodeError {
 }
 
 /// The apiKey of AccessControlRecord, which is in our schemas and not in those of Kafka 4.4.0.
-const RETIRED_API_KEY: i16 = 6;
+const ACCESS_CONTROL_RECORD_API_KEY: i16 = 6;
 
 /// Reads the value of a metadata record as Kafka does. A null value is read as an empty one.
 /// `RegisterBrokerRecord` version 5, which Kafka 4.4.0 does not know, is read as our draft says.
@@ -61,7 +61,7 @@ pub fn decode_as_kafka<'a>(schemas: &'a Schemas, value: &'a [u8]) -> Result<Dyna
     let version = read_frame_field(&mut cursor, FrameField::Version)?;
     let (body, body_start) = (cursor.rest(), cursor.position());
     let frame = Frame { api_key, version, body, body_start };
-    let schema = schemas.metadata(api_key).filter(|_| api_key != RETIRED_API_KEY);
+    let schema = schemas.metadata(api_key).filter(|_| api_key != ACCESS_CONTROL_RECORD_API_KEY);
     let schema = schema.ok_or(KafkaDecodeError::UnknownType(api_key))?;
     let record =
         decode_body(schema, frame, value, Strictness::LenientAsKafka).map_err(|_| KafkaDecodeError::Body(api_key))?;
@@ -86,7 +86,7 @@ mod tests {
     use crate::record::json::record_json;
     use crate::record::record;
 
-    fn payload(value: &[u8]) -> String {
+    fn json_or_error(value: &[u8]) -> String {
         match decode_as_kafka(Schemas::builtin(), value) {
             Ok(record) => record_json(&record),
             Err(error) => error.to_string(),
@@ -126,7 +126,7 @@ mod tests {
             (&[1, 2, 0, 2, b'a'], "Failed to deserialize record with type 2"),
             (&[1, 26, 0, 2, b'x', 0, 0xaa, 0xbb], "Found 2 byte(s) of garbage after 26"),
         ] {
-            assert_eq!(payload(value), text, "{value:x?}");
+            assert_eq!(json_or_error(value), text, "{value:x?}");
         }
     }
 
@@ -135,20 +135,20 @@ mod tests {
         // a version that does not exist
         let value = [1, 21, 3, 2, 0];
         let text = r#"{"type":"ZK_MIGRATION_STATE_RECORD","version":3,"data":{"zkMigrationState":2}}"#;
-        assert_eq!(payload(&value), text);
+        assert_eq!(json_or_error(&value), text);
         // a config value of length -2
         let value = [1, 4, 0, 2, 2, b't', 2, b'k', 0xff, 0xff, 0xff, 0xff, 0x0f, 0];
-        assert!(payload(&value).ends_with(r#""name":"k","value":null}}"#));
+        assert!(json_or_error(&value).ends_with(r#""name":"k","value":null}}"#));
         // leader 7 in a tag that announces three bytes, then in one that announces five
         let change = record("PartitionChangeRecord", 0).to_bytes().unwrap();
         let tagged = |size| [&change[..change.len() - 1], &[1, 1, size, 0, 0, 0, 7]].concat();
-        assert!(payload(&tagged(5)).ends_with(r#""leader":7}}"#));
-        assert!(payload(&tagged(3)).ends_with(r#""leader":7}}"#));
+        assert!(json_or_error(&tagged(5)).ends_with(r#""leader":7}}"#));
+        assert!(json_or_error(&tagged(3)).ends_with(r#""leader":7}}"#));
         // an unknown version fails only if the record contains nested structs
         let controller = [&[1, 27, 1, 0, 0, 0, 1][..], &[0; 16], &[0]].concat();
         let empty = [&controller[..], &[1, 1, 0]].concat();
-        assert!(payload(&empty).ends_with(r#""endPoints":[],"features":[]}}"#));
+        assert!(json_or_error(&empty).ends_with(r#""endPoints":[],"features":[]}}"#));
         let one = [&controller[..], &[2, 1, 1, 0, 0, 0, 0, 0, 1, 0]].concat();
-        assert_eq!(payload(&one), "Failed to deserialize record with type 27");
+        assert_eq!(json_or_error(&one), "Failed to deserialize record with type 27");
     }
 }

@@ -75,7 +75,7 @@ impl Reader {
     ) -> CursorResult<()> {
         let position = cursor.position();
         let count = cursor.uvarint()?;
-        cursor.require(u64::from(count).saturating_mul(2), position)?;
+        cursor.require_remaining(u64::from(count).saturating_mul(2), position)?;
         for _ in 0..count {
             let tag = cursor.uvarint()?;
             let size = cursor.uvarint()?;
@@ -165,7 +165,7 @@ impl Reader {
             return Ok(Value::Null);
         };
         if length > MAX_STRING_BYTES {
-            return Err(CursorError { position, kind: CursorErrorKind::LongString(length) });
+            return Err(CursorError { position, kind: CursorErrorKind::StringTooLong(length) });
         }
         Ok(Value::Text(Text::new(cursor.take(length as usize)?)))
     }
@@ -205,7 +205,7 @@ impl Reader {
         value: &'a [u8],
     ) -> CursorResult<()> {
         // Every item takes at least one byte, so the remaining input bounds the loop.
-        cursor.require(len.into(), position)?;
+        cursor.require_remaining(len.into(), position)?;
         for _ in 0..len {
             self.read_item(item, cursor, value)?;
         }

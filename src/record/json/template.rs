@@ -53,7 +53,7 @@ impl JsonTemplate {
                     .map(|version| JsonTemplate::new(schemas.metadata_for_version(key, version)?, version))
                     .collect()
             };
-            (0..=schemas.all_metadata().last().map_or(0, |schema| schema.key)).map(versions).collect()
+            (0..=schemas.all_builtin_metadata().last().map_or(0, |schema| schema.key)).map(versions).collect()
         });
         TEMPLATES.get(frame.api_key as usize)?.get(frame.version as usize)?.as_ref()
     }
@@ -193,7 +193,7 @@ impl FixedBuffer<'_> {
                 return Some(());
             }
         };
-        match crate::base::text::lookup_small_number(number) {
+        match crate::base::text::lookup_padded_digits(number) {
             Some((digits, used)) => self.put(*digits.as_bytes().first_chunk::<4>()?, used),
             None => itoa::Buffer::new().format(number).bytes().try_for_each(|digit| self.put([digit], 1)),
         }

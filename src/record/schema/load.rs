@@ -1,9 +1,7 @@
 //! Builds and validates record schemas from their notation, so that later code can trust them. The input is untrusted,
 //! so its depth, size and field count are limited.
 
-use super::parse::{
-    self, Document, NotationError, NotationResult, RawField, RawRecord, RawStruct, TextPosition, Token,
-};
+use super::parse::{self, Document, RawField, RawRecord, RawStruct, SchemaError, SchemaResult, TextPosition, Token};
 use super::{DefaultValue, Field, Record, Struct, Type, Versions, kafka_name};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Uuid;
@@ -41,10 +39,10 @@ pub fn load(text: &str) -> Result<SchemaFile> {
     })
 }
 
-fn load_text(text: &str) -> NotationResult<SchemaFile> {
+fn load_text(text: &str) -> SchemaResult<SchemaFile> {
     if text.len() > MAX_SCHEMA_BYTES {
         let message = format!("{} bytes exceed the limit of {MAX_SCHEMA_BYTES}", text.len());
-        return Err(NotationError::new(TextPosition::from_slice(text), message));
+        return Err(SchemaError::new(TextPosition::from_slice(text), message));
     }
     let raw = match parse::parse(text)? {
         Document::Records(raw) => raw,
@@ -56,7 +54,7 @@ fn load_text(text: &str) -> NotationResult<SchemaFile> {
         let Some(record) = record(raw)? else { continue };
         if let Some(other) = records.iter().find(|other| other.key == record.key) {
             let message = format!("{} and {} share a key", other.name(), record.name());
-            return Err(NotationError::new(position, message));
+            return Err(SchemaError::new(position, message));
         }
         records.push(Arc::new(record));
     }
@@ -65,7 +63,7 @@ fn load_text(text: &str) -> NotationResult<SchemaFile> {
 }
 
 /// Builds a record schema. Returns `None` if it has no valid versions left.
-fn record(raw: RawRecord) -> NotationResult<Option<Record>> {
+fn record(raw: RawRecord) -> SchemaResult<Option<Record>> {
     let RawRecord { name, api_key, valid_versions, .. } = &raw;
     let api_key: i16 = api_key.number("apiKey")?;
     let versions = parse_versions(valid_versions, &name.text)?;
@@ -74,12 +72,12 @@ fn record(raw: RawRecord) -> NotationResult<Option<Record>> {
     }
     if versions.highest() == i16::MAX || api_key < 0 {
         let message = format!("{} needs a key and a closed range of versions", name.text);
-        return Err(NotationError::new(valid_versions.position, message));
+        return Err(SchemaError::new(valid_versions.position, message));
     }
     let flexible = &raw.flexible_versions;
     if !parse_versions(flexible, &name.text)?.covers(&versions) {
         let message = format!("{} has versions that are not flexible", name.text);
-        return Err(NotationError::new(flexible.position, message));
+        return Err(SchemaError::new(flexible.position, message));
     }
     let mut builder =
         LayoutBuilder { common_structs: &raw.common_structs, remaining_fields: MAX_FIELDS, record_versions: versions };
@@ -96,24 +94,24 @@ struct LayoutBuilder<'r> {
 }
 
 impl LayoutBuilder<'_> {
-    fn layout(&mut self, name: &Token, path: &str, raw: &[RawField], depth: usize) -> NotationResult<Struct> {
+    fn layout(&mut self, name: &Token, path: &str, raw: &[RawField], depth: usize) -> SchemaResult<Struct> {
         check_name(name, path)?;
         if depth > MAX_DEPTH {
             let message = format!("{path} is nested deeper than {MAX_DEPTH}, or in itself");
-            return Err(NotationError::new(name.position, message));
+            return Err(SchemaError::new(name.position, message));
         }
         let mut fields: Vec<Field> = Vec::new();
         for raw in raw {
             let path = format!("{}.{}", name.text, raw.name.text);
             self.remaining_fields = self.remaining_fields.checked_sub(1).ok_or_else(|| {
                 let message = format!("more than {MAX_FIELDS} fields, including nested ones");
-                NotationError::new(raw.name.position, message)
+                SchemaError::new(raw.name.position, message)
             })?;
             let Some(field) = self.field(raw, &path, depth)? else {
                 continue;
             };
             if fields.iter().any(|f| f.json_name == field.json_name) {
-                return Err(NotationError::new(raw.name.position, format!("{path} is defined twice")));
+                return Err(SchemaError::new(raw.name.position, format!("{path} is defined twice")));
             }
             fields.push(field);
         }
@@ -122,14 +120,14 @@ impl LayoutBuilder<'_> {
         // Kafka: StructSpec. It sets no limit; we do, because each extra tag slows down reading hostile input.
         if tags.iter().zip(0..).any(|(&tag, wanted)| tag != wanted) || tags.len() > 32 {
             let message = format!("the tags of {} are not 0, 1, 2 and so on, 32 at most", name.text);
-            return Err(NotationError::new(name.position, message));
+            return Err(SchemaError::new(name.position, message));
         }
         let name = name.text.clone();
         Ok(Struct { name, fields })
     }
 
     /// Builds a field. Returns `None` if no version of the record has it.
-    fn field(&mut self, raw: &RawField, path: &str, depth: usize) -> NotationResult<Option<Field>> {
+    fn field(&mut self, raw: &RawField, path: &str, depth: usize) -> SchemaResult<Option<Field>> {
         check_name(&raw.name, path)?;
         let optional = |token: &Option<Token>| match token {
             Some(token) => parse_versions(token, path),
@@ -140,7 +138,7 @@ impl LayoutBuilder<'_> {
         let tagged = optional(&raw.tagged_versions)?;
         let tag = raw.tag.as_ref().map(|tag| tag.number("tag")).transpose()?;
         let valid_versions_of_field = versions.intersect(&self.record_versions);
-        let error = |message: &str| Err(NotationError::new(raw.name.position, format!("{path} {message}")));
+        let error = |message: &str| Err(SchemaError::new(raw.name.position, format!("{path} {message}")));
         if tagged.is_empty() == tag.is_some() {
             return error("needs both a tag and tagged versions, or none");
         }
@@ -189,8 +187,8 @@ impl LayoutBuilder<'_> {
         fields: &[RawField],
         path: &str,
         depth: usize,
-    ) -> NotationResult<Type> {
-        let error = |message: String| Err(NotationError::new(token.position, format!("{path} {message}")));
+    ) -> SchemaResult<Type> {
+        let error = |message: String| Err(SchemaError::new(token.position, format!("{path} {message}")));
         if let Some(item) = text.strip_prefix("[]") {
             if item.starts_with("[]") {
                 return error("is a list of lists".to_owned());
@@ -234,16 +232,16 @@ impl LayoutBuilder<'_> {
     }
 }
 
-fn check_name(name: &Token, path: &str) -> NotationResult<()> {
+fn check_name(name: &Token, path: &str) -> SchemaResult<()> {
     let chars = name.text.bytes().all(|b| b.is_ascii_alphanumeric());
     if chars && name.text.starts_with(|c: char| c.is_ascii_alphabetic()) {
         Ok(())
     } else {
-        Err(NotationError::new(name.position, format!("{path:?} is not the name of a record or field")))
+        Err(SchemaError::new(name.position, format!("{path:?} is not the name of a record or field")))
     }
 }
 
-fn parse_versions(token: &Token, path: &str) -> NotationResult<Versions> {
+fn parse_versions(token: &Token, path: &str) -> SchemaResult<Versions> {
     let text = token.text.as_str();
     let number = |text: &str| text.parse::<i16>().ok().filter(|&n| n >= 0);
     let range = if text == "none" {
@@ -255,11 +253,11 @@ fn parse_versions(token: &Token, path: &str) -> NotationResult<Versions> {
     } else {
         number(text).map(|only| Versions { low: only, high: only })
     };
-    range.ok_or_else(|| NotationError::new(token.position, format!("{path} has the versions {text:?}")))
+    range.ok_or_else(|| SchemaError::new(token.position, format!("{path} has the versions {text:?}")))
 }
 
 // Kafka: FieldSpec.fieldDefault. An empty string means the type's zero value.
-fn parse_default(token: &Token, kind: &Type, path: &str) -> NotationResult<DefaultValue> {
+fn parse_default(token: &Token, kind: &Type, path: &str) -> SchemaResult<DefaultValue> {
     let number = |text: &str, low: i64, high: i64| {
         let parsed = match text.strip_prefix("0x") {
             Some(digits) => i64::from_str_radix(digits, 16),
@@ -294,7 +292,7 @@ fn parse_default(token: &Token, kind: &Type, path: &str) -> NotationResult<Defau
     };
     parsed.ok_or_else(|| {
         let message = format!("{path} has the default {:?}", token.text);
-        NotationError::new(token.position, message)
+        SchemaError::new(token.position, message)
     })
 }
 

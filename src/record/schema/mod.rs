@@ -105,7 +105,7 @@ impl Schemas {
     }
 
     /// All built-in metadata records, by apiKey.
-    pub fn all_metadata(&self) -> &[Arc<Record>] {
+    pub fn all_builtin_metadata(&self) -> &[Arc<Record>] {
         &self.metadata
     }
 
@@ -370,7 +370,7 @@ mod tests {
     #[test]
     fn builtin_schemas_load() {
         let all = Schemas::builtin();
-        assert_eq!(all.all_metadata().len(), 29);
+        assert_eq!(all.all_builtin_metadata().len(), 29);
         assert_eq!(all.all_control().len(), 5);
         let topic = all.metadata(2).unwrap();
         assert_eq!((topic.name(), topic.versions.to_string()), ("TopicRecord", "0".to_owned()));

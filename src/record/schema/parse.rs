@@ -29,12 +29,12 @@ impl TextPosition {
 
 /// An error in the schema text, with its position.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct NotationError {
+pub(super) struct SchemaError {
     pub(super) position: TextPosition,
     pub(super) message: String,
 }
 
-impl NotationError {
+impl SchemaError {
     pub(super) fn new(position: TextPosition, message: impl Into<String>) -> Self {
         Self { position, message: message.into() }
     }
@@ -47,7 +47,7 @@ impl NotationError {
     }
 }
 
-pub(super) type NotationResult<T> = Result<T, NotationError>;
+pub(super) type SchemaResult<T> = Result<T, SchemaError>;
 
 /// A single value as text, because Kafka accepts numbers and booleans with or without quotes.
 #[derive(Clone, Debug)]
@@ -58,9 +58,9 @@ pub(super) struct Token {
 
 impl Token {
     /// The number that is the value of `key`.
-    pub(super) fn number<T: std::str::FromStr>(&self, key: &str) -> NotationResult<T> {
+    pub(super) fn number<T: std::str::FromStr>(&self, key: &str) -> SchemaResult<T> {
         let message = || format!("{key:?} is {:?}, which is not a valid number here", self.text);
-        self.text.parse().map_err(|_| NotationError::new(self.position, message()))
+        self.text.parse().map_err(|_| SchemaError::new(self.position, message()))
     }
 }
 
@@ -160,19 +160,19 @@ pub(super) fn blank_comments(text: &str) -> Cow<'_, str> {
 ///
 /// # Errors
 /// When the text is not JSON, or is a malformed record schema.
-pub(super) fn parse(text: &str) -> NotationResult<Document> {
+pub(super) fn parse(text: &str) -> SchemaResult<Document> {
     // Every run parses the built-in lists, so a valid list takes only one pass.
     let list = match serde_json::from_str::<Vec<RawRecord>>(text) {
         Ok(records) if !records.is_empty() => return Ok(Document::Records(records)),
         _ if text.trim().is_empty() => return Ok(Document::NotASchema("nothing".to_owned())),
         list => list,
     };
-    let json = serde_json::from_str(text).map_err(|error| NotationError::from_json(text, "no JSON: ", &error))?;
+    let json = serde_json::from_str(text).map_err(|error| SchemaError::from_json(text, "no JSON: ", &error))?;
     if let Some(description) = describe_non_schema(&json) {
         return Ok(Document::NotASchema(description));
     }
     let records = if json.is_array() { list } else { serde_json::from_str(text).map(|record| vec![record]) };
-    records.map(Document::Records).map_err(|error| NotationError::from_json(text, "", &error))
+    records.map(Document::Records).map_err(|error| SchemaError::from_json(text, "", &error))
 }
 
 /// Describes JSON that is neither a metadata record schema nor a list of them. Returns `None` if it is one.

@@ -3,7 +3,7 @@
 use super::load::MAX_SCHEMA_BYTES;
 use super::{Record, SchemaFile, Schemas, load};
 use crate::base::error::{Error, ErrorKind, Location, Result};
-use crate::source::{ArchiveCache, ArchiveOptions, Files, RetainDecision};
+use crate::source::{ArchiveCache, ArchiveOptions, RetainDecision, Storage};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -46,7 +46,7 @@ impl SuppliedSchemas {
         let path = jar.as_deref().unwrap_or(path);
         let options =
             ArchiveOptions { mmap: false, decompression_budget: MAX_EXPANDED_BYTES, classifier: retain_policy };
-        let files = Files::for_path(path, &ArchiveCache::default(), options)?;
+        let files = Storage::for_path(path, &ArchiveCache::default(), options)?;
         let in_jar = path.join(JAR_SCHEMA_DIR);
         let path = if files.archive().is_some() && files.is_dir(&in_jar) { &in_jar } else { path };
         let is_dir = files.is_dir(path);
@@ -59,7 +59,7 @@ impl SuppliedSchemas {
                 skipped.push(SkippedFile { path: file, reason: message });
                 continue;
             }
-            let found = match load(&text(&files, &file)?) {
+            let found = match load(&read_schema_text(&files, &file)?) {
                 Ok(SchemaFile::Records(found)) => found,
                 Ok(SchemaFile::NotASchema(message)) => {
                     skipped.push(SkippedFile { path: file, reason: message });
@@ -105,7 +105,7 @@ fn retain_policy(file: &Path, _: &[u8]) -> RetainDecision {
 /// The jar with the schemas in an installation of Kafka, or in its `libs`.
 fn find_metadata_jar(dir: &Path) -> Option<PathBuf> {
     let newest_jar = |dir: &Path| {
-        let paths = Files::Disk.list(dir).into_iter().flatten();
+        let paths = Storage::Disk.list(dir).into_iter().flatten();
         let version = |path: &Path| {
             let name = path.file_name()?.to_str()?;
             let version = name.strip_prefix("kafka-metadata-")?.strip_suffix(".jar")?;
@@ -118,7 +118,7 @@ fn find_metadata_jar(dir: &Path) -> Option<PathBuf> {
 }
 
 /// The regular files of a directory, by name.
-fn list_files(files: &Files, dir: &Path) -> Result<Vec<PathBuf>> {
+fn list_files(files: &Storage, dir: &Path) -> Result<Vec<PathBuf>> {
     let mut paths = files.list(dir).map_err(|e| Error::io(e, dir))?;
     paths.retain(|path| files.is_file(path));
     if paths.len() > MAX_FILES {
@@ -129,7 +129,7 @@ fn list_files(files: &Files, dir: &Path) -> Result<Vec<PathBuf>> {
     Ok(paths)
 }
 
-fn text(files: &Files, path: &Path) -> Result<String> {
+fn read_schema_text(files: &Storage, path: &Path) -> Result<String> {
     // Read one byte past the limit, so that an oversized file is detected.
     let limit = u64::try_from(MAX_SCHEMA_BYTES).unwrap_or(u64::MAX).saturating_add(1);
     let (bytes, _) = files.head(path, limit).map_err(|e| Error::io(e, path))?;
@@ -159,7 +159,7 @@ impl Schemas {
 
     /// Returns the version ranges of `supplied` that the built-in schemas lack or decode differently, as
     /// `(low, high, overrides)`. `overrides` is true in the second case.
-    pub fn added_versions(&self, supplied: &Record) -> Vec<(i16, i16, bool)> {
+    pub fn added_or_overridden_versions(&self, supplied: &Record) -> Vec<(i16, i16, bool)> {
         let built_in = self.builtin_metadata(supplied.key);
         let overrides_builtin = |version: i16| match built_in {
             Some(builtin) if builtin.versions.contains(version) => {

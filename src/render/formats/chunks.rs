@@ -15,7 +15,7 @@ pub(crate) fn chunk_buffer(rows: &Range<usize>) -> String {
 
 /// Formats `rows` in parallel chunks and passes each to `print` in order, with its end row. `format` must format at least
 /// one row and may stop early, ideally once the chunk reaches [`CHUNK_BYTES`] bytes.
-pub(crate) fn format_in_order<T: Send>(
+pub(crate) fn format_chunks_in_parallel<T: Send>(
     rows: Range<usize>,
     format: &(dyn Fn(Range<usize>) -> (T, usize) + Sync),
     print: &mut dyn FnMut(T, usize) -> io::Result<()>,
@@ -42,7 +42,7 @@ pub(crate) fn format_in_order<T: Send>(
             print(chunk, stopped)?;
             if stopped < end {
                 size = (from..stopped).len().div_ceil(2);
-                format_in_order(stopped..end, format, print)?;
+                format_chunks_in_parallel(stopped..end, format, print)?;
             } else {
                 size = MAX_CHUNK_ROWS.min(size + 1);
             }
@@ -52,7 +52,7 @@ pub(crate) fn format_in_order<T: Send>(
 
 #[cfg(test)]
 mod tests {
-    use super::format_in_order;
+    use super::format_chunks_in_parallel;
 
     #[test]
     fn single_thread_pool_does_not_deadlock() {
@@ -68,7 +68,7 @@ mod tests {
                 let end = rows.start.saturating_add(stop).min(rows.end);
                 ((rows.start..end).collect::<Vec<_>>(), end)
             };
-            format_in_order(7..5000, &format, &mut |chunk, end| {
+            format_chunks_in_parallel(7..5000, &format, &mut |chunk, end| {
                 assert_eq!(chunk.last(), Some(&(end - 1)));
                 printed.extend(chunk);
                 Ok(())

@@ -14,7 +14,7 @@ impl Paint {
         Self { is_enabled }
     }
 
-    pub(crate) fn is_on(self) -> bool {
+    pub(crate) fn is_enabled(self) -> bool {
         self.is_enabled
     }
 

@@ -4,7 +4,7 @@ use crate::base::text::ShortUtc;
 use crate::diff::Action;
 use crate::history::{ObjectEvent, ObjectEventKind};
 use crate::image::METADATA_VERSION;
-use crate::kafka::levels::LevelText;
+use crate::kafka::levels::MetadataVersionText;
 use crate::model::{FieldChange, Id, Kind, Value};
 use crate::render::{Page, Row, Tone};
 
@@ -38,7 +38,7 @@ pub(crate) fn field_rows<'a>(
     let is_level = matches!(id, Some(Id::Feature(name)) if **name == *METADATA_VERSION);
     let text = |value: &Value| match &if reveal { value.clone().revealed() } else { value.clone() } {
         Value::Text(text) if text.is_empty() => "\"\"".to_owned(),
-        Value::Int(level) if is_level => LevelText(i16::try_from(*level).unwrap_or(i16::MAX)).to_string(),
+        Value::Int(level) if is_level => MetadataVersionText(i16::try_from(*level).unwrap_or(i16::MAX)).to_string(),
         Value::List(all) if !all.is_empty() => all.iter().map(Value::inline).collect::<Vec<_>>().join(","),
         value => value.inline(),
     };

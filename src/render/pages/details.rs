@@ -38,7 +38,7 @@ pub fn details<'a>(tree: &Tree<'a>, node: &Node, derived: &DerivedState<'a>, ver
     let lines = shown.lines().into_iter();
     let mut rows: Vec<Row> = lines.map(|line| Row::new("  ".repeat(line.depth) + &line.label, line.value)).collect();
     if !matches!(node, Node::Topic(..) | Node::Object(Id::Broker(_))) {
-        let since = derived.written_at(&object, |object| object.last_set_record());
+        let since = derived.record_time(&object, |object| object.last_set_record());
         rows.extend(since.map(|since| Row::new("last set", describe_time(since))));
     }
     details.page.rows(rows);
@@ -120,7 +120,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
 
     fn track_last_change(&mut self, object: &Object<'a>, what: String) {
         self.changes
-            .extend(self.derived.written_at(object, |object| object.last_set_record()).map(|since| (since, what)));
+            .extend(self.derived.record_time(object, |object| object.last_set_record()).map(|since| (since, what)));
     }
 
     fn row_limit(&self) -> usize {
@@ -169,7 +169,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
 
         let changed = topic.partitions().iter().filter(|partition| partition.partition_epoch().0 > 0);
         let times = changed.filter_map(|partition| {
-            Some((self.derived.written_at(&object(partition), |object| object.last_set_record())?, partition))
+            Some((self.derived.record_time(&object(partition), |object| object.last_set_record())?, partition))
         });
         if let Some((since, partition)) = times.max_by_key(|(since, _)| since.offset) {
             self.changes.push((since, format!("the latest change of a partition ({})", partition.id())));
@@ -178,9 +178,9 @@ impl<'a> DetailsBuilder<'_, 'a> {
 
     /// `3  leader 1; replicas 1, 2, 3; out of sync: 3`.
     fn partition_row(&self, object: &Object<'a>, partition: &Partition) -> Row {
-        let view = self.image().partition(partition);
+        let view = self.image().partition_view(partition);
         let mut text = if partition.is_offline() {
-            let since = self.derived.written_at(object, |object| Some(object.partition()?.leader_record()));
+            let since = self.derived.record_time(object, |object| Some(object.partition()?.leader_record()));
             since.map_or_else(|| "offline".to_owned(), |since| format!("went offline {since}"))
         } else {
             format!("leader {}", partition.leader())

@@ -82,7 +82,7 @@ fn file_rows(node: &Node) -> Vec<Row> {
         Row::new("snapshot", format!("{}: {content}, {:#}", file_name(&file.path), ByteSize(file.size)))
     }));
     let first = log.segments().iter().find_map(|file| log.file_batches(file).next());
-    if let Some((first, end)) = first.zip(log.log_end()) {
+    if let Some((first, end)) = first.zip(log.segments_end()) {
         let segments = counted(Thousands(log.segments().len() as u64), "segment", "segments");
         let size = ByteSize(log.segments().iter().map(|file| file.size).sum());
         let (first, last) = (first.header.base_offset, end.plus(-1));
@@ -96,17 +96,17 @@ fn file_rows(node: &Node) -> Vec<Row> {
     }
     rows.push(Row::new("as a backup", BackupStatus::from_state(state).describe()));
     // `--at` also reads the files that Kafka was about to delete.
-    let history = log.reopen(None, BaseSnapshot::EarliestWithDeleted);
+    let history = log.reopen(None, BaseSnapshot::EarliestWithDeletedFiles);
     let ranges = history.as_ref().unwrap_or(log).available_offsets().into_iter().filter(|run| run.last.0 >= 0);
     let point = |offset, time| format!("offset {offset}{}", time_suffix(time));
     let ranges = ranges.map(|run| point(run.first, run.first_time) + " to " + &point(run.last, run.last_time));
     rows.extend(limited_rows("--at takes", MAX_ROWS, ranges));
     let ignored = log.ignored_files().iter().map(|file| format!("{}: {}", file_name(&file.path), file.reason));
     rows.extend(limited_rows("ignored", MAX_ROWS, ignored));
-    let large = log.batches().filter(Batch::is_applicable).filter_map(|batch| describe_oversized_batch(&batch));
+    let large = log.batches().filter(Batch::may_be_applied).filter_map(|batch| describe_oversized_batch(&batch));
     rows.extend(limited_rows("large", MAX_ROWS, large));
     let schemas = log.schemas().supplied().iter().flat_map(|record| {
-        log.schemas().added_versions(record).into_iter().map(move |(first, last, overrides)| {
+        log.schemas().added_or_overridden_versions(record).into_iter().map(move |(first, last, overrides)| {
             let overrides = if overrides { ", replacing the built-in schema" } else { "" };
             format!("{} ({}) versions {first} to {last}{overrides}", record.name(), record.key)
         })
@@ -135,7 +135,7 @@ fn quorum_rows(image: &Image) -> Vec<Row> {
     /// More than any real cluster has.
     const MAX_NODES: usize = 100;
     let (log, quorum, controllers) = (image.log(), image.quorum(), image.cluster().controllers());
-    let kind = match (image.quorum_kind(), image.kraft_level()) {
+    let kind = match (image.quorum_kind(), image.kraft_version_level()) {
         (QuorumKind::Dynamic, Some(level)) => format!("dynamic (kraft.version {level}): the voters are in the log"),
         (QuorumKind::Dynamic, None) => {
             "dynamic, according to quorum-state; the voter records are missing here".to_owned()
@@ -184,7 +184,7 @@ fn quorum_rows(image: &Image) -> Vec<Row> {
             None if is_voter => "voter".to_owned(),
             None => if voter_ids.is_empty() { "registered" } else { "not a voter" }.to_owned(),
         };
-        let record = image.records().controller(controller.registration);
+        let record = image.records().controller_record(controller.registration);
         let range = record.and_then(|record| record.features.iter().find(|f| f.name == *METADATA_VERSION));
         let range = range.map_or_else(String::new, |range| {
             let (min, max) = (range.min_supported_version, range.max_supported_version);

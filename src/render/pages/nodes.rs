@@ -36,8 +36,8 @@ impl Page {
     /// How far each node's log goes, and what is known to be committed.
     pub(crate) fn add_log_ends(&mut self, Assessment { cluster, .. }: &Assessment) {
         let nodes = cluster.histories.iter().flat_map(|history| &history.nodes);
-        let mut rows: Vec<Row> = nodes.map(|&node| log_row(cluster, node)).collect();
-        let history = cluster.history_of(cluster.best_node_index);
+        let mut rows: Vec<Row> = nodes.map(|&node| log_end_row(cluster, node)).collect();
+        let history = cluster.lineage_of(cluster.best_node_index);
         rows.extend(history.commit_proof.map(|proof| {
             let why = match proof {
                 CommitProof::Snapshot => "a snapshot has them",
@@ -101,8 +101,8 @@ impl Page {
     }
 }
 
-fn log_row(cluster: &Cluster, index: NodeIndex) -> Row {
-    let (node, history) = (&cluster.nodes[index], cluster.history_of(index));
+fn log_end_row(cluster: &Cluster, index: NodeIndex) -> Row {
+    let (node, history) = (&cluster.nodes[index], cluster.lineage_of(index));
     let ((epoch, end), is_damaged) = (node.log_end(), cluster.is_damaged(index));
     let mut parts = vec![match cluster.damaged_headers.get(&index).and_then(|place| place.offset) {
         Some(offset) => format!("damaged at offset {offset}"),

@@ -7,10 +7,10 @@ use crate::base::text::{Rfc3339, Thousands, join_and};
 use crate::kafka::features::KRAFT_VERSION;
 use crate::kafka::levels::{METADATA_VERSION, downgrade_blocker};
 use crate::model::analysis::EventTime;
-use crate::plan::upgrade::{Preflight, RemedyAction, VariantAnswer};
+use crate::plan::upgrade::{Preflight, RemedyAction, VariantVerdict};
 use crate::predict::upgrade::{
     Blocker, BlockerCause, BlockingNode, Condition, ConfigProblem, FIRST_KRAFT_UPGRADE_RELEASE, FeatureVerdict,
-    KafkaVariant, NodeStatus, RangeSource, RetireKind, Retirement, VoterSource, format_nodes, gained_capabilities,
+    KafkaVariant, NodeStatus, RangeSource, Retirement, RetirementKind, VoterSource, format_nodes, gained_capabilities,
 };
 use crate::query::tree::level_name;
 use crate::render::{Page, Row, Tone};
@@ -29,11 +29,12 @@ pub(crate) fn preflight(preflight: &Preflight, verbose: bool) -> Page {
         _ if !is_about_nodes => {}
         [all] => page.line(format!("{} {}.", if all.len() == 1 { "It" } else { "They" }, describe_blockers(all)), None),
         groups => {
-            let row = |group: &Vec<&Blocker>| Row::new(name_blockers(group.iter().copied()), describe_blockers(group));
+            let row =
+                |group: &Vec<&Blocker>| Row::new(format_blockers(group.iter().copied()), describe_blockers(group));
             rows.extend(capped_rows(groups.iter().map(row)));
         }
     }
-    rows.extend(layout.refused_configs());
+    rows.extend(layout.refused_config_rows());
     rows.extend(others.iter().filter_map(|other| layout.other_variant_row(other)));
     let describe = |fix: &Fix| fix.when.map_or_else(|| fix.action.clone(), |when| format!("{when}: {}", fix.action));
     rows.extend(numbered_steps(preflight.steps.iter().map(|fix| (describe(fix), fix.command.as_ref()))));
@@ -42,7 +43,7 @@ pub(crate) fn preflight(preflight: &Preflight, verbose: bool) -> Page {
     if preflight.can_proceed() {
         rows.extend(layout.effect_rows());
     }
-    rows.extend(layout.notes());
+    rows.extend(layout.note_rows());
     if !rows.is_empty() {
         page.blank_line();
         page.rows(rows);
@@ -56,7 +57,7 @@ pub(crate) fn preflight(preflight: &Preflight, verbose: bool) -> Page {
 struct PreflightPage<'a> {
     preflight: &'a Preflight,
     /// The answer that determines the result.
-    deciding_answer: &'a VariantAnswer,
+    deciding_answer: &'a VariantVerdict,
 }
 
 impl PreflightPage<'_> {
@@ -80,7 +81,7 @@ impl PreflightPage<'_> {
         } else if !preflight.configs.refused.is_empty() && answer.blockers.iter().all(is_only_outdated) {
             let refused: Vec<_> = preflight.configs.refused.iter().collect();
             let release = refused.iter().map(|problem| problem.release.to_string()).next().unwrap_or_default();
-            format!("No: {} would not start on Kafka {release}.", name_config_owners(&refused))
+            format!("No: {} would not start on Kafka {release}.", format_config_owners(&refused))
         } else if !answer.blockers.is_empty() {
             return (self.blocked_headline(), true);
         } else {
@@ -120,7 +121,7 @@ impl PreflightPage<'_> {
 
     fn blocked_headline(&self) -> String {
         let blockers = &self.deciding_answer.blockers;
-        let (nodes, target) = (name_blockers(blockers), self.describe_target());
+        let (nodes, target) = (format_blockers(blockers), self.describe_target());
         let release = |action: &RemedyAction| {
             if let RemedyAction::RunRelease { release, .. } = action { Some(*release) } else { None }
         };
@@ -136,12 +137,12 @@ impl PreflightPage<'_> {
 
     fn accepted_headline(&self) -> String {
         let (retirements, verdicts) = (&self.preflight.retirements, &self.deciding_answer.verdicts);
-        let retire = |kind: RetireKind| {
+        let retire = |kind: RetirementKind| {
             let ids: Vec<_> =
                 retirements.iter().filter(|r| r.kind == kind).map(|r| BlockingNode::Controller(r.id)).collect();
             (!ids.is_empty()).then(|| format!("{} can {kind} {}", kafka_variant_label(kind), format_nodes(&ids)))
         };
-        let mut parts: Vec<String> = RetireKind::ALL.into_iter().filter_map(retire).collect();
+        let mut parts: Vec<String> = RetirementKind::ALL.into_iter().filter_map(retire).collect();
         let then = if parts.is_empty() { "" } else { "then " };
         match verdicts.first() {
             None => {}
@@ -163,13 +164,13 @@ impl PreflightPage<'_> {
         let verdicts: Vec<&FeatureVerdict> = self.deciding_answer.verdicts.iter().filter(is_relevant).collect();
         // People know a release by its metadata.version.
         match verdicts.iter().find(|verdict| verdict.change.feature == METADATA_VERSION) {
-            Some(main) if self.preflight.request.release.is_some() => name_change(main),
-            _ => join_and(&verdicts.into_iter().map(name_change).collect::<Vec<_>>()),
+            Some(main) if self.preflight.request.release.is_some() => format_change(main),
+            _ => join_and(&verdicts.into_iter().map(format_change).collect::<Vec<_>>()),
         }
     }
 
     /// A row for each refused value, with all nodes that have it.
-    fn refused_configs(&self) -> Vec<Row> {
+    fn refused_config_rows(&self) -> Vec<Row> {
         let mut by_value: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for problem in &self.preflight.configs.refused {
             by_value.entry((&problem.key, &problem.value, &problem.reason)).or_default().push(problem);
@@ -178,18 +179,20 @@ impl PreflightPage<'_> {
             let files: Vec<_> = problems.iter().filter_map(|problem| problem.file.as_ref()).collect();
             let source = if files.is_empty() { "its server.properties".to_owned() } else { join_and(&files) };
             let message = format!("change {key}={value} in {source}: {}", reason.as_deref().unwrap_or_default());
-            Row::new(name_config_owners(&problems), message).with_tone(Tone::Error)
+            Row::new(format_config_owners(&problems), message).with_tone(Tone::Error)
         });
         capped_rows(rows)
     }
 
     /// What the other variant of Kafka does, if it decides otherwise.
-    fn other_variant_row(&self, other: &VariantAnswer) -> Option<Row> {
+    fn other_variant_row(&self, other: &VariantVerdict) -> Option<Row> {
         if other.accepted == self.deciding_answer.accepted {
             return None;
         }
         let text = match group_blockers(&other.blockers).first() {
-            Some(group) => format!("refuses it: {} {}", name_blockers(group.iter().copied()), describe_blockers(group)),
+            Some(group) => {
+                format!("refuses it: {} {}", format_blockers(group.iter().copied()), describe_blockers(group))
+            }
             None => {
                 let skipped: Vec<_> = other.skipped.iter().map(|id| BlockingNode::Controller(*id)).collect();
                 format!("accepts it: it ignores decommissioned {}", format_nodes(&skipped))
@@ -224,7 +227,7 @@ impl PreflightPage<'_> {
     }
 
     /// What else matters for the decision, and what could not be checked.
-    fn notes(&self) -> Vec<Row> {
+    fn note_rows(&self) -> Vec<Row> {
         let Preflight { cluster, configs, notes, request, retirements, .. } = self.preflight;
         let is_pending = |condition: &&Condition| **condition != Condition::NoEffect || self.preflight.can_proceed();
         let conditions =
@@ -234,7 +237,7 @@ impl PreflightPage<'_> {
         let mut by_key: BTreeMap<_, Vec<_>> = BTreeMap::new();
         configs.removed.iter().for_each(|p| by_key.entry((&p.key, p.release)).or_default().push(p));
         let removed = by_key.into_iter().map(|((key, release), problems)| {
-            let owners = name_config_owners(&problems);
+            let owners = format_config_owners(&problems);
             Row::new("ignored", format!("Kafka {release} no longer has {key}, set on {owners}"))
         });
         rows.extend(capped_rows(removed));
@@ -272,7 +275,7 @@ impl PreflightPage<'_> {
         let mut table = vec![head.map(str::to_owned).collect::<Vec<_>>()];
         for (index, verdict) in self.deciding_answer.verdicts.iter().enumerate() {
             let feature = &verdict.change.feature;
-            let levels = [verdict.from, verdict.change.level].map(|level| name_level(feature, level));
+            let levels = [verdict.from, verdict.change.level].map(|level| format_level(feature, level));
             let verdicts = variants.iter().filter_map(|answer| answer.verdicts.get(index));
             let accepted = verdicts.map(|verdict| if verdict.is_accepted() { "yes" } else { "no" }.to_owned());
             table.push([feature.clone()].into_iter().chain(levels).chain(accepted).collect());
@@ -307,7 +310,7 @@ impl PreflightPage<'_> {
             let registered = blocker.registered?;
             let message =
                 format!("{}, registered {registered} (offset {})", blocker.endpoints.join(", "), registered.offset);
-            Some(Row::new(name_blockers([blocker]), message))
+            Some(Row::new(format_blockers([blocker]), message))
         });
         rows.extend(capped_rows(blockers.collect::<Vec<_>>().into_iter()));
         rows.extend((!configs.files.is_empty()).then(|| Row::new("checked", join_and(&configs.files))));
@@ -317,16 +320,16 @@ impl PreflightPage<'_> {
     }
 }
 
-fn kafka_variant_label(kind: RetireKind) -> &'static str {
-    if kind == RetireKind::Decommission { KafkaVariant::Patched.label() } else { "Kafka" }
+fn kafka_variant_label(kind: RetirementKind) -> &'static str {
+    if kind == RetirementKind::Decommission { KafkaVariant::Patched.label() } else { "Kafka" }
 }
 
-fn name_level(feature: &str, level: i16) -> String {
+fn format_level(feature: &str, level: i16) -> String {
     if feature == METADATA_VERSION { level_name(level).into_owned() } else { level.to_string() }
 }
 
-fn name_change(verdict: &FeatureVerdict) -> String {
-    format!("{} {}", verdict.change.feature, name_level(&verdict.change.feature, verdict.change.level))
+fn format_change(verdict: &FeatureVerdict) -> String {
+    format!("{} {}", verdict.change.feature, format_level(&verdict.change.feature, verdict.change.level))
 }
 
 fn describe_condition(condition: Condition) -> String {
@@ -340,7 +343,7 @@ fn describe_condition(condition: Condition) -> String {
 }
 
 /// The nodes that have these configs; a file represents a node that is not registered.
-fn name_config_owners(problems: &[&ConfigProblem]) -> String {
+fn format_config_owners(problems: &[&ConfigProblem]) -> String {
     let nodes: Vec<BlockingNode> = problems.iter().filter_map(|problem| problem.node).collect();
     let mut files: Vec<_> = problems.iter().filter(|p| p.node.is_none()).filter_map(|p| p.file.as_ref()).collect();
     files.dedup();
@@ -354,7 +357,7 @@ fn is_only_outdated(blocker: &Blocker) -> bool {
         && matches!(blocker.cause, BlockerCause::Registration | BlockerCause::Software | BlockerCause::TooOld)
 }
 
-fn name_blockers<'a>(blockers: impl IntoIterator<Item = &'a Blocker>) -> String {
+fn format_blockers<'a>(blockers: impl IntoIterator<Item = &'a Blocker>) -> String {
     format_nodes(&blockers.into_iter().map(|blocker| blocker.node).collect::<Vec<_>>())
 }
 

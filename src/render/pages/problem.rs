@@ -18,7 +18,7 @@ impl Page {
         let cause = &assessment.diagnosis.causes[index];
         let list = list.map(|command| Row::command("all of them", command));
         let kafka = cause.problem.kafka_behavior.as_ref().map(|kafka| Row::new("Kafka", kafka));
-        self.cause_rows(assessment, index, evidence_rows(cause).into_iter().chain(list).chain(kafka).collect());
+        self.add_cause_block(assessment, index, evidence_rows(cause).into_iter().chain(list).chain(kafka).collect());
     }
 
     /// Like [`Page::cause`], with all the evidence and the first few symptoms.
@@ -37,10 +37,10 @@ impl Page {
             Row::new(symptom.code.as_str(), format!("{}{location_text}", symptom.summary))
         }));
         rows.extend(Row::more(cause.symptoms.len().saturating_sub(MAX_SYMPTOMS) as u64 + cause.omitted));
-        self.cause_rows(assessment, index, rows);
+        self.add_cause_block(assessment, index, rows);
     }
 
-    fn cause_rows(&mut self, assessment: &Assessment, index: usize, mut rows: Vec<Row>) {
+    fn add_cause_block(&mut self, assessment: &Assessment, index: usize, mut rows: Vec<Row>) {
         let cause = &assessment.diagnosis.causes[index];
         self.add_heading(cause.problem.severity, &cause.title(&assessment.cluster), cause.problem.code.as_str());
         if assessment.plan.has_only_fixes() || !cause.needs_action() {
@@ -144,7 +144,7 @@ fn object_rows(problem: &Problem, max: usize) -> Vec<Row> {
     let Some(affected) = &problem.affected else { return Vec::new() };
     let shown = affected.objects.iter().take(max);
     let mut rows: Vec<Row> = shown
-        .filter(|_| !affected.is_in_summary)
+        .filter(|_| !affected.is_described_by_summary)
         .map(|object| {
             let location_text = describe_log_offset(&object.location)
                 .map_or_else(String::new, |location_text| format!(" ({location_text})"));

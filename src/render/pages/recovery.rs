@@ -1,8 +1,8 @@
 //! The pages of `recover` and `apply`.
 
 use crate::base::text::{Thousands, Utc, counted, join_and};
-use crate::kafka::levels::LevelText;
-use crate::recover::{Alternative, Note, Recovery, RecoveryPlan, Section};
+use crate::kafka::levels::MetadataVersionText;
+use crate::recover::{Alternative, Note, NoteSection, Recovery, RecoveryPlan};
 use crate::render::{Page, Row, Tone};
 use itertools::Itertools as _;
 
@@ -12,8 +12,8 @@ const MAX_LISTED_LOSSES: usize = 20;
 
 fn note_rows(note: &Note, label: &str, verbose: bool) -> Vec<Row> {
     let (tone, max) = match note.section {
-        Section::Lost => (Some(Tone::Error), MAX_LISTED_LOSSES),
-        Section::Changed => (None, MAX_LISTED),
+        NoteSection::Lost => (Some(Tone::Error), MAX_LISTED_LOSSES),
+        NoteSection::Changed => (None, MAX_LISTED),
         _ => (Some(Tone::Warning), MAX_LISTED),
     };
     let shown = if verbose || note.items.len() <= max + 1 { note.items.len() } else { max };
@@ -77,7 +77,7 @@ pub(crate) fn recovery_page(
     let nodes = format!("voters {} ({quorum}); brokers {}", join_and(&outcome.voters), join_and(&outcome.brokers));
     rows.push(Row::new(
         "cluster",
-        format!("{}, metadata.version {}", recovery.plan.cluster_id, LevelText(outcome.metadata_version)),
+        format!("{}, metadata.version {}", recovery.plan.cluster_id, MetadataVersionText(outcome.metadata_version)),
     ));
     rows.push(Row::new("nodes", nodes));
     rows.push(Row::new(
@@ -86,11 +86,11 @@ pub(crate) fn recovery_page(
     ));
     for note in &recovery.notes {
         let label = match note.section {
-            Section::Lost => "lost",
-            Section::Unwanted => "may return",
-            Section::Guessed => "guessed",
-            Section::Changed => "changed",
-            Section::Remaining => "remains",
+            NoteSection::Lost => "lost",
+            NoteSection::Unwanted => "may return",
+            NoteSection::Guessed => "guessed",
+            NoteSection::Changed => "changed",
+            NoteSection::Remaining => "remains",
         };
         rows.extend(note_rows(note, label, verbose));
     }
@@ -133,7 +133,7 @@ pub(crate) fn apply_page(
             Tone::Heading,
         );
     }
-    for (dir, disk, backup) in repair.targets() {
+    for (dir, disk, backup) in repair.disk_repairs() {
         let mut rows = vec![Row::new("directory", dir.display().to_string())];
         if !is_undo {
             let written = disk.has_metadata.then(|| format!("new metadata: {}", plan.snapshot_name()));

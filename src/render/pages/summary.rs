@@ -6,7 +6,7 @@ use crate::base::problem::Severity;
 use crate::base::text::{Thousands, counted, join_and, sentence};
 use crate::diagnosis::{Situation, format_voters};
 use crate::evidence::log_dirs::is_controller;
-use crate::evidence::{IdCollision, Node, Relation, short_path};
+use crate::evidence::{ClusterRelation, IdCollision, Node, short_path};
 use crate::history::activity::StopKind;
 use crate::image::{Image, State};
 use crate::plan::Assessment;
@@ -133,21 +133,21 @@ pub(crate) fn describe_collisions(all: &[Assessment], collisions: &[IdCollision]
         (!indexes.is_empty())
             .then(|| join_and(&indexes.into_iter().map(|index| cluster_label(&all[index], all)).collect::<Vec<_>>()))
     };
-    let replaced = with(Relation::Replaced).map(|pair| {
+    let replaced = with(ClusterRelation::Replaced).map(|pair| {
         let (newer, older) = (nodes(pair.newer), nodes(pair.older));
         format!("{newer}: the current cluster. {older}: an older one with the same cluster.id. Do not start it beside the others.")
     });
-    let formatted = with(Relation::Reformatted).map(|pair| {
+    let formatted = with(ClusterRelation::Reformatted).map(|pair| {
         format!(
             "{}: the current node. {}: the same node before it was formatted again.",
             nodes(pair.newer),
             nodes(pair.older)
         )
     });
-    let clones = clusters(Relation::Cloned).map(|names| {
+    let clones = clusters(ClusterRelation::Cloned).map(|names| {
         format!("{names} begin with the same records: a copy was started as a separate cluster. Do not start them side by side.")
     });
-    let strangers = clusters(Relation::Unrelated).map(|names| {
+    let strangers = clusters(ClusterRelation::Unrelated).map(|names| {
         format!("{names} have only their cluster.id in common, so Kafka cannot notice when a node reaches the wrong cluster.")
     });
     replaced.chain(formatted).chain(clones).chain(strangers).collect()
@@ -237,7 +237,7 @@ pub(crate) fn fact_rows(assessment: &Assessment, room: usize) -> Vec<Row> {
         state.push((4, Row::new("topics", topics(audited_image, &diagnosis.situation))));
     }
     state.extend(
-        not_seen_row(assessment)
+        evidence_gaps_row(assessment)
             .map(|row| (if diagnosis.worst_severity() < Some(Severity::Error) { 0 } else { 6 }, row)),
     );
     if cluster.nodes.len() == 1 {
@@ -261,7 +261,7 @@ pub(crate) fn fact_rows(assessment: &Assessment, room: usize) -> Vec<Row> {
 }
 
 /// What the answer could not take into account.
-pub(crate) fn not_seen_row(Assessment { diagnosis, .. }: &Assessment) -> Option<Row> {
+pub(crate) fn evidence_gaps_row(Assessment { diagnosis, .. }: &Assessment) -> Option<Row> {
     (!diagnosis.evidence_gaps.is_empty()).then(|| Row::new("not seen", diagnosis.evidence_gaps.join("; ")))
 }
 
@@ -270,7 +270,8 @@ pub(crate) fn roles(node: &Node, image: &Image) -> Vec<&'static str> {
     let Some(id) = node.id() else { return Vec::new() };
     let is_controller = is_controller(image, id);
     // A broker in ZooKeeper mode is never a combined node: with a controller's id, it is another process.
-    let broker = image.cluster().brokers().get(&id.0).and_then(|broker| image.records().broker(broker.registration));
+    let broker =
+        image.cluster().brokers().get(&id.0).and_then(|broker| image.records().broker_record(broker.registration));
     let is_broker = broker.is_some_and(|broker| !(is_controller && broker.is_migrating_zk_broker.value()));
     let all = [(is_controller, "controller"), (is_broker, "broker")];
     all.into_iter().filter_map(|(has, role)| has.then_some(role)).collect()
@@ -302,7 +303,9 @@ fn describe_quorum(image: &Image) -> String {
         .map(|id| if leader == Some(*id) { format!("{id} (last leader)") } else { id.to_string() })
         .collect();
     let mut parts = vec![match named.as_slice() {
-        [] if image.kraft_level() == Some(0) => "voters are in controller.quorum.voters of each node".to_owned(),
+        [] if image.kraft_version_level() == Some(0) => {
+            "voters are in controller.quorum.voters of each node".to_owned()
+        }
         [] => "voters unknown: their records are missing".to_owned(),
         [voter] => format!("voter {voter}"),
         all => format!("voters {}", join_and(all)),

@@ -46,7 +46,7 @@ pub(crate) fn each_broker_page(all: &BTreeMap<i32, Outage<'_>>, command: impl Fn
     page.line(text, tone);
     page.blank_line();
     let rows = all.iter().map(|(id, outage)| {
-        let already = if outage.is_already_down() { "down already; if its disk is lost: " } else { "" };
+        let already = if outage.includes_fenced_broker() { "down already; if its disk is lost: " } else { "" };
         Row::new(format!("broker {id}"), format!("{already}{}", describe_impact(outage)))
             .with_tone(outage.is_harmful().then_some(Tone::Warning))
     });
@@ -103,7 +103,7 @@ pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
     page.blank_line();
     let mut rows = capped_rows(outage.affected_partitions.iter().map(|affected| partition_row(outage, affected)));
     let may_lose = |affected: &AffectedPartition<'_>| {
-        let is_open = affected.impact == Impact::NoLeader && !outage.unclean_elections.is_known(affected.topic);
+        let is_open = affected.impact == Impact::NoLeader && !outage.unclean_elections.is_setting_known(affected.topic);
         is_open && !outage.predict_election(affected.topic, affected.partition).candidates.unclean.is_empty()
     };
     if outage.affected_partitions.iter().take(MAX_ROWS).any(may_lose) {
@@ -127,7 +127,7 @@ pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
 /// A partition that is harmed.
 fn partition_row(outage: &Outage<'_>, affected: &AffectedPartition<'_>) -> Row {
     let outcome = outage.predict_election(affected.topic, affected.partition);
-    let complete = &outcome.candidates.inactive_complete;
+    let complete = &outcome.candidates.electable_once_active;
     let text = match affected.leader {
         Some(leader) if affected.impact == Impact::Loss => match complete.as_slice() {
             [] => format!("broker {leader} leads, and may lack records"),
@@ -140,7 +140,7 @@ fn partition_row(outage: &Outage<'_>, affected: &AffectedPartition<'_>) -> Row {
         None => {
             let until = match complete.as_slice() {
                 [] => "offline: no replica is known to have all records".to_owned(),
-                others if outage.electable_count(affected, others.len()) < others.len() => {
+                others if outage.count_electable_on_return(affected, others.len()) < others.len() => {
                     format!("offline until broker {} is back, whichever stopped last", format_alternatives(others))
                 }
                 others => format!("offline until broker {} is back", format_alternatives(others)),

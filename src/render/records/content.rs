@@ -6,7 +6,7 @@ use crate::base::ids::{Epoch, Offset, Timestamp};
 use crate::base::problem::{Code, Defect};
 use crate::image::{DecodedRecord, parse_error_defect, type_name, unknown_tags_defect};
 use crate::log::{Batch, Log, Record};
-use crate::model::{Id, Selector, Subject, TopicNames};
+use crate::model::{Id, RecordSubject, Selector, TopicNames};
 use crate::record::{
     self, ControlRecord, ControlRecordError, MetadataRecord, ParseError, ParsedControlRecord, ParsedRecord,
 };
@@ -18,7 +18,7 @@ pub(crate) enum RecordContent<'l> {
     /// A metadata record, or its decoding error.
     Data(Result<ParsedRecord<'l>, ParseError<'l>>),
     /// A metadata record decoded with a user-supplied schema or a layout assumed to be compatible.
-    ExternalSchema(DecodedRecord<'l>),
+    SuppliedSchema(DecodedRecord<'l>),
     /// A control record, or its decoding error.
     Control(Result<ParsedControlRecord<'l>, ControlRecordError>),
 }
@@ -35,7 +35,7 @@ impl<'l> RecordContent<'l> {
             match DecodedRecord::decode(batch.log, record) {
                 DecodedRecord::Typed(parsed) => Self::Data(Ok(parsed)),
                 DecodedRecord::Undecodable(error) => Self::Data(Err(error)),
-                external => Self::ExternalSchema(external),
+                external => Self::SuppliedSchema(external),
             }
         }
     }
@@ -44,17 +44,17 @@ impl<'l> RecordContent<'l> {
     pub(crate) fn record(&self) -> Option<&MetadataRecord<'l>> {
         match self {
             Self::Data(Ok(parsed)) => Some(&parsed.record),
-            Self::ExternalSchema(external) => external.record_even_if_trailing(),
+            Self::SuppliedSchema(external) => external.record_ignoring_trailing_bytes(),
             _ => None,
         }
     }
 
     /// The record's subject. `epoch` is the epoch of its batch.
-    pub(crate) fn subject(&self, names: &TopicNames<'l>, epoch: Epoch) -> Subject<'l> {
+    pub(crate) fn subject(&self, names: &TopicNames<'l>, epoch: Epoch) -> RecordSubject<'l> {
         match self {
             Self::Data(Err(ParseError::TrailingBytes(_, record, _))) => names.record_subject(record),
             Self::Control(Ok(control)) => names.control_subject(&control.record, epoch),
-            _ => self.record().map_or_else(Subject::default, |record| names.record_subject(record)),
+            _ => self.record().map_or_else(RecordSubject::default, |record| names.record_subject(record)),
         }
     }
 
@@ -65,7 +65,7 @@ impl<'l> RecordContent<'l> {
                 Some(unknown_tags_defect(location(), type_name(parsed.frame.api_key), parsed.unknown_tags))
             }
             Self::Data(Err(error)) => Some(parse_error_defect(location(), error)),
-            Self::ExternalSchema(external) => external.defect(location),
+            Self::SuppliedSchema(external) => external.defect(location),
             Self::Control(Err(error)) => Some(Defect::new(Code::BadControlRecord, location(), error.to_string())),
             Self::Control(Ok(ParsedControlRecord { record: ControlRecord::Unknown { type_id }, .. })) => {
                 let summary = format!("control record of type {type_id}, which no release writes");
@@ -93,7 +93,7 @@ pub(crate) struct RecordContext<'w, 'l> {
 }
 
 impl<'l> RecordContext<'_, 'l> {
-    pub(crate) fn subject(&self) -> Subject<'l> {
+    pub(crate) fn subject(&self) -> RecordSubject<'l> {
         self.content.subject(self.names, self.batch.header.epoch)
     }
 

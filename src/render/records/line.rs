@@ -9,7 +9,7 @@ use crate::base::text::{Escaped, Hex, JavaDouble, Rfc3339, Thousands};
 use crate::image::DecodedRecord;
 use crate::kafka::codes::{AclOperation, AclPatternType, AclPermissionType, AclResourceType, ConfigResourceType};
 use crate::kafka::{decommission, levels, secrets};
-use crate::model::{Kind, Subject};
+use crate::model::{Kind, RecordSubject};
 use crate::record::dynamic::DynamicRecord;
 use crate::record::schema::{Schemas, snake_case};
 use crate::record::{
@@ -36,11 +36,11 @@ impl Display for RecordLine<'_, '_, '_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.context.content {
             RecordContent::Data(content) => self.write_data(f, content)?,
-            RecordContent::ExternalSchema(external) => self.write_external(f, external)?,
+            RecordContent::SuppliedSchema(external) => self.write_supplied(f, external)?,
             RecordContent::Control(Ok(parsed)) => self.write_control(f, parsed)?,
             RecordContent::Control(Err(error)) => self.write_unreadable(f, format!("unreadable: {error}"))?,
         }
-        self.write_envelope(f)?;
+        self.write_key_and_headers(f)?;
         let Some(TransactionSpan { name, begin, outcome, .. }) = self.context.transaction else { return Ok(()) };
         // A committed transaction is labelled only on its first record.
         let tone = match outcome {
@@ -104,7 +104,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
     }
 
     /// Writes a record decoded with a user-supplied or assumed schema.
-    fn write_external(&self, f: &mut fmt::Formatter<'_>, external: &DecodedRecord<'_>) -> fmt::Result {
+    fn write_supplied(&self, f: &mut fmt::Formatter<'_>, external: &DecodedRecord<'_>) -> fmt::Result {
         let Some(decoded) = external.dynamic() else { return Ok(()) };
         if !self.value_only {
             f.write_str(&type_label(decoded.schema.name()))?;
@@ -113,7 +113,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
             write!(f, "  {REDACTED}")?;
         } else {
             self.write_name(f)?;
-            self.write_fields(f, decoded, fields_in_name(&self.context.subject()))?;
+            self.write_fields(f, decoded, fields_shown_in_name(&self.context.subject()))?;
         }
         match external {
             DecodedRecord::AssumedCompatible(_, _, frame) => {
@@ -147,7 +147,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
 
     fn write_record(&self, f: &mut fmt::Formatter<'_>, value: &[u8], record: &MetadataRecord<'_>) -> fmt::Result {
         use MetadataRecord as R;
-        let mut except = fields_in_name(&self.context.subject());
+        let mut except = fields_shown_in_name(&self.context.subject());
         self.write_name(f)?;
         match record {
             R::Config(r) => {
@@ -265,7 +265,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
     }
 
     /// Writes what metadata records normally lack: a key, headers, attributes or their own timestamp.
-    fn write_envelope(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    fn write_key_and_headers(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let record = self.context.record;
         let hidden = !self.reveal && !self.context.batch.has_valid_crc();
         if let Some(key) = record.key.filter(|_| !self.context.batch.header.is_control()) {
@@ -332,7 +332,7 @@ fn type_label(schema: &str) -> String {
 }
 
 /// The fields already shown in the object's name.
-fn fields_in_name(subject: &Subject<'_>) -> &'static [&'static str] {
+fn fields_shown_in_name(subject: &RecordSubject<'_>) -> &'static [&'static str] {
     match subject.kind {
         Some(Kind::Topic) if subject.topic.is_some() => &["Name", "TopicName"],
         Some(Kind::Topic) => &["TopicId"],

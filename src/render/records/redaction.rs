@@ -17,7 +17,7 @@ pub(crate) fn redactor(reveal: bool, api_key: i16) -> Option<RedactFn> {
 /// Whether a user-supplied schema reuses a secret-carrying apiKey for a different record, so that no field rules apply.
 pub(crate) fn is_api_key_reused(schemas: &Schemas, frame: &Frame<'_>) -> bool {
     let schema = schemas.metadata_for_version(frame.api_key, frame.version);
-    schema.is_some_and(|schema| secrets::redacts_supplied_record(frame.api_key, schema.name()))
+    schema.is_some_and(|schema| secrets::should_redact_supplied_record(frame.api_key, schema.name()))
 }
 
 /// Whether to redact the whole value of a record decoded with a user-supplied schema.
@@ -26,13 +26,13 @@ pub(crate) fn redacts_supplied_schema_value(has_valid_crc: bool, record: &Dynami
     let secret = secrets::carries_secrets(key);
     (secret && (!has_valid_crc || !record.leftover.is_empty()))
         || (!has_valid_crc && !record.leftover.is_empty())
-        || secrets::redacts_supplied_record(key, record.schema.name())
+        || secrets::should_redact_supplied_record(key, record.schema.name())
 }
 
 /// Whether to redact a whole value because its fields cannot be identified reliably: its type may carry secrets or may
 /// itself be corrupt.
 pub(crate) fn redacts_value(has_valid_crc: bool, api_key: Option<i16>, value: &[u8]) -> bool {
-    match (has_valid_crc, secrets::redacts_entire_value(api_key)) {
+    match (has_valid_crc, secrets::should_redact_raw_value(api_key)) {
         (true, false) => false,
         (false, true) => true,
         (true, true) | (false, false) => !decodes_completely(value),
@@ -48,7 +48,7 @@ pub(crate) fn redacts_unparsed_bytes(batch: &Batch<'_>, record: &Record<'_>) -> 
         !control_type(record.key.unwrap_or_default()).is_ok_and(is_known)
     } else {
         let frame = Frame::parse(record.value.unwrap_or_default());
-        secrets::redacts_entire_value(frame.ok().map(|frame| frame.api_key))
+        secrets::should_redact_raw_value(frame.ok().map(|frame| frame.api_key))
     };
     may_be_secret || !batch.has_valid_crc()
 }

@@ -3,7 +3,7 @@
 use super::with_record;
 use crate::history::{HistoryBounds, ObjectEvent, ObjectHistory};
 use crate::log::{Log, LogOptions};
-use crate::model::{Id, Kind, Object, Selector, Subject, TopicNames};
+use crate::model::{Id, Kind, Object, RecordSubject, Selector, TopicNames};
 use crate::query::tree::{Node, Secrets, Tree};
 use crate::record::Text;
 use std::collections::{BTreeSet, HashMap, HashSet};
@@ -29,12 +29,15 @@ fn directories() -> BTreeSet<PathBuf> {
 }
 
 /// Collects the subject of every history event into `met`.
-fn collect_subjects(log: &Arc<Log>, selector: Selector, subjects: &mut HashMap<Id, Subject<'static>>) {
+fn collect_subjects(log: &Arc<Log>, selector: Selector, subjects: &mut HashMap<Id, RecordSubject<'static>>) {
     let history = ObjectHistory::new(log, selector, HistoryBounds::default(), |event: &ObjectEvent<'_>| {
-        let Subject { kind, id, topic, .. } = &event.subject;
+        let RecordSubject { kind, id, topic, .. } = &event.subject;
         if let Some(id) = id {
             let topic = topic.map(|topic| Text::new(topic.to_str().into_owned().leak().as_bytes()));
-            subjects.insert(id.clone(), Subject { kind: *kind, id: Some(id.clone()), topic, ..Subject::default() });
+            subjects.insert(
+                id.clone(),
+                RecordSubject { kind: *kind, id: Some(id.clone()), topic, ..RecordSubject::default() },
+            );
         }
     });
     history.read(log, &()).unwrap();

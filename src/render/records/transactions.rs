@@ -46,7 +46,7 @@ impl Transactions {
     }
 
     /// Finds the transactions in subsequent batches, carrying over one that is still open.
-    pub(crate) fn scan_more<'l>(&self, batches: impl Iterator<Item = Batch<'l>>) -> Self {
+    pub(crate) fn scan_appended<'l>(&self, batches: impl Iterator<Item = Batch<'l>>) -> Self {
         let open = self.all.last().filter(|last| last.outcome == TransactionOutcome::Open);
         Self::scan_batches(open.cloned(), batches)
     }
@@ -56,7 +56,7 @@ impl Transactions {
         let mut spans = Vec::from_iter(before);
 
         let batches =
-            batches.filter(|batch| batch.is_applicable() && !batch.in_snapshot() && !batch.header.is_control());
+            batches.filter(|batch| batch.may_be_applied() && !batch.in_snapshot() && !batch.header.is_control());
         for (log, record) in batches.flat_map(|batch| batch.records().flatten().map(move |record| (batch.log, record)))
         {
             let value = record.value.unwrap_or_default();

@@ -6,7 +6,7 @@ use crate::base::problem::Defects;
 use crate::base::text::{Thousands, join_and};
 use crate::evidence::{Cluster, sha256};
 use crate::log::{Log, ServerProperties};
-use crate::source::{Files, Source};
+use crate::source::{SourceBuffers, Storage};
 use maud::{Markup, html};
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -34,7 +34,7 @@ pub(super) fn to_html(cluster: &Cluster, server_properties: &[ServerProperties],
         html! {
             tr.directory { td colspan=(head.len()) { (text(&dir.to_string_lossy())) } }
             @for (path, log) in files {
-                @let (size, hash) = measure(path, log, report.has_checksums).unzip();
+                @let (size, hash) = size_and_sha256(path, log, report.has_checksums).unzip();
                 tr.file {
                     td { (text(&path.file_name().unwrap_or_default().to_string_lossy())) }
                     td.number { (size.map_or_else(|| "unknown".to_owned(), |size| Thousands(size).to_string())) }
@@ -57,15 +57,15 @@ pub(super) fn to_html(cluster: &Cluster, server_properties: &[ServerProperties],
 }
 
 /// The size of a file, and its SHA-256 if that is wanted and the file can be read.
-fn measure(path: &Path, log: &Log, has_checksum: bool) -> Option<(u64, Option<String>)> {
+fn size_and_sha256(path: &Path, log: &Log, has_checksum: bool) -> Option<(u64, Option<String>)> {
     let hash = |bytes: &[u8]| has_checksum.then(|| sha256(bytes));
     // On a running node, the file may have grown since these bytes were read.
     if let Some(file) = log.file(path) {
         return Some((file.size, hash(log.source().bytes(file.buffer))));
     }
     // Opening a path would look into an archive.
-    let storage = if Files::Disk.is_file(path) { &Files::Disk } else { log.storage() };
-    let source = Source::default();
+    let storage = if Storage::Disk.is_file(path) { &Storage::Disk } else { log.storage() };
+    let source = SourceBuffers::default();
     let buffer = has_checksum.then(|| storage.open(&source, path, log.options().mmap, &mut Defects::default()).ok());
     Some((storage.size(path)?, buffer.flatten().and_then(|buffer| hash(source.bytes(buffer)))))
 }

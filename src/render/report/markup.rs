@@ -59,7 +59,7 @@ pub(super) fn table(head: &[impl AsRef<str>], rows: impl Iterator<Item = Markup>
 }
 
 /// Says that a list of `count` entries was cut, and which command has all of them.
-pub(super) fn more_rows(count: usize, command: &str) -> Markup {
+pub(super) fn truncation_note(count: usize, command: &str) -> Markup {
     html! { @if count > MAX_ROWS {
         p.intro { "These are " (MAX_ROWS) " of " (Thousands(count as u64)) ". " code { (command) } " shows all." }
     } }
@@ -88,7 +88,7 @@ pub(super) fn object_table(derived: DerivedState<'_>, kind: Kind) -> Markup {
     };
     html! {
         @if rows.is_empty() { p.empty { "None found." } } @else { (table(&head, rows.iter().map(row))) }
-        (more_rows(objects.rows().len(), &format!("kraftlens list {}", kind.plural())))
+        (truncation_note(objects.rows().len(), &format!("kraftlens list {}", kind.plural())))
     }
 }
 

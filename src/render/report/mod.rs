@@ -16,7 +16,7 @@ use crate::history::{ClusterEvent, ClusterEventKind, ClusterHistory, HistoryBoun
 use crate::log::ServerProperties;
 use crate::model::{DerivedState, Kind};
 use crate::plan::Assessment;
-use markup::{MAX_ROWS, more_rows, object_table, page, table, text};
+use markup::{MAX_ROWS, object_table, page, table, text, truncation_note};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -43,7 +43,7 @@ pub(crate) struct Report<'a> {
     /// The paths as they were given.
     pub(crate) paths: &'a [PathBuf],
     /// Why some of them could not be read.
-    pub(crate) unread: Vec<String>,
+    pub(crate) read_errors: Vec<String>,
     pub(crate) has_checksums: bool,
 }
 
@@ -116,8 +116,8 @@ impl ClusterReport<'_> {
     fn verdict_caveats(&self, report: &Report<'_>) -> Vec<String> {
         let node = self.assessment.cluster.best_node();
         let incomplete = IncompleteState::from_state(node.state()).map(|incomplete| incomplete.summary.join(" "));
-        let unread = report.unread.iter().map(|error| format!("Not read: {error}"));
-        incomplete.into_iter().chain(unread).chain(node.log.trust_note().map(|note| sentence(&note))).collect()
+        let read_errors = report.read_errors.iter().map(|error| format!("Not read: {error}"));
+        incomplete.into_iter().chain(read_errors).chain(node.log.trust_note().map(|note| sentence(&note))).collect()
     }
 
     /// The CSS class of the verdict. Only a cluster without any doubt is green.
@@ -133,7 +133,8 @@ impl ClusterReport<'_> {
     fn article(&self, number: usize, report: &Report<'_>) -> Markup {
         let Assessment { cluster, diagnosis, .. } = self.assessment;
         let (state, caveats) = (cluster.best_node().state(), self.verdict_caveats(report));
-        let (end, derived) = (state.image().provenance(), || DerivedState::with_files(state, &self.server_properties));
+        let (end, derived) =
+            (state.image().provenance(), || DerivedState::with_server_properties(state, &self.server_properties));
         let objects = |kind| object_table(derived().with_full_replay(), kind);
         let timeline =
             |(nodes, history): &(Vec<NodeIndex>, _)| Timeline::new(history, &cluster.nodes[nodes[0]].log, self.bounds);
@@ -148,7 +149,7 @@ impl ClusterReport<'_> {
                 // What all copies have is listed once.
                 @let fork = cluster.forks.iter().map(|fork| fork.offset).min().filter(|_| index > 0);
                 (self.source_nodes_note(nodes, fork))
-                @if let Some(timeline) = timeline { (timeline.outages(fork)) (events(history, fork)) }
+                @if let Some(timeline) = timeline { (timeline.outage_table(fork)) (event_table(history, fork)) }
                 @else { p.empty { "Unknown: these files have no records of this period." } }
             } },
             html! {
@@ -170,7 +171,7 @@ impl ClusterReport<'_> {
                 }
             },
             html! { ul {
-                @for gap in caveats.iter().chain(&unknown_configs).chain(&self.known_gaps()) { li { (text(gap)) } }
+                @for gap in caveats.iter().chain(&unknown_configs).chain(&self.describe_unknowns()) { li { (text(gap)) } }
             } },
             inputs::to_html(cluster, &self.server_properties, report),
         ];
@@ -196,7 +197,7 @@ impl ClusterReport<'_> {
             }
             (markup::rows(&fact_rows(self.assessment, 6)))
             @for ((nodes, _), timeline) in self.histories.iter().zip(&timelines) {
-                @if let Some(timeline) = timeline { figure { (self.source_nodes_note(nodes, None)) (timeline.picture()) } }
+                @if let Some(timeline) = timeline { figure { (self.source_nodes_note(nodes, None)) (timeline.to_svg_figure()) } }
             }
             nav { @for (index, name) in (1..).zip(SECTIONS) { a href={ "#c" (number) "-" (index) } { (name) } } }
             @for (index, (name, content)) in SECTIONS.iter().zip(sections).enumerate() {
@@ -232,7 +233,7 @@ impl ClusterReport<'_> {
         html! {
             @if problems.is_empty() { p.empty { "No problem found in the files that were read." } }
             @for (index, _) in problems.iter().take(MAX_ROWS) { div.card { (card(*index)) } }
-            (more_rows(problems.len(), "kraftlens audit -v"))
+            (truncation_note(problems.len(), "kraftlens audit -v"))
             @if !plan_rows.is_empty() {
                 h3 { "Plan" }
                 @if let Some(summary) = plan.summary(cluster) { p { (text(&summary)) } }
@@ -246,7 +247,7 @@ impl ClusterReport<'_> {
     fn access_changes(&self, has_history: bool) -> Markup {
         let mut changes: BTreeMap<_, Vec<NodeIndex>> = BTreeMap::new();
         for (nodes, history) in &self.histories {
-            for event in history.unfolded_events().into_iter().filter(|event| is_access_change(event)) {
+            for event in history.expanded_events().into_iter().filter(|event| is_access_change(event)) {
                 changes.entry((event.start, event.summary())).or_default().extend(nodes);
             }
         }
@@ -273,7 +274,7 @@ impl ClusterReport<'_> {
     }
 
     /// What these files cannot show, a sentence each.
-    fn known_gaps(&self) -> Vec<String> {
+    fn describe_unknowns(&self) -> Vec<String> {
         let Assessment { cluster, diagnosis, .. } = self.assessment;
         let mut gaps: Vec<String> = diagnosis.evidence_gaps.iter().map(|what| format!("Not seen: {what}.")).collect();
         for (nodes, history) in &self.histories {
@@ -287,7 +288,7 @@ impl ClusterReport<'_> {
                 history.range.is_none().then(|| sentence(&format!("{on}the history is unknown: there is no log"))),
             );
             let missing = history
-                .unfolded_events()
+                .expanded_events()
                 .into_iter()
                 .filter(|event| matches!(event.kind, ClusterEventKind::MissingOffsets { .. }));
             gaps.extend(missing.take(MAX_ROWS).map(|event| sentence(&format!("{on}{}", event.summary()))));
@@ -310,7 +311,7 @@ fn is_access_change(event: &ClusterEvent) -> bool {
 }
 
 /// The newest events, folded as in `history`. Changes of access have their own section.
-fn events(history: &ClusterHistory, from: Option<Offset>) -> Markup {
+fn event_table(history: &ClusterHistory, from: Option<Offset>) -> Markup {
     let is_listed = |event: &&ClusterEvent| {
         Some(event.end.offset) >= from && !is_access_change(event.children.first().unwrap_or(event))
     };
@@ -322,6 +323,6 @@ fn events(history: &ClusterHistory, from: Option<Offset>) -> Markup {
         } }
     });
     html! { @if !events.is_empty() {
-        h3 { "Events" } (table(&["Time", "Offset", "Event"], rows)) (more_rows(events.len(), "kraftlens history"))
+        h3 { "Events" } (table(&["Time", "Offset", "Event"], rows)) (truncation_note(events.len(), "kraftlens history"))
     } }
 }

@@ -1,7 +1,7 @@
 //! The history as a picture with one lane for each subject, and the outages as a table.
 
 use super::is_access_change;
-use super::markup::{MAX_ROWS, more_rows, table, text};
+use super::markup::{MAX_ROWS, table, text, truncation_note};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{ShortUtc, capitalize, counted, escape};
 use crate::history::{BrokerPhase, ClusterHistory, HistoryBounds, Interval, IntervalKind};
@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 
 // In the units of the picture, which are about a pixel.
 const WIDTH: i64 = 900;
-const LEFT: i64 = 112;
+const LANE_LABEL_WIDTH: i64 = 112;
 const AXIS_HEIGHT: i64 = 38;
 const MIN_BAR_WIDTH: i64 = 3;
 const CHAR_WIDTH: i64 = 7;
@@ -21,11 +21,11 @@ const MAX_LANES: usize = 60;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Lane {
-    Unknown,
+    NotRecorded,
     Leader,
     Offline,
     OutOfSync,
-    Access,
+    AccessChanges,
     Broker(i32),
 }
 
@@ -33,7 +33,7 @@ enum Lane {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum BarSeverity {
     Up,
-    Change,
+    AccessChange,
     Planned,
     Degraded,
     Unknown,
@@ -41,13 +41,13 @@ enum BarSeverity {
 }
 
 impl BarSeverity {
-    const ALL: [Self; 6] = [Self::Up, Self::Change, Self::Planned, Self::Degraded, Self::Unknown, Self::Failed];
+    const ALL: [Self; 6] = [Self::Up, Self::AccessChange, Self::Planned, Self::Degraded, Self::Unknown, Self::Failed];
 
     /// The CSS class, and the text in the legend.
     fn style(self) -> (&'static str, &'static str) {
         match self {
             Self::Up => ("good", "up"),
-            Self::Change => ("change", "change of access"),
+            Self::AccessChange => ("change", "change of access"),
             Self::Planned => ("planned", "shut down or starting"),
             Self::Degraded => ("warning", "replicas out of sync"),
             Self::Unknown => ("unknown", "unknown"),
@@ -73,7 +73,7 @@ struct Bar<'a> {
 }
 
 impl LaneInterval {
-    fn length(&self) -> String {
+    fn duration_text(&self) -> String {
         let is_cut = self.interval.is_ongoing || self.interval.began_before_log;
         format!("{}{:#}", if is_cut { "≥ " } else { "" }, self.interval.duration())
     }
@@ -83,9 +83,9 @@ impl Bar<'_> {
     fn label(&self) -> String {
         match (&self.longest.interval.kind, self.count) {
             (IntervalKind::Leader { id: Some(id), .. }, 1) => format!("controller {id}"),
-            _ if self.longest.level <= BarSeverity::Change => String::new(),
-            (_, 1) => self.longest.length(),
-            (_, count) => format!("{count}×, longest {}", self.longest.length()),
+            _ if self.longest.level <= BarSeverity::AccessChange => String::new(),
+            (_, 1) => self.longest.duration_text(),
+            (_, count) => format!("{count}×, longest {}", self.longest.duration_text()),
         }
     }
 }
@@ -116,7 +116,7 @@ impl Timeline {
                 IntervalKind::Broker { id, .. } => (Lane::Broker(id), BarSeverity::Planned),
                 IntervalKind::Offline { .. } => (Lane::Offline, BarSeverity::Failed),
                 IntervalKind::OutOfSync { .. } => (Lane::OutOfSync, BarSeverity::Degraded),
-                IntervalKind::Unknown => (Lane::Unknown, BarSeverity::Unknown),
+                IntervalKind::Unknown => (Lane::NotRecorded, BarSeverity::Unknown),
             };
             let cause = history.cause(interval).filter(|_| interval.is_partition_problem());
             let span = LaneInterval {
@@ -143,7 +143,7 @@ impl Timeline {
                 None => spans.push(span),
             }
         }
-        for event in history.unfolded_events().into_iter().filter(|event| is_access_change(event)) {
+        for event in history.expanded_events().into_iter().filter(|event| is_access_change(event)) {
             let interval = Interval {
                 kind: IntervalKind::Unknown,
                 start: event.start,
@@ -151,8 +151,8 @@ impl Timeline {
                 began_before_log: false,
                 is_ongoing: false,
             };
-            lanes.entry(Lane::Access).or_default().push(LaneInterval {
-                level: BarSeverity::Change,
+            lanes.entry(Lane::AccessChanges).or_default().push(LaneInterval {
+                level: BarSeverity::AccessChange,
                 interval,
                 title: event.summary(),
                 cause: None,
@@ -161,7 +161,7 @@ impl Timeline {
         Some(Self { from, to, lanes })
     }
 
-    pub(super) fn picture(&self) -> Markup {
+    pub(super) fn to_svg_figure(&self) -> Markup {
         let worst = |spans: &[LaneInterval]| spans.iter().map(|span| span.level).max();
         let mut lanes: Vec<_> = self.lanes.iter().collect();
         lanes.sort_by_key(|(lane, spans)| (matches!(lane, Lane::Broker(_)), Reverse(worst(spans))));
@@ -190,9 +190,9 @@ impl Timeline {
         }
     }
 
-    fn x(&self, time: i64) -> i64 {
+    fn x_of_time(&self, time: i64) -> i64 {
         let share = (time.clamp(self.from, self.to) - self.from) as f64 / (self.to - self.from).max(1) as f64;
-        LEFT + (share * (WIDTH - LEFT - MIN_BAR_WIDTH) as f64) as i64
+        LANE_LABEL_WIDTH + (share * (WIDTH - LANE_LABEL_WIDTH - MIN_BAR_WIDTH) as f64) as i64
     }
 
     /// Up to ten round times, each with its day if that is new.
@@ -203,9 +203,9 @@ impl Timeline {
         let step = SECONDS.iter().map(|seconds| seconds * 1000).find(|step| *step > shortest);
         let step = step.unwrap_or((shortest / DAY + 1) * DAY);
         let ticks = (self.from / step..=self.to / step).map(|index| index * step);
-        let ticks: Vec<i64> = ticks.filter(|time| *time >= self.from && self.x(*time) < WIDTH - 24).collect();
+        let ticks: Vec<i64> = ticks.filter(|time| *time >= self.from && self.x_of_time(*time) < WIDTH - 24).collect();
         html! { @for (index, &time) in ticks.iter().enumerate() {
-            @let (x, text) = (self.x(time), ShortUtc(Timestamp(time)).to_string());
+            @let (x, text) = (self.x_of_time(time), ShortUtc(Timestamp(time)).to_string());
             @let (day, clock) = text.split_once(' ').unwrap_or_default();
             line x1=(x) x2=(x) y1=(AXIS_HEIGHT - 5) y2=(height) {}
             @if index == 0 || time / DAY != ticks[index - 1] / DAY { text.tick x=(x.min(WIDTH - 36)) y="12" { (day) } }
@@ -216,8 +216,8 @@ impl Timeline {
     fn lane(&self, lane: Lane, spans: &[LaneInterval], top: i64, height: i64) -> Markup {
         let mut bars: BTreeMap<BarSeverity, Vec<Bar<'_>>> = BTreeMap::new();
         for span in spans {
-            let from = self.x(span.interval.start.time.0);
-            let to = self.x(span.interval.end.time.0).max(from + MIN_BAR_WIDTH);
+            let from = self.x_of_time(span.interval.start.time.0);
+            let to = self.x_of_time(span.interval.end.time.0).max(from + MIN_BAR_WIDTH);
             let bars = bars.entry(span.level).or_default();
             // Two terms of leaders stay apart, unless one is too short to be seen.
             let overlap = if span.level == BarSeverity::Up { MIN_BAR_WIDTH } else { 0 };
@@ -240,7 +240,8 @@ impl Timeline {
             let (label, is_up) = (bar.label(), bar.longest.level == BarSeverity::Up);
             let width = label.chars().count() as i64 * CHAR_WIDTH + 6;
             let is_free = |x: &i64| {
-                (LEFT..=WIDTH - width).contains(x) && taken.iter().all(|(from, to)| x + width <= *from || x >= to)
+                (LANE_LABEL_WIDTH..=WIDTH - width).contains(x)
+                    && taken.iter().all(|(from, to)| x + width <= *from || x >= to)
             };
             let inside = Some((bar.from + bar.to - width) / 2).filter(|x| *x >= bar.from && (!is_up || is_free(x)));
             if let Some(x) = inside.or_else(|| [bar.to, bar.from - width].into_iter().filter(|_| !is_up).find(is_free))
@@ -250,22 +251,22 @@ impl Timeline {
             }
         }
         let name = match lane {
-            Lane::Unknown => "Not recorded".to_owned(),
+            Lane::NotRecorded => "Not recorded".to_owned(),
             Lane::Leader => "Quorum leader".to_owned(),
             Lane::Offline => "Partitions offline".to_owned(),
             Lane::OutOfSync => "Out of sync".to_owned(),
-            Lane::Access => "Access changes".to_owned(),
+            Lane::AccessChanges => "Access changes".to_owned(),
             Lane::Broker(id) => format!("Broker {id}"),
         };
         let (margin, baseline) = (height / 9, top + height / 2 + 4);
         html! { g {
-            text.lane x=(LEFT - 8) y=(baseline) { (name) }
+            text.lane x=(LANE_LABEL_WIDTH - 8) y=(baseline) { (name) }
             @for bar in bars.values().flatten() {
                 @let (span, width) = (bar.longest, bar.to - bar.from);
                 rect.(span.level.style().0) x=(bar.from) y=(top + margin) width=(width) height=(height - 2 * margin) {
                     title {
                         (ShortUtc(span.interval.start.time)) " " (escape(&span.title))
-                        @if span.level != BarSeverity::Change { " (" (span.length()) ")" }
+                        @if span.level != BarSeverity::AccessChange { " (" (span.duration_text()) ")" }
                     }
                 }
             }
@@ -274,9 +275,9 @@ impl Timeline {
     }
 
     /// In log order. If there are too many, the most severe and then the longest are kept.
-    pub(super) fn outages(&self, from: Option<Offset>) -> Markup {
+    pub(super) fn outage_table(&self, from: Option<Offset>) -> Markup {
         let mut outages: Vec<&LaneInterval> =
-            self.lanes.values().flatten().filter(|span| span.level > BarSeverity::Change).collect();
+            self.lanes.values().flatten().filter(|span| span.level > BarSeverity::AccessChange).collect();
         outages.retain(|span| Some(span.interval.end.offset) >= from);
         let count = outages.len();
         outages.sort_by_key(|span| Reverse((span.level, span.interval.duration())));
@@ -287,7 +288,7 @@ impl Timeline {
                 td.time { @if span.interval.began_before_log { "before " } (ShortUtc(span.interval.start.time)) }
                 td.number { (span.interval.start.offset) }
                 td.what { (text(&capitalize(&span.title))) @if span.interval.is_ongoing { ", until the log ends" } }
-                td.time { (span.length()) }
+                td.time { (span.duration_text()) }
                 td { (text(span.cause.as_deref().unwrap_or_default())) }
             } }
         });
@@ -295,7 +296,7 @@ impl Timeline {
             h3 { "Outages" }
             @if count == 0 { p.empty { "The log shows none in this period." } }
             @else { (table(&["Start", "Offset", "Outage", "Length", "Began with"], rows)) }
-            (more_rows(count, "kraftlens history --intervals"))
+            (truncation_note(count, "kraftlens history --intervals"))
         }
     }
 }

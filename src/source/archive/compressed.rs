@@ -21,7 +21,7 @@ impl Compression {
         }
     }
 
-    fn describe(self, error: io::Error) -> io::Error {
+    fn describe_error(self, error: io::Error) -> io::Error {
         let name = if self == Self::Gzip { "gzip" } else { "zstd stream" };
         let message = match error.kind() {
             io::ErrorKind::UnexpectedEof => format!("the {name} is truncated"),
@@ -67,7 +67,7 @@ impl<R: BufRead> Read for Decompressor<R> {
                 Some(Frame::Zstd(decoder)) => (decoder.read(out), decoder.get_ref()),
                 None => return Ok(0),
             };
-            let read = read.map_err(|error| self.compression.describe(error))?;
+            let read = read.map_err(|error| self.compression.describe_error(error))?;
             self.position = input.position();
             if read > 0 || out.is_empty() {
                 return Ok(read);

@@ -3,7 +3,7 @@
 use super::member::DeferredMember;
 use super::retain::{Chunk, RetainDecision, TOPIC_DATA_REASON};
 use super::tar::{self, TarEntryKind, TarInput, TarReader};
-use super::{Archive, ArchiveDamage, FilePermissions, Member, MemberData, resolve_inside, zip};
+use super::{Archive, ArchiveDamage, FilePermissions, Member, MemberData, resolve_member_path, zip};
 use crate::source::{Bytes, fill_until_error};
 use std::ops::Bound;
 use std::path::{Path, PathBuf};
@@ -70,13 +70,13 @@ impl Archive {
                     Some(contents) => borrow_member(contents, &entry),
                     None => {
                         match self.buffer_member(&entry.name, entry.size, |consume| tar.read_content(&entry, consume)) {
-                            Ok(retained) if retained.policy == RetainDecision::TopicData => {
+                            Ok(retained) if retained.decision == RetainDecision::TopicData => {
                                 self.budget.add(retained.charged_bytes);
-                                self.drop_data_partition(dir);
+                                self.discard_topic_data(dir);
                                 data_partition = Some(dir.to_owned());
                                 MemberData::Unreadable(TOPIC_DATA_REASON.into())
                             }
-                            Ok(retained) if retained.policy == RetainDecision::Discard => {
+                            Ok(retained) if retained.decision == RetainDecision::Discard => {
                                 self.budget.add(retained.charged_bytes);
                                 MemberData::Unreadable("it is ignored inside an archive; unpack it".into())
                             }
@@ -114,7 +114,7 @@ impl Archive {
     }
 
     /// Frees the files that were kept before the directory turned out to be a data partition.
-    fn drop_data_partition(&mut self, dir: &Path) {
+    fn discard_topic_data(&mut self, dir: &Path) {
         for (_, member) in self.members_in(dir).filter(|(_, member)| member.size > MAX_ALWAYS_RETAINED_SIZE) {
             member.data = MemberData::Unreadable(TOPIC_DATA_REASON.into());
         }
@@ -153,7 +153,7 @@ impl Archive {
             for (name, target, symbolic) in unresolved {
                 // Symlinks are relative to their directory, hard links to the archive root.
                 let dir = name.parent().filter(|_| symbolic && target.is_relative());
-                let found = resolve_inside(dir.unwrap_or(Path::new("")), &target);
+                let found = resolve_member_path(dir.unwrap_or(Path::new("")), &target);
                 let member = found.and_then(|found| self.members.get(&found));
                 if let Some(member) = member {
                     let (size, data) = (member.size, member.data.clone());
@@ -199,7 +199,7 @@ impl Archive {
     pub(super) fn index_zip(&mut self, contents: &Arc<Bytes>) {
         let mut damages = Vec::new();
         zip::for_each_entry(contents, &mut |damage| damages.push(damage), &mut |entry| {
-            let Some(name) = resolve_inside(Path::new(""), Path::new(&entry.name)) else {
+            let Some(name) = resolve_member_path(Path::new(""), Path::new(&entry.name)) else {
                 return true;
             };
             let (size, data) = match entry.data {

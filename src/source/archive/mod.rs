@@ -30,7 +30,7 @@ use std::sync::Arc;
 use tar::{CountingReader, TarReader};
 
 /// The archive bytes covered by [`ArchiveOptions::decompression_budget`]: 1 MiB.
-const BYTES_IN_INITIAL_BUDGET: u64 = 1 << 20;
+const INPUT_BYTES_IN_INITIAL_BUDGET: u64 = 1 << 20;
 /// Budget added per further archive byte. Metadata compresses about tenfold.
 const BUDGET_PER_BYTE: u64 = 128;
 /// The comment in the gzip header of a bundle.
@@ -57,7 +57,7 @@ pub(crate) struct Archive {
     defects: Defects,
     budget: MemoryBudget,
     /// Archive bytes already credited to the budget.
-    credited_bytes: u64,
+    budgeted_input_bytes: u64,
     /// The remaining budget for probing deflated members.
     probe_budget: MemoryBudget,
     /// Decides which streamed members to keep.
@@ -169,7 +169,7 @@ impl Archive {
             directories: BTreeMap::new(),
             defects: Defects::default(),
             budget: MemoryBudget::new(budget),
-            credited_bytes: BYTES_IN_INITIAL_BUDGET,
+            budgeted_input_bytes: INPUT_BYTES_IN_INITIAL_BUDGET,
             probe_budget: MemoryBudget::new(INITIAL_PROBE_BUDGET),
             classifier,
         }
@@ -181,7 +181,7 @@ impl Archive {
         let bytes: &[u8] = &contents;
         let format = ArchiveFormat::detect(bytes).ok_or_else(|| io::Error::other("not an archive"))?;
         let mut archive = Self::new(path, format, options);
-        archive.grow_budget_for_bundle(bytes);
+        archive.detect_bundle(bytes);
         archive.grow_budgets(bytes.len() as u64);
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let name = name.strip_suffix(".gz").or(name.strip_suffix(".zst")).unwrap_or("content");
@@ -211,7 +211,7 @@ impl Archive {
         let format = if is_empty_tar { Some(ArchiveFormat::Tar) } else { ArchiveFormat::detect(head) };
         let format = format.filter(|format| *format != ArchiveFormat::Zip).unwrap_or(ArchiveFormat::PipedFile);
         let mut archive = Self::new(path, format, options);
-        archive.grow_budget_for_bundle(head);
+        archive.detect_bundle(head);
         archive.index_stream(&mut piped, Path::new(""), MAX_PIPED_TAR_BYTES);
         Ok(archive)
     }
@@ -228,17 +228,17 @@ impl Archive {
     }
 
     /// A bundle has no topic data to earn budget with, so its first 1 MiB counts like any other.
-    fn grow_budget_for_bundle(&mut self, head: &[u8]) {
+    fn detect_bundle(&mut self, head: &[u8]) {
         const GZIP_HEADER_BYTES: usize = 10;
         if head.get(GZIP_HEADER_BYTES..).is_some_and(|rest| rest.starts_with(BUNDLE_COMMENT)) {
-            (self.is_bundle, self.credited_bytes) = (true, 0);
+            (self.is_bundle, self.budgeted_input_bytes) = (true, 0);
         }
     }
 
     /// Grows the budgets, given the total archive bytes read so far.
     fn grow_budgets(&mut self, read: u64) {
-        let more = read.saturating_sub(self.credited_bytes);
-        self.credited_bytes = self.credited_bytes.saturating_add(more);
+        let more = read.saturating_sub(self.budgeted_input_bytes);
+        self.budgeted_input_bytes = self.budgeted_input_bytes.saturating_add(more);
         self.budget.add(more.saturating_mul(BUDGET_PER_BYTE));
         self.probe_budget.add(more.saturating_mul(BUDGET_PER_BYTE));
     }
@@ -382,7 +382,7 @@ pub(crate) const OVER_LIMIT_REASON: &str =
     "it exceeds the decompression limit; unpack the archive and open the directory";
 
 /// Resolves `path` against `dir` without escaping the archive. Returns `None` for the root.
-fn resolve_inside(dir: &Path, path: &Path) -> Option<PathBuf> {
+fn resolve_member_path(dir: &Path, path: &Path) -> Option<PathBuf> {
     let mut resolved = dir.to_path_buf();
     for component in path.components() {
         match component {

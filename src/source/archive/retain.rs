@@ -34,15 +34,15 @@ pub(super) struct Chunk<'a> {
 pub(super) type ChunkConsumer<'a> = dyn FnMut(Chunk<'_>) -> bool + 'a;
 
 /// What was read of a file.
-pub(super) struct RetainedFile {
+pub(super) struct BufferedMember {
     pub(super) bytes: Bytes,
-    pub(super) policy: RetainDecision,
+    pub(super) decision: RetainDecision,
     /// Bytes taken from the budget, to be given back if the file is discarded.
     pub(super) charged_bytes: u64,
     damage: Option<Arc<str>>,
 }
 
-impl RetainedFile {
+impl BufferedMember {
     /// Converts the bytes read to member data, regardless of the policy.
     pub(super) fn into_data(self) -> MemberData {
         let all = 0..self.bytes.len();
@@ -58,7 +58,7 @@ impl Archive {
         name: &Path,
         size: u64,
         read: impl FnOnce(&mut ChunkConsumer<'_>) -> Option<String>,
-    ) -> Result<RetainedFile, Arc<str>> {
+    ) -> Result<BufferedMember, Arc<str>> {
         /// Bytes to read before first classifying the file.
         const FIRST_CLASSIFY_BYTES: usize = 64 << 10;
         /// The maximum size of a first batch. A file still undecided beyond this is kept.
@@ -67,7 +67,7 @@ impl Archive {
         const MAX_HEAP_COPY_BYTES: usize = 16 << 10;
         let max_size = size.min(MAX_SEGMENT_SIZE as u64) as usize;
         let buffer = GrowingBuffer::new(max_size, max_size).map_err(|_| "it does not fit into memory")?;
-        let (mut policy, mut next_check) = (RetainDecision::Undecided, FIRST_CLASSIFY_BYTES);
+        let (mut decision, mut next_check) = (RetainDecision::Undecided, FIRST_CLASSIFY_BYTES);
         let (mut rejection, mut charged) = (None, 0u64);
         let damage = read(&mut |chunk| {
             self.grow_budget_for_stream(chunk.archive_position);
@@ -91,26 +91,26 @@ impl Archive {
                 rejection = Some("it is too large to be a log file");
                 return false;
             }
-            if buffer.bytes().len() >= next_check && policy == RetainDecision::Undecided {
-                policy = if next_check > MAX_CLASSIFY_BYTES {
+            if buffer.bytes().len() >= next_check && decision == RetainDecision::Undecided {
+                decision = if next_check > MAX_CLASSIFY_BYTES {
                     RetainDecision::Retain
                 } else {
                     (self.classifier)(name, buffer.bytes())
                 };
                 next_check = next_check.saturating_mul(2);
             }
-            matches!(policy, RetainDecision::Retain | RetainDecision::Undecided)
+            matches!(decision, RetainDecision::Retain | RetainDecision::Undecided)
         });
         if let Some(reason) = rejection {
             return Err(reason.into());
         }
         let content = buffer.bytes();
         // Keep other small files, since they may still be needed.
-        if policy == RetainDecision::Undecided && (self.classifier)(name, content) == RetainDecision::TopicData {
-            policy = RetainDecision::TopicData;
+        if decision == RetainDecision::Undecided && (self.classifier)(name, content) == RetainDecision::TopicData {
+            decision = RetainDecision::TopicData;
         }
         let bytes =
             if content.len() <= MAX_HEAP_COPY_BYTES { Bytes::Owned(content.into()) } else { Bytes::Growing(buffer) };
-        Ok(RetainedFile { bytes, policy, charged_bytes: charged, damage: damage.map(Into::into) })
+        Ok(BufferedMember { bytes, decision, charged_bytes: charged, damage: damage.map(Into::into) })
     }
 }

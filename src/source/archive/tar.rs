@@ -4,7 +4,7 @@
 //! only its header types are used.
 
 use super::retain::{Chunk, ChunkConsumer};
-use super::{ArchiveDamage, FilePermissions, resolve_inside};
+use super::{ArchiveDamage, FilePermissions, resolve_member_path};
 use crate::source::{fill, fill_until_error};
 use std::io::{self, BufRead, Read};
 use std::path::{Path, PathBuf};
@@ -174,7 +174,7 @@ impl<S: TarInput> TarReader<S> {
                 continue;
             };
             is_resyncing = false;
-            self.expect_content(size);
+            self.set_content_size(size);
             match header.entry_type() {
                 EntryType::GNULongName => extended.name = self.read_long_name(size, report)?,
                 EntryType::GNULongLink => extended.link = self.read_long_name(size, report)?,
@@ -191,7 +191,7 @@ impl<S: TarInput> TarReader<S> {
     }
 
     /// Expects `content` bytes next, padded to a whole block.
-    fn expect_content(&mut self, content: u64) {
+    fn set_content_size(&mut self, content: u64) {
         self.unread_content = content;
         let blocks = content.div_ceil(BLOCK_SIZE);
         self.padding = blocks.saturating_mul(BLOCK_SIZE).saturating_sub(content);
@@ -253,7 +253,7 @@ impl<S: TarInput> TarReader<S> {
     ) -> io::Result<Option<TarEntry>> {
         // A size beyond 8 GiB does not fit the field, and then is in the attributes.
         let stored = extended.size.unwrap_or(self.unread_content);
-        self.expect_content(stored);
+        self.set_content_size(stored);
         let path = extended.sparse_name.or(extended.name);
         let path = path.unwrap_or_else(|| header.path_bytes().into_owned());
         let id = |id: io::Result<u64>| u32::try_from(id.ok()?).ok();
@@ -277,16 +277,16 @@ impl<S: TarInput> TarReader<S> {
                     symbolic: header.entry_type() == EntryType::Symlink,
                 };
                 // Some writers give a hard link its target's size, but it has no content.
-                self.expect_content(0);
+                self.set_content_size(0);
             }
             EntryType::GNUSparse => self.read_gnu_sparse_map(header, &mut entry)?,
             EntryType::Block | EntryType::Char | EntryType::Fifo => {
                 entry.kind = TarEntryKind::Unreadable("it is not a regular file".to_owned());
-                self.expect_content(0);
+                self.set_content_size(0);
             }
             EntryType::Directory => {
                 entry.kind = TarEntryKind::Directory;
-                self.expect_content(0);
+                self.set_content_size(0);
             }
             // GNU extensions: volume labels, multi-volume continuations and directory listings.
             kind if b"VMDN".contains(&kind.as_byte()) => entry.kind = TarEntryKind::Ignored,
@@ -308,7 +308,7 @@ impl<S: TarInput> TarReader<S> {
             report(self.damage(format!("a member with a name of {} bytes", path.len())));
             return Ok(None);
         }
-        let Some(name) = resolve_inside(Path::new(""), &path_from_bytes(&path)) else {
+        let Some(name) = resolve_member_path(Path::new(""), &path_from_bytes(&path)) else {
             if matches!(entry.kind, TarEntryKind::File) {
                 report(self.damage("a member without a name"));
             }

@@ -7,8 +7,8 @@ use crate::image::StepSize;
 use crate::model::{Id, Kind, selected_paths};
 use crate::query::tree::{Node, Secrets};
 use crate::tui::data::context::Context;
-use crate::tui::data::events::EventLog;
-use crate::tui::data::health::Health;
+use crate::tui::data::events::EventHistory;
+use crate::tui::data::health::DiagnosisSummary;
 use crate::tui::data::moment::MarkedState;
 use crate::tui::data::time_travel::{Destination, StateUpdate, TimeTravel};
 use crate::tui::detail::{DetailPane, Section};
@@ -55,10 +55,10 @@ impl ScreenStack {
 pub(crate) struct Browser {
     pub(crate) ctx: Context,
     pub(crate) time_travel: TimeTravel,
-    diagnosis_task: Option<Task<Health>>,
+    diagnosis_task: Option<Task<DiagnosisSummary>>,
     /// The diagnosis of the end of the log, kept while other moments are shown.
-    end_of_log_health: Option<(Offset, Arc<Health>)>,
-    history_task: Option<Task<EventLog>>,
+    end_of_log_health: Option<(Offset, Arc<DiagnosisSummary>)>,
+    history_task: Option<Task<EventHistory>>,
     /// Whether the log has grown since its history was read.
     history_is_stale: bool,
     /// Whether other moments reuse the diagnosis. Only for random keys, where audits would take most of the time.
@@ -106,8 +106,9 @@ impl Browser {
 
     /// Diagnoses the state, unless that is done.
     fn start_diagnosis(&mut self) {
-        let check =
-            |ctx: &Context, progress: &_| Health::check(&ctx.state, ctx.log_position.is_end, &ctx.input, progress);
+        let check = |ctx: &Context, progress: &_| {
+            DiagnosisSummary::check(&ctx.state, ctx.log_position.is_end, &ctx.input, progress)
+        };
         self.diagnosis_task = if self.ctx.health.is_none() { self.ctx.spawn(check) } else { None };
     }
 
@@ -160,7 +161,7 @@ impl Browser {
         self.time_travel.travel_to(to, &self.ctx.executor);
     }
 
-    fn travel_and_show(&mut self, to: Destination) {
+    fn travel_and_show_overview(&mut self, to: Destination) {
         self.travel(to);
         self.show(ViewId::Overview);
     }
@@ -180,7 +181,7 @@ impl Browser {
                 }
                 message.map(str::to_owned)
             }
-            StateUpdate::Availability { message, .. } | StateUpdate::Failed(message) => Some(message),
+            StateUpdate::ReadabilityChanged { message, .. } | StateUpdate::Failed(message) => Some(message),
         }
     }
 
@@ -216,7 +217,7 @@ impl Browser {
         &self.stack().filler_panels
     }
 
-    /// The panels of the screen and then the fillers, as [`Layout::areas`] has them.
+    /// The panels of the screen and then the fillers, as [`Layout::panel_areas`] has them.
     pub(crate) fn views_mut(&mut self) -> (impl Iterator<Item = &mut Box<dyn View>>, &Context) {
         let (stack, ctx) = self.stack_mut();
         let panels = stack.screens.last_mut().into_iter().flat_map(|screen| &mut screen.panels);
@@ -302,7 +303,7 @@ impl Browser {
     }
 
     /// Does what a view asked for. Returns a status message.
-    pub(crate) fn perform(&mut self, response: Response) -> Option<String> {
+    pub(crate) fn apply_response(&mut self, response: Response) -> Option<String> {
         match response {
             Response::Handled => None,
             Response::Message(message) => Some(message),
@@ -317,7 +318,7 @@ impl Browser {
             Target::View(id) => self.show(id),
             Target::Node(node) => self.open_node(node),
             Target::NodeInTree(node) => self.show_and_select(ViewId::Tree, &Target::Node(node)),
-            Target::Path(path) => match self.resolve(&path) {
+            Target::Path(path) => match self.find_node(&path) {
                 Some(node) => self.open_node(self.ctx.prefer_by_name_node(node)),
                 None => return Some("it does not exist at this point in time".to_owned()),
             },
@@ -331,8 +332,10 @@ impl Browser {
                     self.show(ViewId::Records);
                 }
             },
-            Target::OverviewAtOffset(offset) => self.travel_and_show(Destination::Offset(offset)),
-            Target::OverviewAtTime(time) => self.travel_and_show(Destination::UserInput(Rfc3339(time).to_string())),
+            Target::OverviewAtOffset(offset) => self.travel_and_show_overview(Destination::Offset(offset)),
+            Target::OverviewAtTime(time) => {
+                self.travel_and_show_overview(Destination::UserInput(Rfc3339(time).to_string()))
+            }
             Target::Changes(from, to) => self.push(diff::open(diff::DiffSource::Offsets(from, to))),
             Target::TimelineEvent(_) => self.show_and_select(ViewId::Timeline, &target),
             Target::NodeCopy(path) => self.requested_copy = Some(path),
@@ -398,13 +401,13 @@ impl Browser {
     pub(crate) fn selected_node(&self) -> Option<Node> {
         match self.active_view().selected(&self.ctx)? {
             Selection::Node(node) => Some(node),
-            Selection::Custom(details) => self.resolve(&details.path),
+            Selection::Custom(details) => self.find_node(&details.path),
             Selection::Record(_) => None,
         }
     }
 
     /// The node at a tree path, or that of an object's notation.
-    fn resolve(&self, object: &str) -> Option<Node> {
+    fn find_node(&self, object: &str) -> Option<Node> {
         let path = match object.chars().next()? {
             '/' => object.to_owned(),
             _ => selected_paths(&object.parse().ok()?, &self.ctx.state).into_iter().next()?,
@@ -429,12 +432,12 @@ impl Browser {
             Command::Details if self.detail.is_none() && self.active_view().list().len() > 0 => {
                 let (view, ctx) = self.active_view_mut();
                 let response = view.handle(Command::Open, ctx, 1);
-                return self.perform(response);
+                return self.apply_response(response);
             }
             _ if self.detail.is_none() => return Some("nothing is selected".to_owned()),
             Command::GoToRecord => {
                 let detail = self.detail.as_ref()?;
-                return match detail.set_at_offset.map(Target::RecordAt).or(detail.record.map(Target::Record)) {
+                return match detail.last_set_offset.map(Target::RecordAt).or(detail.record.map(Target::Record)) {
                     Some(target) => self.go(target),
                     None => Some("it has no record: select something inside it".to_owned()),
                 };
@@ -458,7 +461,7 @@ impl Browser {
     }
 
     /// The commands available now, most useful first, except movement.
-    pub(crate) fn commands(&self) -> Vec<Command> {
+    pub(crate) fn available_commands(&self) -> Vec<Command> {
         let (screen, view) = (self.screen(), self.active_view());
         let is_object = self.detail.as_ref().is_some_and(|detail| detail.record.is_some());
         let mut commands = vec![Command::Open];
@@ -504,7 +507,7 @@ impl Browser {
             active_panel: screen.active_panel,
             is_dashboard: self.shows_main_screen(ViewId::Overview),
             banner_lines: self.banner.len(),
-            detail_placement: screen.panels[0].placement(),
+            detail_placement: screen.panels[0].detail_placement(),
             details_open: self.details_open,
             has_time_bar: self.time_travel.shows_time_bar,
         };
@@ -568,7 +571,7 @@ impl Browser {
             && (std::mem::take(&mut self.history_is_stale) || self.ctx.events.is_none())
         {
             self.history_task = self.ctx.spawn(|ctx, progress| {
-                ctx.with_derived_state(progress, |_| EventLog::load(&ctx.state, ctx.secrets, progress))?
+                ctx.with_derived_state(progress, |_| EventHistory::load(&ctx.state, ctx.secrets, progress))?
             });
         }
         if let Some(events) = take_result(&mut self.history_task) {
@@ -590,7 +593,7 @@ impl Browser {
 
     fn update_views(&mut self, layout: Option<&Layout>) {
         let (views, ctx) = self.views_mut();
-        let sizes = layout.into_iter().flat_map(Layout::areas).map(content_size).chain(std::iter::repeat((0, 0)));
+        let sizes = layout.into_iter().flat_map(Layout::panel_areas).map(content_size).chain(std::iter::repeat((0, 0)));
         views.zip(sizes).for_each(|(view, size)| view.update(ctx, size));
         let selected = self.active_view().selected(&self.ctx);
         if selected.as_ref() != self.detail.as_ref().map(|detail| &detail.object) {
@@ -605,7 +608,7 @@ impl Browser {
         if let Some(layout) = layout.filter(|layout| !layout.detail.is_empty()) {
             detail.update(self.section, self.focus == Focus::Detail, &self.ctx, content_size(layout.detail));
         }
-        let lines = if self.details_open { 0 } else { detail.scroll_extent().1 };
+        let lines = if self.details_open { 0 } else { detail.scroll_top_and_len().1 };
         let (screen, _) = self.screen_mut();
         screen.max_detail_lines = screen.max_detail_lines.max(lines).max(MIN_DETAIL_LINES);
     }

@@ -36,7 +36,7 @@ impl Browser {
             ("q" | "q!" | "quit" | "exit", "") => return Outcome::Quit,
             _ if line.starts_with('@') => return self.travel_to(line.trim_start_matches('@')),
             ("pwd", "") => Some(escape(&tree.path(&base)).into_owned()),
-            ("cd" | "ls" | "cat" | "find", _) => return self.navigate(name, argument),
+            ("cd" | "ls" | "cat" | "find", _) => return self.run_path_command(name, argument),
             ("open", "") => return Outcome::Failed("open needs a directory, file or archive".to_owned()),
             ("open", path) => return Outcome::Open(path.into()),
             ("info", "") => self.go(Target::View(ViewId::Overview)),
@@ -54,13 +54,13 @@ impl Browser {
                 Some(kind) => return self.open_view(TableView::open(kind)),
                 None => return Outcome::Failed("list needs a kind and no options; / filters the table".to_owned()),
             },
-            _ if tree_paths::has_pattern(line) => return self.navigate("ls", line),
+            _ if tree_paths::has_pattern(line) => return self.run_path_command("ls", line),
             _ => match (ViewId::from_name(line), Kind::from_name(line), tree_paths::find(&tree, &base, line)) {
                 (Some(id), ..) => self.go(Target::View(id)),
                 (_, Some(kind), _) => return self.open_view(TableView::open(kind)),
                 (.., Ok(nodes)) => self.go(Target::Node(nodes[0].clone())),
                 _ if self.is_absent_topic(line) => return self.execute(&format!("history {line}")),
-                _ if is_moment(line) => return self.travel_to(line),
+                _ if is_moment_or_range(line) => return self.travel_to(line),
                 (.., Err(reason)) => {
                     return Outcome::Failed(
                         escape(&reason).into_owned() + "; if it was deleted, `history NAME` shows when",
@@ -85,7 +85,7 @@ impl Browser {
     }
 
     /// Runs `cd`, `ls`, `cat` or `find` in the tree.
-    fn navigate(&mut self, command: &str, path: &str) -> Outcome {
+    fn run_path_command(&mut self, command: &str, path: &str) -> Outcome {
         let path = match (command, path) {
             ("cd", "") | (_, "~") => "/",
             (_, "") => ".",
@@ -161,7 +161,7 @@ fn unquote(text: &str) -> &str {
 }
 
 /// Whether a line is an offset or a time, or a range of them that may be open at the end.
-fn is_moment(line: &str) -> bool {
+fn is_moment_or_range(line: &str) -> bool {
     let is_one = |text: &str| {
         matches!(text, "start" | "end" | "last-healthy")
             || text.parse::<u64>().is_ok()

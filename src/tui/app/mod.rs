@@ -151,7 +151,7 @@ impl Model {
     }
 
     /// Handles a key, or queues it until the data is loaded.
-    pub(super) fn press(&mut self, key: Key) -> Option<Effect> {
+    pub(super) fn handle_key(&mut self, key: Key) -> Option<Effect> {
         let command = self.command_for_key(key);
         let must_wait = match &self.mode {
             Mode::Help { .. } | Mode::Sort { .. } => false,
@@ -230,7 +230,7 @@ impl Model {
                 self.click(Position::new(column, row), double)
             }
             Action::Wheel { column, row, by } => {
-                self.wheel(Position::new(column, row), by);
+                self.scroll_at(Position::new(column, row), by);
                 None
             }
             Action::Resize(columns, rows) => {
@@ -249,7 +249,7 @@ impl Model {
             return effect;
         }
         let type_ahead = std::mem::take(&mut self.type_ahead).into_iter();
-        type_ahead.fold(effect, |effect, key| effect.or(self.press(key)))
+        type_ahead.fold(effect, |effect, key| effect.or(self.handle_key(key)))
     }
 
     fn is_traveling(&self) -> bool {
@@ -351,7 +351,7 @@ impl Model {
         let in_details = browser.focus == Focus::Detail;
         let message = &mut self.message;
         match command {
-            Command::GoTo => self.open_prompt(),
+            Command::OpenPrompt => self.open_prompt(),
             Command::Filter => {
                 browser.close_details();
                 let (view, _) = browser.active_view_mut();
@@ -361,7 +361,7 @@ impl Model {
                     None => *message = Some("nothing to filter here; : finds any object".to_owned()),
                 }
             }
-            Command::Sort => match browser.active_view().columns() {
+            Command::Sort => match browser.active_view().sortable_columns() {
                 (columns, _) if columns.is_empty() => *message = Some("nothing to sort here".to_owned()),
                 (columns, current) => {
                     let mut list = ListCursor::default();
@@ -420,7 +420,7 @@ impl Model {
             _ if in_details && command != Command::Diff => {
                 let height = layout.map_or(1, |layout| content_size(layout.detail).1);
                 match browser.detail.as_mut()?.handle(command, height) {
-                    Some(response) => *message = browser.perform(response),
+                    Some(response) => *message = browser.apply_response(response),
                     None if command == Command::Left => browser.close_details(),
                     None => {}
                 }
@@ -429,7 +429,7 @@ impl Model {
                 let height = layout.map_or(1, |layout| content_size(layout.panels[browser.screen().active_panel]).1);
                 let (view, ctx) = browser.active_view_mut();
                 let response = view.handle(command, ctx, height.max(1));
-                *message = browser.perform(response);
+                *message = browser.apply_response(response);
             }
         }
         None
@@ -475,9 +475,9 @@ impl Model {
         } else if let Some(position) = relative(layout.detail) {
             let response = browser.detail.as_mut()?.click(position, double);
             browser.focus = Focus::Detail;
-            self.message = browser.perform(response?);
+            self.message = browser.apply_response(response?);
         } else {
-            let (index, area) = layout.areas().enumerate().find(|(_, area)| area.contains(click))?;
+            let (index, area) = layout.panel_areas().enumerate().find(|(_, area)| area.contains(click))?;
             // A filler cannot have the focus, so one click opens what it shows.
             let is_filler = index >= layout.panels.len();
             if !is_filler {
@@ -486,12 +486,12 @@ impl Model {
             }
             let (views, ctx) = browser.views_mut();
             let response = { views }.nth(index)?.click(relative(area)?, double || is_filler, ctx);
-            self.message = browser.perform(response);
+            self.message = browser.apply_response(response);
         }
         None
     }
 
-    fn wheel(&mut self, position: Position, by: isize) -> Option<()> {
+    fn scroll_at(&mut self, position: Position, by: isize) -> Option<()> {
         let layout = self.layout()?;
         match (&mut self.mode, &mut self.content) {
             (Mode::Help { top, .. }, _) => *top = top.saturating_add_signed(by),
@@ -500,7 +500,7 @@ impl Model {
             }
             (_, Content::Ready(browser)) => {
                 let (view, area) =
-                    browser.views_mut().0.zip(layout.areas()).find(|(_, area)| area.contains(position))?;
+                    browser.views_mut().0.zip(layout.panel_areas()).find(|(_, area)| area.contains(position))?;
                 view.scroll(by, content_size(area).1);
             }
             (_, Content::Loading(_)) => {}

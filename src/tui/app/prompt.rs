@@ -27,7 +27,7 @@ impl Model {
         match command {
             _ if command == Command::Accept || cancels(command, line) => {
                 let response = view.end_filter(command == Command::Accept);
-                (self.message, self.mode) = (browser.perform(response), Mode::Panes);
+                (self.message, self.mode) = (browser.apply_response(response), Mode::Panes);
             }
             Command::Edit(request) => {
                 line.handle(request);

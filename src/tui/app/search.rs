@@ -103,7 +103,7 @@ impl PromptSearch {
                 let path = path.strip_prefix("/image").unwrap_or(&path);
                 (escape(path).into_owned(), escape(&tree.annotation(node).text).into_owned())
             }
-            Target::Record(record) => describe(*record, ctx),
+            Target::Record(record) => describe_record(*record, ctx),
             _ => Default::default(),
         };
         let lines = self.results.iter().skip(self.list.top()).take(MAX_VISIBLE).map(line).collect();
@@ -112,7 +112,7 @@ impl PromptSearch {
 }
 
 /// A record as a name and a few words.
-fn describe(record: RecordRef, ctx: &Context) -> (String, String) {
+fn describe_record(record: RecordRef, ctx: &Context) -> (String, String) {
     let names = TopicNames::from_image(ctx.state.image());
     let log = ctx.state.image().log();
     let texts = with_record(log, record, &names, |record| {
@@ -131,11 +131,11 @@ type Rank = (u32, Reverse<usize>);
 fn find(tree: &Tree<'_>, text: &str, progress: &TaskProgress) -> Option<Vec<Node>> {
     let topics: Vec<_> = tree.state().image().topics().iter().collect();
     progress.set_total(topics.len());
-    let pattern = parse(text);
+    let pattern = parse_pattern(text);
     let numbered = text
         .rsplit_once(|c: char| !c.is_ascii_digit())
         .filter(|(topic, _)| !topic.trim().is_empty())
-        .and_then(|(topic, number)| Some((parse(topic.trim()), number.parse::<i32>().ok()?)));
+        .and_then(|(topic, number)| Some((parse_pattern(topic.trim()), number.parse::<i32>().ok()?)));
     let found: Option<Vec<Vec<(Rank, Node)>>> = topics
         .par_chunks(CHUNK_SIZE)
         .map(|chunk| {
@@ -175,7 +175,7 @@ fn find(tree: &Tree<'_>, text: &str, progress: &TaskProgress) -> Option<Vec<Node
     };
     let parts = [Node::Root, Node::Image].iter().flat_map(|node| tree.children(node)).map(|child| child.node);
     for part in parts.filter(is_walked) {
-        if !walk(tree, part, &pattern, &mut matcher, progress, &mut matches) {
+        if !collect_matches(tree, part, &pattern, &mut matcher, progress, &mut matches) {
             return None;
         }
     }
@@ -184,7 +184,7 @@ fn find(tree: &Tree<'_>, text: &str, progress: &TaskProgress) -> Option<Vec<Node
 }
 
 /// Adds the matches at and below a node. Returns false if canceled.
-fn walk(
+fn collect_matches(
     tree: &Tree<'_>,
     node: Node,
     pattern: &Pattern,
@@ -203,10 +203,13 @@ fn walk(
         return true;
     }
     progress.advance(0)
-        && tree.children(&node).into_iter().all(|child| walk(tree, child.node, pattern, matcher, progress, matches))
+        && tree
+            .children(&node)
+            .into_iter()
+            .all(|child| collect_matches(tree, child.node, pattern, matcher, progress, matches))
 }
 
-fn parse(text: &str) -> Pattern {
+fn parse_pattern(text: &str) -> Pattern {
     Pattern::parse(text, CaseMatching::Smart, Normalization::Smart)
 }
 

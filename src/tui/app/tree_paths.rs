@@ -1,7 +1,7 @@
 //! Resolves, completes and corrects tree paths.
 
 use crate::base::text::{Thousands, escape, truncate_end};
-use crate::query::tree::{Component, Node, Pattern, Tree, quote, split, split_partial_path};
+use crate::query::tree::{Component, GlobPattern, Node, Tree, quote, split, split_partial_path};
 
 /// How many names Tab lists.
 const MAX_CANDIDATES: usize = 20;
@@ -28,7 +28,8 @@ fn join(tree: &Tree<'_>, from: &Node, path: &str) -> String {
 }
 
 fn describe_missing(tree: &Tree<'_>, path: &str) -> String {
-    let Some((parent, component)) = tree.first_missing(path).filter(|(_, component)| !is_pattern(component)) else {
+    let Some((parent, component)) = tree.first_missing_component(path).filter(|(_, component)| !is_pattern(component))
+    else {
         return format!("nothing matches {}", truncate_end(path, 60));
     };
     let (Component::Quoted(name) | Component::Unquoted(name)) = &component;
@@ -38,7 +39,7 @@ fn describe_missing(tree: &Tree<'_>, path: &str) -> String {
 }
 
 fn is_pattern(component: &Component) -> bool {
-    matches!(component, Component::Unquoted(name) if Pattern::new(name).is_some())
+    matches!(component, Component::Unquoted(name) if GlobPattern::new(name).is_some())
 }
 
 /// What a path that is being typed may become.

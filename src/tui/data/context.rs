@@ -1,7 +1,7 @@
 //! The current state, and what the views share.
 
-use super::events::EventLog;
-use super::health::Health;
+use super::events::EventHistory;
+use super::health::DiagnosisSummary;
 use super::inputs::{Inputs, ReadOptions};
 use super::moment::{LogPosition, MarkedState};
 use crate::base::error::Error;
@@ -29,11 +29,11 @@ pub(crate) struct LoadedState {
     pub(crate) mark: Option<MarkedState>,
     pub(crate) message: Option<&'static str>,
     /// Its diagnosis, if that is known already.
-    pub(crate) health: Option<Arc<Health>>,
+    pub(crate) health: Option<Arc<DiagnosisSummary>>,
     /// Set when the files were opened, and not after a move.
     pub(crate) input: Option<Arc<Inputs>>,
     /// The history of its log, if that is known already.
-    pub(crate) events: Option<Arc<EventLog>>,
+    pub(crate) events: Option<Arc<EventHistory>>,
 }
 
 impl LoadedState {
@@ -87,9 +87,9 @@ pub(crate) struct Context {
     pub(crate) input: Arc<Inputs>,
     pub(crate) secrets: Secrets,
     /// The diagnosis, once it is ready.
-    pub(crate) health: Option<Arc<Health>>,
+    pub(crate) health: Option<Arc<DiagnosisSummary>>,
     /// The history of the whole log, once it is ready.
-    pub(crate) events: Option<Arc<EventLog>>,
+    pub(crate) events: Option<Arc<EventHistory>>,
     /// Starts what may take longer than a frame.
     pub(crate) executor: Executor,
     /// The position of the state in the log.
@@ -233,7 +233,7 @@ impl DerivedCache {
     fn build(state: &Arc<State>, input: &Arc<Inputs>) -> Arc<Self> {
         let owner = (state.clone(), input.clone());
         Arc::new(Self::new(owner, |(state, input)| {
-            DerivedState::with_files(state, &input.server_properties).with_full_replay()
+            DerivedState::with_server_properties(state, &input.server_properties).with_full_replay()
         }))
     }
 }

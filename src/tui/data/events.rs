@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 #[derive(Debug, Default)]
-pub(crate) struct EventLog {
+pub(crate) struct EventHistory {
     /// Each event, followed by what it unfolds to.
     pub(crate) rows: Vec<EventRow>,
     pub(crate) intervals: Vec<Interval>,
@@ -46,7 +46,7 @@ pub(crate) struct EventRow {
     pub(crate) kind: Option<Kind>,
 }
 
-impl EventLog {
+impl EventHistory {
     /// Replays the whole log of the state, whatever moment that is at. None if canceled.
     pub(crate) fn load(state: &State, secrets: Secrets, progress: &TaskProgress) -> Option<Self> {
         let own = state.image().log();
@@ -54,10 +54,12 @@ impl EventLog {
             return Some(Self::default());
         }
         // If the files are gone, the history begins where the state does.
-        let log = Arc::new(own.reopen(None, BaseSnapshot::EarliestWithDeleted).unwrap_or_else(|_| own.up_to(None)));
+        let log = Arc::new(
+            own.reopen(None, BaseSnapshot::EarliestWithDeletedFiles).unwrap_or_else(|_| own.with_cutoff(None)),
+        );
         let options = HistoryOptions { reveals_secrets: secrets == Secrets::Revealed, ..HistoryOptions::default() };
         let history = ClusterHistory::replay(&log, &options, progress)?;
-        let mut times: Vec<i64> = history.unfolded_events().iter().map(|event| event.start.time.0).collect();
+        let mut times: Vec<i64> = history.expanded_events().iter().map(|event| event.start.time.0).collect();
         times.sort_unstable();
         let mut rows = Vec::new();
         history.events.iter().for_each(|event| flatten(event, 0, &mut rows));

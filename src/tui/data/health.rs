@@ -9,13 +9,13 @@ use crate::evidence::IncompleteState;
 use crate::image::State;
 use crate::plan::{Assessment, assess};
 use crate::render::{
-    Page, Row, Tone, evidence_rows, fix_rows, loss_rows, not_seen_row, partition_filter_for, step_rows,
+    Page, Row, Tone, evidence_gaps_row, evidence_rows, fix_rows, loss_rows, partition_filter_for, step_rows,
 };
 use crate::tui::task::TaskProgress;
 
 /// The diagnosis of the state on the screen. Texts are raw.
 #[derive(Debug)]
-pub(crate) struct Health {
+pub(crate) struct DiagnosisSummary {
     /// The state of the cluster, in a sentence or two.
     pub(crate) verdict: String,
     pub(crate) next_step: String,
@@ -36,7 +36,7 @@ pub(crate) struct ProblemSummary {
     pub(crate) details: Page,
 }
 
-impl Health {
+impl DiagnosisSummary {
     /// None if canceled.
     pub(crate) fn check(state: &State, is_end_of_log: bool, input: &Inputs, progress: &TaskProgress) -> Option<Self> {
         let mut options = DiagnoseOptions::default();
@@ -44,7 +44,7 @@ impl Health {
         let assessment = assess(input.cluster(state, is_end_of_log), &options, progress)?;
         let incomplete = IncompleteState::from_state(state).map(|incomplete| incomplete.summary.join(" "));
         let is_stopped = matches!(assessment.diagnosis.situation, Situation::Stopped { .. });
-        let not_seen = not_seen_row(&assessment).map(|row| format!("Not seen: {}.", row.text));
+        let not_seen = evidence_gaps_row(&assessment).map(|row| format!("Not seen: {}.", row.text));
         let hints = is_stopped
             .then(|| "Press L to see the cluster before the shutdown.".to_owned())
             .into_iter()

@@ -117,7 +117,7 @@ impl NodeCopy {
             path: node.log.path().to_owned(),
             node_id: node.id().map(|id| id.0),
             cluster_id: node.cluster_id().map(str::to_owned),
-            last_record: Ok((node.log.end().map_or(Offset(-1), |end| end.plus(-1)), time)),
+            last_record: Ok((node.log.end_offset().map_or(Offset(-1), |end| end.plus(-1)), time)),
         }
     }
 }

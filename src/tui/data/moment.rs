@@ -2,8 +2,8 @@
 
 use crate::base::ids::{NodeId, Offset, Timestamp};
 use crate::base::text::{ShortUtc, Thousands, escape};
-use crate::diff::{Action, Difference, diff_change};
-use crate::history::schema_name;
+use crate::diff::{Action, Difference, for_each_difference_in};
+use crate::history::record_type_name;
 use crate::image::{State, TimelinePoint};
 use crate::log::Record;
 use crate::model::FieldChange;
@@ -25,7 +25,7 @@ pub(crate) struct LogPosition {
     /// How many changes it made.
     pub(crate) change_count: usize,
     /// The name of the record there.
-    pub(crate) record_name: Option<&'static str>,
+    pub(crate) record_type_name: Option<&'static str>,
     /// Whether what the record says waits for its transaction to end.
     pub(crate) is_in_open_transaction: bool,
 }
@@ -53,7 +53,7 @@ impl LogPosition {
             leader: leader.map(|leader| leader.leader),
             change_count: point.changes.total,
             first_change: first.map(Arc::new),
-            record_name: record.and_then(|record| schema_name(log, record)),
+            record_type_name: record.and_then(|record| record_type_name(log, record)),
             is_in_open_transaction: point.state.open_transaction().is_some(),
         }
     }
@@ -92,7 +92,7 @@ impl MarkedState {
 fn first_difference(point: &TimelinePoint) -> Option<Difference> {
     point.changes.first_changes.iter().find_map(|(_, change)| {
         let mut first = None;
-        diff_change(change, point.state.image(), &mut |difference, is_side_effect| {
+        for_each_difference_in(change, point.state.image(), &mut |difference, is_side_effect| {
             first = first.take().or((!is_side_effect).then_some(difference));
         });
         first

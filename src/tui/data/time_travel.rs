@@ -31,7 +31,7 @@ pub(crate) enum StateUpdate {
     /// Only NoOp records were added.
     NoOpsOnly(Arc<State>, LogPosition),
     /// The followed log cannot be read, perhaps because it is being replaced, or it can be read again.
-    Availability { is_readable: bool, message: String },
+    ReadabilityChanged { is_readable: bool, message: String },
     /// The move or the following has failed.
     Failed(String),
 }
@@ -68,11 +68,11 @@ pub(crate) struct TimeTravel {
 impl TimeTravel {
     /// At the moment that was read first.
     pub(crate) fn new(timeline: Option<SharedTimeline>, log_position: LogPosition) -> Self {
-        let span = timeline.as_ref().and_then(|timeline| span(&*timeline.lock().ok()?));
+        let offset_range = timeline.as_ref().and_then(|timeline| offset_range(&*timeline.lock().ok()?));
         Self {
             timeline,
             shows_time_bar: !log_position.is_end,
-            offset_range: span.unwrap_or((log_position.offset, log_position.offset)),
+            offset_range: offset_range.unwrap_or((log_position.offset, log_position.offset)),
             log_position,
             pending_moves: Vec::new(),
             task: None,
@@ -115,19 +115,19 @@ impl TimeTravel {
         let update = take_result(self.following.as_mut().map_or(&mut self.task, |following| &mut following.task))?;
         self.pending_moves.clear();
         match &update {
-            StateUpdate::Changed(loaded, span) => {
+            StateUpdate::Changed(loaded, offset_range) => {
                 (self.log_position, self.offset_range) =
-                    (loaded.log_position.clone(), span.unwrap_or(self.offset_range))
+                    (loaded.log_position.clone(), offset_range.unwrap_or(self.offset_range))
             }
             // What changed last stays on the bar.
             StateUpdate::NoOpsOnly(_, log_position) => {
                 (self.log_position.offset, self.log_position.time) = (log_position.offset, log_position.time)
             }
-            StateUpdate::Availability { .. } => {}
+            StateUpdate::ReadabilityChanged { .. } => {}
             StateUpdate::Failed(_) => self.following = None,
         }
         if let Some(following) = &mut self.following {
-            following.was_readable = !matches!(update, StateUpdate::Availability { is_readable: false, .. });
+            following.was_readable = !matches!(update, StateUpdate::ReadabilityChanged { is_readable: false, .. });
             match update {
                 // Offsets of the old log no longer apply.
                 StateUpdate::Changed(_, Some(_)) => {
@@ -179,14 +179,17 @@ impl TimeTravel {
                 let is_readable = update.is_ok();
                 let message = match update {
                     Ok(Some(update)) => return Some(update),
-                    Err(error) if !follows => return Some(StateUpdate::Failed(describe(&error))),
+                    Err(error) if !follows => return Some(StateUpdate::Failed(describe_error(&error))),
                     Ok(None) => "the log is back; following again".to_owned(),
-                    Err(error) => format!("waiting for the log to come back: {}", describe(&error)),
+                    Err(error) => format!("waiting for the log to come back: {}", describe_error(&error)),
                 };
                 if is_readable != was_readable {
-                    return Some(StateUpdate::Availability { is_readable, message });
+                    return Some(StateUpdate::ReadabilityChanged { is_readable, message });
                 }
-                if !progress.advance(0) || !sleeper.pause(LiveState::POLL_INTERVAL) || !progress.advance(0) {
+                if !progress.advance(0)
+                    || !sleeper.sleep_if_background(LiveState::POLL_INTERVAL)
+                    || !progress.advance(0)
+                {
                     return None;
                 }
             }
@@ -202,13 +205,16 @@ fn poll_log(timeline: &mut Timeline, at_end: bool, progress: &TaskProgress) -> R
     }
     Ok(match (timeline.poll(progress)?, timeline.last_offset()) {
         (Some((point, Some(divergence))), _) => {
-            let span = span(timeline).unwrap_or((point.offset, point.offset));
+            let offset_range = offset_range(timeline).unwrap_or((point.offset, point.offset));
             let message = Some(if divergence.has_lost_records() {
                 "the node truncated or replaced its log; showing the new contents"
             } else {
                 "the log begins with a snapshot that the node fetched"
             });
-            Some(StateUpdate::Changed(Box::new(LoadedState { message, ..LoadedState::from_point(point) }), Some(span)))
+            Some(StateUpdate::Changed(
+                Box::new(LoadedState { message, ..LoadedState::from_point(point) }),
+                Some(offset_range),
+            ))
         }
         (Some((point, None)), _) if at_end && point.changes.total == 0 => {
             let log_position = LogPosition::from_point(&point);
@@ -221,7 +227,7 @@ fn poll_log(timeline: &mut Timeline, at_end: bool, progress: &TaskProgress) -> R
     })
 }
 
-fn describe(error: &Error) -> String {
+fn describe_error(error: &Error) -> String {
     match error.kind() {
         ErrorKind::LogReplaced => "the log changed after it was read: press R to reload".to_owned(),
         // The path is already on the screen.
@@ -231,7 +237,7 @@ fn describe(error: &Error) -> String {
 }
 
 /// The first and the last offset available.
-fn span(timeline: &Timeline) -> Option<(Offset, Offset)> {
+fn offset_range(timeline: &Timeline) -> Option<(Offset, Offset)> {
     let first = timeline.available_ranges().first()?.first;
     Some((first, timeline.last_offset()?))
 }
@@ -273,11 +279,11 @@ fn travel(
                 let (begin, end) = text.split_once("..").unwrap_or(("", text));
                 if !begin.is_empty() {
                     // Clamp a range to the start of the log.
-                    let (begin, notice) = resolve(timeline, from, begin, true)?;
+                    let (begin, notice) = resolve_moment(timeline, from, begin, true)?;
                     marked = Some(begin);
                     message = notice;
                 }
-                let (end_offset, notice) = resolve(timeline, from, end, false)?;
+                let (end_offset, notice) = resolve_moment(timeline, from, end, false)?;
                 target = end_offset;
                 message = message.or(notice);
                 // For a time, go to the last real change rather than the last record.
@@ -292,14 +298,14 @@ fn travel(
     if let Some(blocked) = blocked.filter(|_| target == from.offset) {
         return Err(blocked.to_owned());
     }
-    let mut load = |offset, stride| timeline.state_at(offset, stride, progress).map_err(|error| describe(&error));
+    let mut load = |offset, stride| timeline.state_at(offset, stride, progress).map_err(|error| describe_error(&error));
     let mark = marked.map(|offset| load(offset, StepSize::Record)).transpose()?.flatten().map(MarkedState::from_point);
     Ok(load(target, last)?.map(|point| LoadedState { mark, message, ..LoadedState::from_point(point) }))
 }
 
 /// Resolves a typed time to an offset, with a message if it is outside the log. Earlier times are clamped to the start
 /// on request, or if they are relative.
-fn resolve(
+fn resolve_moment(
     timeline: &Timeline,
     from: &LogPosition,
     text: &str,
@@ -334,6 +340,6 @@ fn resolve(
     if early && (clamps_to_start || text.starts_with('-')) {
         return Ok((first, Some("the log begins after that; showing its start")));
     }
-    let offset = timeline.resolve(moment).map_err(|error| describe(&error))?;
+    let offset = timeline.resolve(moment).map_err(|error| describe_error(&error))?;
     Ok((offset, late.then_some("the log ends before that; showing its end")))
 }

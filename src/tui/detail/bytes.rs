@@ -187,7 +187,7 @@ impl HexView {
         let mut writer = canvas.line(fields + 1);
         writer.write(&format!("── {length} at {from} "), theme::DIM);
         writer.write(&"─".repeat(writer.remaining()), theme::DIM);
-        let highlight = theme::selection(theme::Status::Plain, canvas.focus);
+        let highlight = theme::selection_style(theme::Status::Plain, canvas.focus);
         let style = |is_selected: bool| if is_selected { highlight } else { theme::TEXT };
         for (row, bytes) in self.bytes.chunks(bytes_per_line).enumerate().skip(self.top).take(rows) {
             let indexes = row * bytes_per_line..row * bytes_per_line + bytes.len();

@@ -44,7 +44,7 @@ pub(super) struct DetailPane {
     /// Looks up in older records what the snapshot only knows as "before".
     exact_times_task: Option<Task<(Page, Option<Offset>)>>,
     /// The offset of the record that set it, if that was found there.
-    pub(super) set_at_offset: Option<Offset>,
+    pub(super) last_set_offset: Option<Offset>,
     page_view: PageView,
     hex_view: Option<HexView>,
     had_focus: bool,
@@ -68,7 +68,7 @@ impl DetailPane {
             section: None,
             task: None,
             exact_times_task: None,
-            set_at_offset: None,
+            last_set_offset: None,
             page_view: PageView::default(),
             hex_view: None,
             had_focus: false,
@@ -129,7 +129,7 @@ impl DetailPane {
     }
 
     /// The first line on the screen, and how many there are.
-    pub(super) fn scroll_extent(&self) -> (usize, usize) {
+    pub(super) fn scroll_top_and_len(&self) -> (usize, usize) {
         (self.page_view.list.top(), self.page_view.list.len())
     }
 
@@ -152,7 +152,7 @@ impl DetailPane {
         }
         if let Some((page, set_at)) = take_result(&mut self.exact_times_task) {
             let list = self.page_view.list;
-            (self.page_view, self.set_at_offset) = (PageView::new(page), set_at);
+            (self.page_view, self.last_set_offset) = (PageView::new(page), set_at);
             self.page_view.list = list;
         }
         self.page_view.fit(size);

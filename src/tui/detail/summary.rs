@@ -20,7 +20,7 @@ pub(super) fn describe(object: &Selection, shows_all_fields: bool, ctx: &Context
     let record = match object {
         Selection::Custom(custom) => return custom.page.clone(),
         Selection::Node(node) => {
-            let derived = DerivedState::with_files(&ctx.state, &ctx.input.server_properties);
+            let derived = DerivedState::with_server_properties(&ctx.state, &ctx.input.server_properties);
             return describe_node(node, shows_all_fields, &derived, ctx);
         }
         Selection::Record(record) => *record,
@@ -45,7 +45,7 @@ pub(super) fn describe_with_exact_times(
 ) -> Option<(Page, Option<Offset>)> {
     ctx.with_derived_state(progress, |derived| {
         let object = node.object().and_then(|id| derived.object(id));
-        let since = object.and_then(|object| derived.written_at(&object, |object| object.last_set_record()));
+        let since = object.and_then(|object| derived.record_time(&object, |object| object.last_set_record()));
         (
             describe_node(node, shows_all_fields, derived, ctx),
             since.filter(|since| since.is_exact).map(|since| since.offset),
@@ -74,14 +74,14 @@ fn describe_node(node: &Node, shows_all_fields: bool, derived: &DerivedState<'_>
         page.line(format!("Offline: {why}."), if ctx.is_cluster_stopped() { Tone::Dim } else { Tone::Error });
     }
     page.append(details(&tree, node, derived, shows_all_fields));
-    let related = related(node, ctx).into_iter().filter(|(_, node)| tree.object(node).is_some());
+    let related = related_object_rows(node, ctx).into_iter().filter(|(_, node)| tree.object(node).is_some());
     page.blank_line();
     page.rows(related.map(|(row, node)| row.with_link(tree.path(&ctx.prefer_by_name_node(node)))).collect());
     page
 }
 
 /// The topic and brokers that a node belongs to.
-fn related(node: &Node, ctx: &Context) -> Vec<(Row, Node)> {
+fn related_object_rows(node: &Node, ctx: &Context) -> Vec<(Row, Node)> {
     let image = ctx.state.image();
     let topic_row =
         |topic: &crate::image::Topic| (Row::new("topic", &**topic.name()), Node::Topic(TopicsBy::Id, topic.id()));
@@ -92,8 +92,10 @@ fn related(node: &Node, ctx: &Context) -> Vec<(Row, Node)> {
     match node {
         Node::Partition(_, id, number) => {
             let Some(topic) = image.topics().by_id(*id) else { return Vec::new() };
-            let replicas =
-                topic.partition(*number).into_iter().flat_map(|partition| image.partition(partition).replicas.iter());
+            let replicas = topic
+                .partition(*number)
+                .into_iter()
+                .flat_map(|partition| image.partition_view(partition).replicas.iter());
             replicas.take(MAX_CHILDREN).filter_map(broker_row).chain([topic_row(topic)]).collect()
         }
         Node::Object(Id::Config(resource, _)) if resource.kind == ConfigResourceType::TOPIC.0 => {

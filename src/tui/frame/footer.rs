@@ -13,7 +13,7 @@ use ratatui::text::Text;
 use ratatui::widgets::{Clear, Paragraph, Widget as _};
 
 /// The most lines of a message, so that the view stays visible.
-const MAX_LINES: usize = 6;
+const MAX_MESSAGE_LINES: usize = 6;
 
 /// Whether a line above the prompt is taken.
 pub(super) fn has_hint(model: &Model) -> bool {
@@ -29,7 +29,7 @@ pub(super) fn draw(model: &Model, browser: &Browser, layout: &Layout, buffer: &m
     };
     if let Some(message) = message.filter(|message| !message.is_empty()) {
         let lines = textwrap::wrap(&message, usize::from(layout.footer.width) - 1);
-        let height = lines.len().min(MAX_LINES) as u16;
+        let height = lines.len().min(MAX_MESSAGE_LINES) as u16;
         let bottom = if layout.time_bar.is_empty() || prompt.is_some() { layout.footer.y } else { layout.time_bar.y };
         let area = Rect { y: bottom.saturating_sub(height), height, ..layout.footer };
         Clear.render(area, buffer);
@@ -72,10 +72,10 @@ fn hints(browser: &Browser, width: u16) -> Vec<Hint> {
         };
         Some((command, binding.keys.first()?.to_string(), label))
     };
-    let last: Vec<Hint> = [Command::GoTo, Command::Help, Command::Close].into_iter().filter_map(hint).collect();
+    let last: Vec<Hint> = [Command::OpenPrompt, Command::Help, Command::Close].into_iter().filter_map(hint).collect();
     let mut remaining = usize::from(width).saturating_sub(last.iter().map(hint_width).sum());
     let mut shown = Vec::new();
-    for hint in browser.commands().into_iter().filter_map(hint) {
+    for hint in browser.available_commands().into_iter().filter_map(hint) {
         match remaining.checked_sub(hint_width(&hint)) {
             Some(_) if shown.contains(&hint) => continue,
             Some(rest) => remaining = rest,

@@ -40,7 +40,7 @@ pub(super) fn draw(browser: &Browser, now: Option<Timestamp>, layout: &Layout, b
     let current = browser.current_view_id().has_tab().then_some(browser.current_view_id() as usize);
     let tabs =
         Tabs::new(tab_titles(browser.current_view_id(), layout.tabs.width)).select(current).padding("", "").divider("");
-    tabs.highlight_style(theme::selection(Status::Plain, theme::PaneFocus::Focused)).render(layout.tabs, buffer);
+    tabs.highlight_style(theme::selection_style(Status::Plain, theme::PaneFocus::Focused)).render(layout.tabs, buffer);
 }
 
 /// The counts of problems, or why there are none.

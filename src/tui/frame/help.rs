@@ -24,7 +24,7 @@ const SYMBOLS: [(Status, &str); 5] = [
 
 /// Commands that work in every view.
 const GLOBAL_COMMANDS: [Command; 7] = [
-    Command::GoTo,
+    Command::OpenPrompt,
     Command::LastHealthy,
     Command::Mark,
     Command::Diff,
@@ -63,7 +63,7 @@ fn lines(model: &Model) -> Vec<Line<'static>> {
         SYMBOLS.iter().for_each(|(status, text)| add(&format!(" {}", status.symbol()), text, status.symbol_style()));
         return lines;
     }
-    let mut commands = model.browser().map(|browser| browser.commands()).unwrap_or_default();
+    let mut commands = model.browser().map(|browser| browser.available_commands()).unwrap_or_default();
     commands.extend(GLOBAL_COMMANDS);
     add("1 to 9", "the tabs; again: the next panel of a tab", theme::ACCENT);
     add("↑  ↓  PgUp  PgDn", "move; g and G: first and last line", theme::ACCENT);
@@ -97,6 +97,6 @@ pub(super) fn draw(model: &Model, top: usize, screen: Rect, buffer: &mut Buffer)
     let lines = lines(model);
     let area = screen.centered(Constraint::Max(MAX_WIDTH), Constraint::Max(lines.len() as u16 + 2));
     Clear.render(area, buffer);
-    let block = super::block(true).title(title).title_bottom(Line::raw(more).right_aligned());
+    let block = super::border_block(true).title(title).title_bottom(Line::raw(more).right_aligned());
     Paragraph::new(lines).block(block).scroll((top as u16, 0)).render(area, buffer);
 }

@@ -24,14 +24,14 @@ use ratatui::widgets::{
 };
 
 pub(super) fn draw(model: &Model, theme: Theme, frame: &mut Frame<'_>) {
-    if let Some(cursor) = paint(model, frame.buffer_mut()) {
+    if let Some(cursor) = draw_to_buffer(model, frame.buffer_mut()) {
         frame.set_cursor_position(cursor);
     }
     theme.apply(frame.buffer_mut());
 }
 
 /// Fills an empty screen. Returns the column and row of the cursor when something is typed.
-pub(super) fn paint(model: &Model, buffer: &mut Buffer) -> Option<(u16, u16)> {
+pub(super) fn draw_to_buffer(model: &Model, buffer: &mut Buffer) -> Option<(u16, u16)> {
     let area = buffer.area;
     if area.width < MIN_WIDTH || area.height < MIN_HEIGHT {
         LineWriter::new(buffer, area).write("terminal too small", theme::TEXT);
@@ -59,7 +59,7 @@ fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut 
         let focus = match browser.focus {
             _ if index != screen.active_panel => PaneFocus::Unfocused,
             Focus::View => PaneFocus::Focused,
-            Focus::Detail => PaneFocus::OnDetails,
+            Focus::Detail => PaneFocus::DetailsFocused,
         };
         let is_alone = screen.panels.len() == 1;
         let title = if is_alone { browser.breadcrumbs() } else { view.title() };
@@ -82,7 +82,7 @@ fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut 
             draw_border((&detail.title(), ""), &detail.path, focused, area, buffer);
             let focus = if focused { PaneFocus::Focused } else { PaneFocus::Unfocused };
             detail.draw(&mut Canvas { buffer, area: content_area(area), focus });
-            let (top, len) = detail.scroll_extent();
+            let (top, len) = detail.scroll_top_and_len();
             draw_scrollbar(top, len, content_area(area).height.into(), area, buffer);
         }
         _ => draw_border(("Details", ""), "", false, area, buffer),
@@ -124,7 +124,7 @@ fn draw_panel(view: &dyn View, (title, path): (&str, &str), ctx: &Context, canva
 }
 
 /// A box whose border shows the focus, by weight as well as by color.
-pub(super) fn block(focused: bool) -> Block<'static> {
+pub(super) fn border_block(focused: bool) -> Block<'static> {
     if focused {
         Block::bordered().border_type(BorderType::Thick).border_style(theme::ACCENT)
     } else {
@@ -140,7 +140,7 @@ fn draw_border((name, summary): (&str, &str), path: &str, focused: bool, area: R
     let plain = |style: ratatui::style::Style| style.remove_modifier(ratatui::style::Modifier::DIM);
     let title =
         [Span::styled(format!(" {name}"), plain(theme::TITLE)), Span::styled(summary + " ", plain(theme::TEXT))];
-    let mut block = block(focused).title(Line::from_iter(title));
+    let mut block = border_block(focused).title(Line::from_iter(title));
     if area.height == 1 {
         block = block.borders(Borders::TOP);
     } else if !path.is_empty() {
@@ -173,7 +173,7 @@ fn draw_menu(title: &str, lines: Vec<(String, String)>, selected: Option<usize>,
     let lines = lines
         .into_iter()
         .map(|(name, about)| Line::from_iter([Span::raw(format!(" {name}  ")), Span::styled(about, theme::DIM)]));
-    let list = List::new(lines).block(block(true).title(format!(" {title} ")));
-    let list = list.highlight_style(theme::selection(theme::Status::Plain, PaneFocus::Focused));
+    let list = List::new(lines).block(border_block(true).title(format!(" {title} ")));
+    let list = list.highlight_style(theme::selection_style(theme::Status::Plain, PaneFocus::Focused));
     StatefulWidget::render(list, over, buffer, &mut ListState::default().with_selected(selected));
 }

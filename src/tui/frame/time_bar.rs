@@ -74,7 +74,7 @@ fn draw_change(browser: &Browser, writer: &mut LineWriter<'_>) {
         if browser.time_travel.following.is_some() {
             return;
         }
-        let message = match log_position.record_name {
+        let message = match log_position.record_type_name {
             Some(record) if log_position.is_in_open_transaction => {
                 format!("{record}: pending until its transaction ends")
             }
@@ -93,7 +93,7 @@ fn draw_change(browser: &Browser, writer: &mut LineWriter<'_>) {
     let [object, message] = describe_change(first, browser.ctx.secrets);
     writer.write(&object, theme::CHANGED);
     writer.write(&format!("  {message}"), theme::TEXT);
-    if let Some(record) = log_position.record_name
+    if let Some(record) = log_position.record_type_name
         && record.len() + 2 <= writer.remaining()
     {
         writer.write_right(record, theme::DIM);

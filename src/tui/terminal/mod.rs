@@ -118,7 +118,7 @@ impl Drop for Screen {
 }
 
 /// Whether the screen is taken.
-static IS_SCREEN_TAKEN: AtomicBool = AtomicBool::new(false);
+static IS_FULL_SCREEN: AtomicBool = AtomicBool::new(false);
 /// Whether a frame is on its way to the terminal.
 static IS_DRAWING: AtomicBool = AtomicBool::new(false);
 /// Whether drawing has stopped permanently.
@@ -137,7 +137,7 @@ pub(crate) fn stop_drawing() {
 }
 
 fn enter_full_screen() -> io::Result<()> {
-    IS_SCREEN_TAKEN.store(true, Ordering::SeqCst);
+    IS_FULL_SCREEN.store(true, Ordering::SeqCst);
     let entered = terminal::enable_raw_mode().and_then(|()| {
         execute!(
             io::stdout(),
@@ -168,7 +168,7 @@ pub(crate) fn restore_terminal() -> bool {
     const SEQUENCES: &[u8] = b"\x1b\\\x1b[?2004l\
         \x1b[?1006l\x1b[?1015l\x1b[?1003l\x1b[?1002l\x1b[?1000l\
         \x1b[0m\x1b[?1049l\x1b[?25h";
-    if !IS_SCREEN_TAKEN.swap(false, Ordering::SeqCst) {
+    if !IS_FULL_SCREEN.swap(false, Ordering::SeqCst) {
         return false;
     }
     if let Ok(out) = io::stdout().as_fd().try_clone_to_owned() {

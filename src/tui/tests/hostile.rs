@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 const NAMES: [&str; 4] = ["\x1b[2J", "日本語", "a\u{202e}b", "e\u{301}\n"];
 
-fn state() -> State {
+fn state_with_hostile_names() -> State {
     let dir = tempfile::tempdir().unwrap();
     let mut writer = SnapshotWriter::new(Epoch(1), Timestamp(1), Timestamp(1), &[]);
     for (n, name) in (1u8..).zip(NAMES) {
@@ -35,7 +35,7 @@ fn state() -> State {
 #[test]
 fn hostile_names_are_escaped_and_aligned() {
     let mut model = loading_model((100, 30));
-    let loaded = LoadedState::new(Arc::new(state()));
+    let loaded = LoadedState::new(Arc::new(state_with_hostile_names()));
     model.update(Action::Loaded(Box::new(Ok(loaded))));
     for text in [
         "1",

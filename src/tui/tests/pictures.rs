@@ -10,8 +10,8 @@ use ratatui::style::{Color, Modifier};
 use std::fmt::Write as _;
 
 /// A cell, in pixels.
-const WIDTH: usize = 8;
-const HEIGHT: usize = 16;
+const CELL_WIDTH: usize = 8;
+const CELL_HEIGHT: usize = 16;
 /// Around the screen.
 const MARGIN: usize = 12;
 /// GitHub's dark background and text: the picture brings its own, so that it reads on either.
@@ -51,7 +51,7 @@ fn hex([r, g, b]: [u8; 3]) -> String {
 
 fn svg(buffer: &Buffer) -> String {
     let (columns, rows) = (buffer.area.width.into(), usize::from(buffer.area.height));
-    let (width, height) = (columns * WIDTH + 2 * MARGIN, rows * HEIGHT + 2 * MARGIN);
+    let (width, height) = (columns * CELL_WIDTH + 2 * MARGIN, rows * CELL_HEIGHT + 2 * MARGIN);
     let mut out = format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {height}\" \
          font-family=\"ui-monospace, SFMono-Regular, Menlo, Consolas, 'DejaVu Sans Mono', monospace\" \
@@ -73,12 +73,12 @@ fn svg(buffer: &Buffer) -> String {
 
 /// Cells of one style. Their width is explicit, because fonts differ.
 fn write_run(out: &mut String, run: &[Cell], column: usize, row: usize) {
-    let (x, y) = (MARGIN + column * WIDTH, MARGIN + row * HEIGHT);
+    let (x, y) = (MARGIN + column * CELL_WIDTH, MARGIN + row * CELL_HEIGHT);
     let style = &run[0];
     let [color, fill] = colors(style);
     if fill != hex(BACKGROUND) {
-        let width = run.len() * WIDTH;
-        let _ = writeln!(out, "<rect x=\"{x}\" y=\"{y}\" width=\"{width}\" height=\"{HEIGHT}\" fill=\"{fill}\"/>");
+        let width = run.len() * CELL_WIDTH;
+        let _ = writeln!(out, "<rect x=\"{x}\" y=\"{y}\" width=\"{width}\" height=\"{CELL_HEIGHT}\" fill=\"{fill}\"/>");
     }
     let text: String = run.iter().map(Cell::symbol).collect();
     let shown = text.trim_end();
@@ -86,7 +86,7 @@ fn write_run(out: &mut String, run: &[Cell], column: usize, row: usize) {
     if shown.trim().is_empty() {
         return;
     }
-    let length = (shown.chars().count() - blanks) * WIDTH;
+    let length = (shown.chars().count() - blanks) * CELL_WIDTH;
     let mut more = String::new();
     if style.modifier.contains(Modifier::BOLD) {
         more.push_str(" font-weight=\"bold\"");
@@ -103,7 +103,7 @@ fn write_run(out: &mut String, run: &[Cell], column: usize, row: usize) {
     let _ = writeln!(
         out,
         "<text x=\"{}\" y=\"{}\" textLength=\"{length}\" fill=\"{color}\"{more}>{escaped}</text>",
-        x + blanks * WIDTH,
+        x + blanks * CELL_WIDTH,
         y + 12
     );
 }

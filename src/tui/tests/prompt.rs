@@ -89,21 +89,21 @@ fn keys_typed_while_loading_are_replayed() {
     for (typed, crumbs, row) in [("3G", "topics", 6), (":controllers", "controllers", 0)] {
         let mut model = Model::new(LoadingState::default(), settings(Secrets::Masked), (80, 24));
         for c in typed.chars() {
-            assert_eq!(model.press(Key::Char(c)), None);
+            assert_eq!(model.handle_key(Key::Char(c)), None);
         }
         if typed.starts_with(':') {
             // A q of a line that is typed does not quit.
-            model.press(Key::Enter);
+            model.handle_key(Key::Enter);
         }
         model.update(Action::Loaded(Box::new(Ok(sample(DYNAMIC)))));
         assert_eq!((&*breadcrumbs(&model), selection(&model).1), (crumbs, row), "{typed}");
     }
     let mut model = loading_model((80, 24));
-    model.press(Key::Char('3'));
-    model.press(Key::Esc);
+    model.handle_key(Key::Char('3'));
+    model.handle_key(Key::Esc);
     model.update(Action::Loaded(Box::new(Ok(sample(DYNAMIC)))));
     assert_eq!(breadcrumbs(&model), "overview");
-    assert_eq!(loading_model((80, 24)).press(Key::Char('q')), Some(Effect::Quit));
+    assert_eq!(loading_model((80, 24)).handle_key(Key::Char('q')), Some(Effect::Quit));
 }
 
 #[test]
@@ -212,7 +212,7 @@ fn enter_waits_for_background_search() {
                 '\r' => Key::Enter,
                 c => Key::Char(c),
             };
-            assert_eq!(model.press(key), None);
+            assert_eq!(model.handle_key(key), None);
         }
         while model.is_busy() {
             answers.recv().unwrap();

@@ -6,7 +6,7 @@ use crate::tui::app::Model;
 use crate::tui::headless::parse_keys;
 
 #[track_caller]
-fn after(typed: &str) -> Model {
+fn demo_after_keys(typed: &str) -> Model {
     assert!(parse_keys(typed).len() <= 10, "{typed}");
     let mut model = open_overview(DEMO, (80, 24));
     keys(&mut model, typed);
@@ -15,20 +15,20 @@ fn after(typed: &str) -> Model {
 
 #[test]
 fn why_a_partition_is_offline_and_since_when() {
-    line_with(&after(""), &["✗ 2", "down 48m"]);
-    let model = after(":audit 0<Enter>d");
+    line_with(&demo_after_keys(""), &["✗ 2", "down 48m"]);
+    let model = demo_after_keys(":audit 0<Enter>d");
     assert_eq!(selection(&model).0, "/image/topics/byName/audit/0");
     line_with(&model, &["down", "broker 2"]);
     line_with(&model, &["16:57:02"]);
-    let model = after("<Enter>");
+    let model = demo_after_keys("<Enter>");
     line_with(&model, &["16:57:02"]);
     line_with(&model, &["offline", "audit-0"]);
 }
 
 #[test]
 fn which_controllers_were_decommissioned_or_removed() {
-    line_with(&after(""), &["⊘ 3000", "decommissioned"]);
-    let model = after("4G");
+    line_with(&demo_after_keys(""), &["⊘ 3000", "decommissioned"]);
+    let model = demo_after_keys("4G");
     line_with(&model, &["⊘ 3000", "10:52:40"]);
     line_with(&model, &["10:40:15"]);
     let mut model = open_overview(super::DYNAMIC, (80, 24));
@@ -38,16 +38,16 @@ fn which_controllers_were_decommissioned_or_removed() {
 
 #[test]
 fn which_static_configs_differ_and_what_is_in_force() {
-    line_with(&after("5"), &["! num.io.threads", "8 (1, 2)", "2 (3)"]);
-    let model = after("5j");
+    line_with(&demo_after_keys("5"), &["! num.io.threads", "8 (1, 2)", "2 (3)"]);
+    let model = demo_after_keys("5j");
     line_with(&model, &["min.insync.replicas", "2 (1, 3)", "1 (2)"]);
     line_with(&model, &["▶ dynamic, all brokers", "2"]);
 }
 
 #[test]
 fn what_configs_a_deleted_topic_had() {
-    line_with(&after(":invoices<Enter>"), &["topic invoices deleted"]);
-    line_with(&after("2k "), &["no configs"]);
+    line_with(&demo_after_keys(":invoices<Enter>"), &["topic invoices deleted"]);
+    line_with(&demo_after_keys("2k "), &["no configs"]);
     // This one got its config at offset 48.
     let mut model = open_overview(super::DYNAMIC, (80, 24));
     keys(&mut model, "2/delet<Enter> ");
@@ -57,14 +57,14 @@ fn what_configs_a_deleted_topic_had() {
 
 #[test]
 fn how_long_the_rolling_restart_took_and_what_was_offline() {
-    let model = after("2/rolli<Enter> ");
+    let model = demo_after_keys("2/rolli<Enter> ");
     line_with(&model, &["12:24:00", "44m"]);
     line_with(&model, &["audit-0", "offline", "6m"]);
 }
 
 #[test]
 fn what_changed_since_the_morning() {
-    let mut model = after(":9:00..<Enter>");
+    let mut model = demo_after_keys(":9:00..<Enter>");
     assert_eq!(breadcrumbs(&model), "changes");
     keys(&mut model, "/invoices<Enter>");
     line_with(&model, &["- topic invoices"]);
@@ -73,7 +73,7 @@ fn what_changed_since_the_morning() {
 #[test]
 fn event_opens_its_moment_and_changes() {
     let has_invoices = |model: &Model| browser(model).ctx.state.image().topics().by_name("invoices").is_some();
-    let mut model = after("2kD");
+    let mut model = demo_after_keys("2kD");
     line_with(&model, &["- topic invoices"]);
     assert!(browser(&model).ctx.log_position.is_end);
     keys(&mut model, "<Esc>k<Enter>");
@@ -90,9 +90,9 @@ fn event_opens_its_moment_and_changes() {
 #[test]
 fn lanes_zoom_around_cursor() {
     let down = |model: &Model| line_with(model, &["broker 2", "×"]).1.matches('×').count();
-    assert!(down(&after("2++")) >= 3 * down(&after("2")));
-    assert_eq!(down(&after("2++--")), down(&after("2")));
+    assert!(down(&demo_after_keys("2++")) >= 3 * down(&demo_after_keys("2")));
+    assert_eq!(down(&demo_after_keys("2++--")), down(&demo_after_keys("2")));
     // A column is about eight minutes, and the event before the outage is 81 minutes earlier.
-    assert_eq!(selection(&after("2h")).0, "topic:invoices");
-    assert_eq!(selection(&after("2hl")).0, "broker:2");
+    assert_eq!(selection(&demo_after_keys("2h")).0, "topic:invoices");
+    assert_eq!(selection(&demo_after_keys("2hl")).0, "broker:2");
 }

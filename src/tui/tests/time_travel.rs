@@ -183,7 +183,7 @@ fn time_bar_names_record_of_shown_change() {
     keys(&mut model, "KKK");
     let here = &browser(&model).time_travel.log_position;
     assert!(here.first_change.as_ref().unwrap().describe().starts_with("broker "), "{here:?}");
-    assert_eq!(here.record_name, Some("BrokerRegistrationChangeRecord"));
+    assert_eq!(here.record_type_name, Some("BrokerRegistrationChangeRecord"));
 }
 
 #[test]

@@ -4,7 +4,7 @@ use super::{DECOMMISSIONED, DYNAMIC, breadcrumbs, focus, keys, open_tree, sample
 use crate::tui::app::{Action, Focus, Mode, Model};
 
 /// Presses each run of keys after the last and compares where that leads.
-fn walk(model: &mut Model, steps: &[(&str, (&str, usize, usize))]) {
+fn assert_selections(model: &mut Model, steps: &[(&str, (&str, usize, usize))]) {
     for (text, expected) in steps {
         keys(model, text);
         assert_eq!(selection(model), *expected, "after {text}");
@@ -15,7 +15,7 @@ fn walk(model: &mut Model, steps: &[(&str, (&str, usize, usize))]) {
 fn moves_opens_and_closes() {
     // 24 rows leave 19 to the tree, which has 19 at first.
     let mut model = open_tree(DYNAMIC, (80, 24));
-    walk(
+    assert_selections(
         &mut model,
         &[
             ("", ("/", 0, 0)),
@@ -117,7 +117,7 @@ fn ls_cat_and_find_move_in_the_tree() {
 #[test]
 fn canceled_filter_restores_selection() {
     let mut model = open_tree(DYNAMIC, (80, 24));
-    walk(
+    assert_selections(
         &mut model,
         &[
             ("j", ("/image", 1, 0)),

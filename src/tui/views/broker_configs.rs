@@ -7,7 +7,7 @@
 //! ```
 
 use super::View;
-use super::controllers::describe_since;
+use super::controllers::describe_event_time;
 use super::listing::{ListRow, ListView, Listing};
 use crate::base::text::{counted, join_and};
 use crate::image::Resource;
@@ -124,7 +124,7 @@ impl<'w> ConfigLayerRenderer<'w> {
     }
 
     fn describe_origin(&self, broker: i32, setting: &Setting) -> Option<String> {
-        let since = |since: EventTime| describe_since(since, self.ctx);
+        let since = |since: EventTime| describe_event_time(since, self.ctx);
         Some(match setting.source {
             ConfigSource::File => format!("in {}", self.configs.properties_path(broker)?.display()),
             ConfigSource::BrokerStatic => match self.history.static_config_change(broker, &setting.key)? {

@@ -22,7 +22,7 @@ pub(crate) fn open(is_brief: bool) -> Box<dyn View> {
 }
 
 /// `10:52:40`, or `before 09:00:00` if only a snapshot shows it.
-pub(super) fn describe_since(since: EventTime, ctx: &Context) -> String {
+pub(super) fn describe_event_time(since: EventTime, ctx: &Context) -> String {
     describe_time(since, "before", ctx)
 }
 
@@ -53,7 +53,7 @@ fn load(is_brief: bool, ctx: &Context, progress: &TaskProgress) -> Option<Listin
         let since = lifecycle.since.map_or("-".to_owned(), |since| describe_time(since, before, ctx));
         let mut cells = vec![lifecycle.id.to_string(), lifecycle.state.name().to_owned(), since];
         if is_brief {
-            cells.extend(lag(lifecycle.id, ctx));
+            cells.extend(describe_lag(lifecycle.id, ctx));
         } else {
             cells.extend([
                 lifecycle.release().map_or("-".to_owned(), |release| release.to_string()),
@@ -73,7 +73,7 @@ fn load(is_brief: bool, ctx: &Context, progress: &TaskProgress) -> Option<Listin
 }
 
 /// How far a controller's copy is behind the newest, if both were found.
-fn lag(id: i32, ctx: &Context) -> Option<String> {
+fn describe_lag(id: i32, ctx: &Context) -> Option<String> {
     let copies = &ctx.input.copies;
     let (newest, own) = (copies.first()?, copies.iter().find(|copy| copy.node_id == Some(id))?);
     let records = newest.last_record.as_ref().ok()?.0.0.saturating_sub(own.last_record.as_ref().ok()?.0.0);
@@ -84,7 +84,7 @@ fn lag(id: i32, ctx: &Context) -> Option<String> {
 fn describe(lifecycle: &ControllerLifecycle, node: &Node, ctx: &Context) -> Page {
     let mut page = Page::default();
     let steps: Vec<String> =
-        lifecycle.events.iter().map(|(event, since)| format!("{event} {}", describe_since(*since, ctx))).collect();
+        lifecycle.events.iter().map(|(event, since)| format!("{event} {}", describe_event_time(*since, ctx))).collect();
     if !steps.is_empty() {
         page.line(steps.join(" → "), Tone::Heading);
     }
@@ -93,7 +93,7 @@ fn describe(lifecycle: &ControllerLifecycle, node: &Node, ctx: &Context) -> Page
     let facts = [
         ("upgrades", lifecycle.describe_blocked_upgrades()),
         ("next", lifecycle.next_step().map(str::to_owned)),
-        ("records", lag(lifecycle.id, ctx)),
+        ("records", describe_lag(lifecycle.id, ctx)),
         ("release", lifecycle.release().map(|release| release.to_string())),
         ("endpoints", field("endpoints")),
     ];

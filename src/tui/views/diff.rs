@@ -5,7 +5,7 @@ use super::timeline::event_time;
 use super::{View, split_args};
 use crate::base::ids::Offset;
 use crate::base::text::{Thousands, counted, truncate_start};
-use crate::diff::{Comparison, RiskLevel, Selection, SummaryRow, damage_problems};
+use crate::diff::{Comparison, RiskLevel, Selection, SummaryRow, damage_defects};
 use crate::image::{Progress as _, State, StepSize, Timeline};
 use crate::render::{self, Page, Tone, action_mark, field_rows};
 use crate::tui::data::context::Context;
@@ -38,11 +38,11 @@ pub(crate) fn open(source: DiffSource) -> Box<dyn View> {
 }
 
 /// The old and the new state, and a description of both.
-type States = (Arc<State>, Arc<State>, String);
+type ComparedStates = (Arc<State>, Arc<State>, String);
 
 impl DiffSource {
     /// None if canceled.
-    fn read_states(&self, ctx: &Context, progress: &TaskProgress) -> Result<Option<States>, String> {
+    fn read_states(&self, ctx: &Context, progress: &TaskProgress) -> Result<Option<ComparedStates>, String> {
         let current = MarkedState { state: ctx.state.clone(), log_position: ctx.log_position.clone() };
         let shared = ctx.input.timeline.as_ref();
         let timeline = || shared.and_then(|timeline| timeline.lock().ok()).ok_or("there is no log to go back in");
@@ -100,7 +100,7 @@ impl DiffSource {
         } else {
             comparison.summary(reveal, &|| progress.advance(0))?
         };
-        let is_damaged = damage_problems(&before).chain(damage_problems(&after)).next().is_some();
+        let is_damaged = damage_defects(&before).chain(damage_defects(&after)).next().is_some();
         let notes = [(lines.len() >= MAX_LISTED, ", not all listed,"), (is_damaged, ", incomplete because of damage,")];
         let notes: String = notes.iter().filter(|(applies, _)| *applies).map(|(_, note)| *note).collect();
         let rows = lines.iter().take(MAX_LISTED).map(|line| to_row(line, reveal)).collect();

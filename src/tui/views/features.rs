@@ -5,7 +5,7 @@ use super::View;
 use super::listing::{ListRow, ListView, Listing};
 use crate::image::Progress as _;
 use crate::kafka::levels;
-use crate::plan::upgrade::{VariantAnswer, preflight};
+use crate::plan::upgrade::{VariantVerdict, preflight};
 use crate::predict::upgrade::{self, BlockingNode, ClusterOverrides, KafkaVariant, Request, UpgradeType};
 use crate::query::tree::{Node, level_name};
 use crate::tui::data::context::Context;
@@ -51,7 +51,7 @@ fn load(ctx: &Context, progress: &TaskProgress) -> Option<Vec<ListRow>> {
 }
 
 /// What stock Kafka answers, and a patched one where that differs.
-fn describe(answers: &[VariantAnswer]) -> (Status, String) {
+fn describe(answers: &[VariantVerdict]) -> (Status, String) {
     let Some((stock, others)) = answers.split_first() else {
         return (Status::Plain, String::new());
     };

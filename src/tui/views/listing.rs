@@ -186,7 +186,7 @@ impl View for ListView {
         }
     }
 
-    fn placement(&self) -> Placement {
+    fn detail_placement(&self) -> Placement {
         Placement::Below
     }
 

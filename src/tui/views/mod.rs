@@ -126,7 +126,7 @@ impl ViewId {
         };
         match self {
             _ if ctx.has_timeline() => {
-                vec![timeline::open_latest_events(kinds), timeline::open_mini_timeline(usize::MAX)]
+                vec![timeline::open_latest_events(kinds), timeline::open_timeline_strip(usize::MAX)]
             }
             Self::Nodes | Self::Controllers | Self::Copies => vec![features::open(), overview::open_topics()],
             Self::Topics | Self::Partitions => vec![problems::open(false), overview::open_brokers()],
@@ -281,12 +281,12 @@ pub(super) trait View {
         "open"
     }
 
-    fn placement(&self) -> Placement {
+    fn detail_placement(&self) -> Placement {
         Placement::Beside { min_width: 150, width_percent: 42 }
     }
 
     /// The names of the columns that its rows can be sorted by, and the index of the current one.
-    fn columns(&self) -> (Vec<String>, usize) {
+    fn sortable_columns(&self) -> (Vec<String>, usize) {
         (Vec::new(), 0)
     }
 

@@ -25,7 +25,7 @@ const MAX_BROKER_LANES: usize = 6;
 const MAX_TOPICS: usize = 100;
 const BAR_WIDTH: usize = 10;
 
-/// The panels, in the order that `layout::dashboard` knows.
+/// The panels, in the order that `layout::layout_dashboard` knows.
 pub(super) fn open() -> Vec<Box<dyn View>> {
     vec![
         open_brokers(),
@@ -34,7 +34,7 @@ pub(super) fn open() -> Vec<Box<dyn View>> {
         ListView::open("Cluster", untitled_columns(), &[], describe_cluster),
         timeline::open_latest_events(&[]),
         open_topics(),
-        timeline::open_mini_timeline(MAX_BROKER_LANES),
+        timeline::open_timeline_strip(MAX_BROKER_LANES),
     ]
 }
 
@@ -93,7 +93,8 @@ fn list_brokers(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listi
     };
     let (mut rows, mut racks) = (Vec::new(), BTreeMap::<_, Vec<&Broker>>::new());
     for broker in brokers.values() {
-        let rack = image.broker(broker).and_then(|view| view.registration.rack).map(|rack| rack.to_str().into_owned());
+        let rack =
+            image.broker_view(broker).and_then(|view| view.registration.rack).map(|rack| rack.to_str().into_owned());
         let (status, state) = broker_state(broker, ctx);
         if brokers.len() > MAX_UNGROUPED_BROKERS && status < Status::Warning {
             racks.entry((rack, status, state)).or_default().push(broker);

@@ -31,7 +31,7 @@ impl Canvas<'_> {
 
     /// Highlights a line as selected.
     pub(crate) fn highlight_line(&mut self, line: usize) {
-        self.buffer.set_style(self.row(line), theme::selection(Status::Plain, self.focus));
+        self.buffer.set_style(self.row(line), theme::selection_style(Status::Plain, self.focus));
     }
 }
 

@@ -87,12 +87,12 @@ impl ListCursor {
     }
 
     /// Shows some lines before the first one on the screen, as far as there are any and the cursor stays.
-    pub(crate) fn show_before(&mut self, lines: usize) {
+    pub(crate) fn reveal_lines_above(&mut self, lines: usize) {
         self.top = self.top.saturating_sub(lines);
     }
 
     /// Moves the window so that it also shows some lines after the cursor, as far as the cursor stays inside.
-    pub(crate) fn show_after(&mut self, lines: usize, height: usize) {
+    pub(crate) fn reveal_lines_below(&mut self, lines: usize, height: usize) {
         self.top = self.top.max((self.cursor + lines + 1).saturating_sub(self.page_height(height))).min(self.cursor);
     }
 

@@ -1,6 +1,6 @@
 //! The text typed at `/`: a substring, a glob or a regular expression, negated by a leading `!` as in k9s.
 
-use crate::base::text::Pattern;
+use crate::base::text::GlobPattern;
 use regex::{Regex, RegexBuilder};
 use std::ops::Range;
 
@@ -22,7 +22,7 @@ pub(crate) enum Syntax {
     /// A substring, and the expression that finds it.
     Literal(Regex),
     /// Must match a whole name.
-    Glob(Pattern),
+    Glob(GlobPattern),
     Regex(Regex),
 }
 
@@ -38,7 +38,7 @@ impl Matcher {
         let is_regex = pattern.contains(['|', '^', '$', '(', '[', '+', '\\']) || pattern.contains(".*");
         if !pattern.is_empty() {
             let regex = is_regex.then(|| compile(pattern)).flatten().map(Syntax::Regex);
-            let syntax = regex.or_else(|| Pattern::new(pattern).map(Syntax::Glob));
+            let syntax = regex.or_else(|| GlobPattern::new(pattern).map(Syntax::Glob));
             matcher.syntax =
                 syntax.or_else(|| compile(&regex::escape(pattern)).map(Syntax::Literal)).unwrap_or_default();
         }

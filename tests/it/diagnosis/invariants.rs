@@ -177,9 +177,9 @@ fn backup_reports_its_end_and_contents() {
 /// The migration is finished, and broker 2 was left in ZooKeeper mode. In the near miss it is still running.
 #[test]
 fn preflight_and_audit_agree_on_migration() {
-    use kraftlens::internal::predict::upgrade::{ClusterOverrides, FeatureState};
+    use kraftlens::internal::predict::upgrade::{ClusterFeatures, ClusterOverrides};
     let left = |name| {
-        FeatureState::from_image(State::read(open(&case(name))).image(), &ClusterOverrides::default())
+        ClusterFeatures::from_image(State::read(open(&case(name))).image(), &ClusterOverrides::default())
             .zk_brokers_after_migration
     };
     assert_eq!(left("migration/broker-left-in-zookeeper-mode"), [2]);

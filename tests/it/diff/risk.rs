@@ -49,7 +49,7 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
             &[
                 R::TopicRecreated,
                 R::TopicRecreated,
-                R::ReplicasLost,
+                R::ReplicasReduced,
                 R::TopicRecreated,
                 R::CleanupChanged,
                 R::MinIsrLowered,
@@ -67,10 +67,10 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
             vec![
                 partition_change(0).set("Replicas", vec![1, 2]).set("Isr", vec![1, 2]).set("Directories", vec![D1, D1]),
             ],
-            &[R::ReplicasLost, R::IsrShrunk],
+            &[R::ReplicasReduced, R::IsrShrunk],
         ),
         // One that is on its way out does not count; as many come in, none is lost.
-        (vec![partition_change(0).set("RemovingReplicas", vec![3])], &[R::ReplicasLost]),
+        (vec![partition_change(0).set("RemovingReplicas", vec![3])], &[R::ReplicasReduced]),
         (
             vec![
                 partition_change(0)

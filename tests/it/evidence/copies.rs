@@ -8,7 +8,9 @@ use crate::support::{all_cases, case, has_facts, samples, walk};
 use kraftlens::internal::base::ids::{Epoch, NodeId, Offset, Timestamp};
 use kraftlens::internal::base::problem::Severity;
 use kraftlens::internal::diagnosis::DiagnoseOptions;
-use kraftlens::internal::evidence::{Cluster, CommitProof, Evidence, ForkKind, Relation, compare_snapshots, overlap};
+use kraftlens::internal::evidence::{
+    Cluster, ClusterRelation, CommitProof, Evidence, ForkKind, compare_snapshots, overlap,
+};
 use kraftlens::internal::log::writer::{BatchWriter, SnapshotWriter, control_key, segment_name, snapshot_name};
 use kraftlens::internal::plan::{Action, Assessment, FileEdit, Safety};
 use kraftlens::internal::predict::Election;
@@ -402,9 +404,9 @@ fn minority_leader_history_is_not_best() {
 #[test]
 fn records_distinguish_clusters() {
     for (name, dirs, relation) in [
-        ("copies/old-cluster-beside-its-successor", &["old", "n1", "n2", "n3"][..], Relation::Replaced),
-        ("copies/unrelated-with-one-cluster-id", &["shop", "office"], Relation::Unrelated),
-        ("copies/node-reformatted", &["january", "february", "march"], Relation::Reformatted),
+        ("copies/old-cluster-beside-its-successor", &["old", "n1", "n2", "n3"][..], ClusterRelation::Replaced),
+        ("copies/unrelated-with-one-cluster-id", &["shop", "office"], ClusterRelation::Unrelated),
+        ("copies/node-reformatted", &["january", "february", "march"], ClusterRelation::Reformatted),
     ] {
         let found = collect_case(name, dirs);
         let [collision] = found.collisions.as_slice() else { panic!("{name}: {:?}", found.collisions) };
@@ -431,7 +433,7 @@ fn node_in_two_histories_is_a_clone() {
     ] {
         let found = collect_case(name, &dirs);
         let relations: Vec<_> = found.collisions.iter().map(|pair| pair.relation).collect();
-        assert_eq!((found.clusters.len(), relations), (2, vec![Relation::Cloned]), "{name}");
+        assert_eq!((found.clusters.len(), relations), (2, vec![ClusterRelation::Cloned]), "{name}");
     }
 }
 

@@ -9,12 +9,12 @@ use kraftlens::internal::base::problem::{Problem, Severity, StartupEffect};
 use kraftlens::internal::diagnosis::{DiagnoseOptions, Scope};
 use kraftlens::internal::log::ServerProperties;
 use kraftlens::internal::plan::Assessment;
-use kraftlens::internal::predict::replicas::{Classification, ElectionRisk, ReplicaRecovery};
+use kraftlens::internal::predict::replicas::{DirClassification, ElectionRisk, ReplicaRecovery};
 use kraftlens::internal::record::{RecordBuilder, record};
 use std::fs;
 
 /// The name and the judgement of each partition directory.
-fn classifications(answer: &Assessment) -> Vec<(&str, Classification)> {
+fn classifications(answer: &Assessment) -> Vec<(&str, DirClassification)> {
     let nodes = answer.cluster.nodes.iter().zip(&answer.diagnosis.disk_reports);
     let dirs = nodes.flat_map(|(node, disks)| node.log_dirs.iter().zip(&disks.classifications));
     let found = dirs.flat_map(|(dir, classifications)| dir.partitions.iter().zip(classifications));

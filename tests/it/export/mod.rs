@@ -47,7 +47,7 @@ fn write_secret_cluster() -> TempDir {
     let dir = tempdir().unwrap();
     let metadata = dir.path().join("data/__cluster_metadata-0");
     write_secrets(&metadata);
-    let end = Log::open(&metadata, &LogOptions::default()).unwrap().end().unwrap();
+    let end = Log::open(&metadata, &LogOptions::default()).unwrap().end_offset().unwrap();
     let [kind, version, tag, crc, garbage, password, url, line, pem, vault, epochs, topic_id, voted] = MORE_CANARIES;
     let values = [
         [&[1, 99, 0], kind.as_bytes()].concat(),

@@ -29,7 +29,7 @@ fn hex(text: &str) -> Vec<u8> {
 fn lines(state: &State, word: &str) -> Vec<String> {
     let mut found = Vec::new();
     Tree::new(state, Secrets::Masked)
-        .kafka_lines(&mut |line| {
+        .for_each_kafka_line(&mut |line| {
             found.extend(Some(line.to_string()).filter(|line| line.contains(word)));
             Ok::<_, Infallible>(())
         })

@@ -22,7 +22,7 @@ fn check(image: &Image) {
     for topic in image.topics().iter() {
         names.push((topic.name().encode_utf16().collect::<Vec<_>>(), topic.id()));
         for partition in topic.partitions() {
-            let view = image.partition(partition);
+            let view = image.partition_view(partition);
             for (list, broker) in LISTS.iter().flat_map(|list| (-30..80).map(move |id| (*list, id))) {
                 assert_eq!(
                     image.is_broker_in_list(partition, list, broker),

@@ -93,7 +93,7 @@ fn bulk_replay_matches_record_by_record_replay() {
         assert_eq!(dump(&state), dump(&State::read_with_changes(log, &mut |_, _| {})), "{}", path.display());
         // What a partition keeps about its lists is what its records say.
         for partition in state.image().topics().iter().flat_map(|topic| topic.partitions()) {
-            let (records, view) = (state.image().records(), state.image().partition(partition));
+            let (records, view) = (state.image().records(), state.image().partition_view(partition));
             assert_eq!(partition.has_preferred_leader(), view.replicas.first().unwrap_or(-1) == partition.leader().0);
             assert_eq!(partition.replica_count(), view.replicas.len());
             for (list, broker) in (0..4).flat_map(|id| [(BrokerList::Replicas, id), (BrokerList::Isr, id)]) {

@@ -21,7 +21,7 @@ fn lines(log: Log) -> BTreeSet<String> {
     let state = State::read(Arc::new(log));
     let mut lines = BTreeSet::new();
     Tree::new(&state, Secrets::Revealed)
-        .kafka_lines(&mut |line| {
+        .for_each_kafka_line(&mut |line| {
             lines.insert(line.to_string());
             Ok::<_, Infallible>(())
         })
@@ -193,9 +193,9 @@ fn snapshot_is_ignored_only_for_earlier_moments() {
     };
     let later = Some("later than the requested time or offset".to_owned());
     assert_eq!(why(&log), later);
-    assert_eq!(why(&log.up_to(Some(Offset(156)))), later);
+    assert_eq!(why(&log.with_cutoff(Some(Offset(156)))), later);
     let led_to = Some("an older one and the log give the same state".to_owned());
-    assert_eq!(why(&log.up_to(Some(Offset(157)))), led_to);
-    assert_eq!(why(&log.up_to(None)), led_to);
-    assert_eq!(why(&log.up_to(None).up_to(Some(Offset(10)))), later);
+    assert_eq!(why(&log.with_cutoff(Some(Offset(157)))), led_to);
+    assert_eq!(why(&log.with_cutoff(None)), led_to);
+    assert_eq!(why(&log.with_cutoff(None).with_cutoff(Some(Offset(10)))), later);
 }

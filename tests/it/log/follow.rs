@@ -18,7 +18,7 @@ use std::sync::Arc;
 fn lines(state: &State) -> Vec<String> {
     let mut lines = Vec::new();
     Tree::new(state, Secrets::Revealed)
-        .kafka_lines(&mut |line| {
+        .for_each_kafka_line(&mut |line| {
             lines.push(line.to_string());
             Ok::<_, Infallible>(())
         })
@@ -38,7 +38,7 @@ fn summary(state: &State) -> String {
     let codes: Vec<_> = state.defects().counts().collect();
     let records = state.log_tally().records();
     let leaders = state.image().quorum().leaders().len();
-    format!("{files:?} {:?} {codes:?} {records} {leaders}", log.log_end())
+    format!("{files:?} {:?} {codes:?} {records} {leaders}", log.segments_end())
 }
 
 fn assert_equals_fresh_read(followed: &LiveState, dir: &Path) {
@@ -238,7 +238,7 @@ fn damage_is_reported_once_it_persists() {
     append(&next, all[3]);
     assert!(poll_and_apply(&mut followed).unwrap().is_some());
     assert_eq!(codes(&followed), [Code::CrcMismatch, Code::TruncatedBatch]);
-    assert_eq!(followed.log().log_end(), Some(base(all[4])));
+    assert_eq!(followed.log().segments_end(), Some(base(all[4])));
 }
 
 #[test]

@@ -100,7 +100,7 @@ fn node_dir_gives_state_and_identity() {
     let kind = FileKind::Snapshot { snapshot_end: Offset(9012), epoch: Epoch(2) };
     assert_eq!(snapshot.kind, kind);
     assert_eq!(log.first_applied_offset(), Offset(9012));
-    assert_eq!(log.end(), Some(Offset(9017)));
+    assert_eq!(log.end_offset(), Some(Offset(9017)));
     let bases: Vec<_> = log.segments().iter().map(|s| s.kind).collect();
     let base = |base| FileKind::Segment { base_offset: Offset(base) };
     assert_eq!(bases, [base(4635), base(6570)]);

@@ -48,7 +48,7 @@ fn br_09_bad_batch_is_applied_only_if_untrusted() {
 
     let state = read(&path, TrustMode::AsKafka);
     assert_eq!(state.image().provenance().offset, Offset(5));
-    assert_eq!(state.image().log().log_end(), Some(Offset(6)));
+    assert_eq!(state.image().log().segments_end(), Some(Offset(6)));
     assert_eq!(codes(&state), ["crc-mismatch"]);
 }
 
@@ -58,7 +58,7 @@ fn br_10_batches_after_zeros_are_applied_only_if_untrusted() {
     for part in ["a", "b", "c"] {
         let path = case(&format!("segments/zero-tail/{part}/__cluster_metadata-0"));
         let state = read(&path, TrustMode::AsKafka);
-        assert_eq!(state.image().log().log_end(), Some(Offset(17)), "{part}");
+        assert_eq!(state.image().log().segments_end(), Some(Offset(17)), "{part}");
         assert_eq!(topics(&state).len(), 4, "{part}");
     }
     let path = case("segments/zero-tail/c/__cluster_metadata-0");

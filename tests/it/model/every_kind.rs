@@ -31,7 +31,7 @@ fn filled(layout: &Struct, version: i16) -> Fields {
 /// One record of each type that sets something.
 fn records() -> Vec<RecordBuilder> {
     let schemas = Schemas::builtin();
-    let all = schemas.all_metadata().iter().chain(schemas.all_control());
+    let all = schemas.all_builtin_metadata().iter().chain(schemas.all_control());
     let removing_verbs = ["Remove", "Unregister", "Clear", "Begin", "End", "Abort", "Snapshot"];
     let sets = all.filter(|schema| !removing_verbs.iter().any(|verb| schema.name().starts_with(verb)));
     let filled = sets.map(|schema| {

@@ -9,7 +9,7 @@ use kraftlens::internal::base::ids::{Offset, Uuid};
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::{Log, LogOptions, Moment};
 use kraftlens::internal::model::analysis::EffectiveConfigs;
-use kraftlens::internal::predict::outage::{Component, FailedNodes, Impact, Outage};
+use kraftlens::internal::predict::outage::{Component, FailedComponents, Impact, Outage};
 use kraftlens::internal::record::RecordBuilder;
 use std::sync::Arc;
 
@@ -18,9 +18,9 @@ fn state_at(sample: &str, offset: i64) -> State {
     State::read(Arc::new(Log::open(&samples().join(sample), &options).unwrap()))
 }
 
-fn resolve(state: &State, parts: &[&str]) -> Result<FailedNodes, String> {
+fn resolve(state: &State, parts: &[&str]) -> Result<FailedComponents, String> {
     let parts: Vec<Component> = parts.iter().map(|p| p.parse().unwrap()).collect();
-    FailedNodes::resolve(state.image(), &parts).map_err(|e| e.to_string())
+    FailedComponents::resolve(state.image(), &parts).map_err(|e| e.to_string())
 }
 
 fn simulate<'a>(state: &'a State, parts: &[&str]) -> Outage<'a> {
@@ -49,7 +49,7 @@ fn predicted_leaders_match_kafka() {
                     leader => Some(leader),
                 };
                 assert_eq!(later.leader().0, leader.unwrap_or(-1), "{what}");
-                let mut isr: Vec<i32> = after.image().partition(later).isr.iter().collect();
+                let mut isr: Vec<i32> = after.image().partition_view(later).isr.iter().collect();
                 isr.sort_unstable();
                 let mut left = outcome.isr;
                 left.sort_unstable();
@@ -103,7 +103,7 @@ fn partitions_fall_under_min_isr_or_lose_their_leader() {
     let candidates =
         both.predict_election(both.affected_partitions[0].topic, both.affected_partitions[0].partition).candidates;
     assert_eq!((candidates.electable, candidates.unclean), (vec![], vec![3]));
-    assert_eq!(candidates.inactive_complete, [1, 2]);
+    assert_eq!(candidates.electable_once_active, [1, 2]);
     // Under it before, and no worse without the other.
     let one = small(&[isr(&[1])]);
     assert_eq!(impacts(&simulate(&one, &["2"])), []);

@@ -18,7 +18,7 @@ fn tree_matches_kafka_for_every_sample() {
         let state = State::read(Arc::new(log));
         let mut ours = BTreeSet::new();
         Tree::new(&state, Secrets::Revealed)
-            .kafka_lines(&mut |line| {
+            .for_each_kafka_line(&mut |line| {
                 ours.insert(line.to_string());
                 Ok::<_, Infallible>(())
             })

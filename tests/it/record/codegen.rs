@@ -21,7 +21,7 @@ const HIGH_VOLUME: [&str; 2] = ["PartitionRecord", "PartitionChangeRecord"];
 #[test]
 fn generated_decoders_are_up_to_date() {
     let schemas = Schemas::builtin();
-    check(METADATA, &metadata(schemas.all_metadata()));
+    check(METADATA, &metadata(schemas.all_builtin_metadata()));
     check(CONTROL, &control(schemas.all_control()));
 }
 

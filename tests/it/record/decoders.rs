@@ -296,7 +296,7 @@ fn random_records_round_trip() {
     let schemas = Schemas::builtin();
     let mut rng = Rng(42);
     let mut states = BTreeSet::new();
-    for record in schemas.all_metadata() {
+    for record in schemas.all_builtin_metadata() {
         for version in record.versions.lowest()..=record.versions.highest() {
             for _ in 0..50 {
                 let all = random_fields(&mut rng, &record.layout, version);

@@ -87,7 +87,10 @@ fn changed_directories_are_refused() {
         let drill = Drill::healthy();
         let plan = drill.recover(&none()).plan;
         change(&drill);
-        assert_eq!(NodeRepair::open(&plan, 4, &[drill.path("broker-4/data")]).unwrap_err().reason, Reason::Changed);
+        assert_eq!(
+            NodeRepair::open(&plan, 4, &[drill.path("broker-4/data")]).unwrap_err().reason,
+            Reason::DiskMismatch
+        );
     }
 }
 
@@ -99,9 +102,9 @@ fn wrong_directories_are_refused() {
         (6, &["broker-6/data"][..], Reason::Incomplete),
         (6, &["broker-6/data", "broker-6/../broker-6/data"], Reason::Incomplete),
         (9, &["broker-6/data"], Reason::Incomplete),
-        (5, &["broker-6/data", "broker-6/data2"], Reason::Changed),
-        (1, &["controller-1"], Reason::Changed),
-        (1, &["controller-2/data"], Reason::Changed),
+        (5, &["broker-6/data", "broker-6/data2"], Reason::DiskMismatch),
+        (1, &["controller-1"], Reason::DiskMismatch),
+        (1, &["controller-2/data"], Reason::DiskMismatch),
     ] {
         let dirs: Vec<_> = dirs.iter().map(|dir| drill.path(dir)).collect();
         assert_eq!(NodeRepair::open(&plan, id, &dirs).unwrap_err().reason, reason, "{dirs:?}");
@@ -118,7 +121,7 @@ fn unpacked_bundle_and_damaged_snapshot_are_refused() {
     for (id, dirs) in drill.nodes() {
         let unpacked = temp.path().join("all").join(dirs[0].strip_prefix(drill.root()).unwrap());
         assert!(unpacked.join("meta.properties").exists());
-        assert_eq!(NodeRepair::open(&plan, id, &[unpacked]).unwrap_err().reason, Reason::Changed);
+        assert_eq!(NodeRepair::open(&plan, id, &[unpacked]).unwrap_err().reason, Reason::DiskMismatch);
     }
     let (id, dirs) = &drill.nodes()[0];
     for snapshot in [b"junk", &plan.snapshot[..plan.snapshot.len() / 2]] {
@@ -134,7 +137,7 @@ fn undo_is_refused_once_kafka_has_started() {
     drill.apply(&plan);
     let dir = drill.path("controller-1/data");
     fs::write(dir.join(METADATA).join(writer::segment_name(Offset(plan.end_offset))), "").unwrap();
-    assert_eq!(NodeRepair::open(&plan, 1, &[dir]).unwrap_err().reason, Reason::Started);
+    assert_eq!(NodeRepair::open(&plan, 1, &[dir]).unwrap_err().reason, Reason::AlreadyStarted);
 }
 
 #[test]

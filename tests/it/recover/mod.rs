@@ -78,7 +78,7 @@ impl Drill {
         {
             let log = Log::open(&node.join("data").join(METADATA), &LogOptions::default()).unwrap();
             let last = log.batches().next_back().unwrap();
-            let (end, header) = (log.end().unwrap(), &last.header);
+            let (end, header) = (log.end_offset().unwrap(), &last.header);
             let batch = crate::support::builder::batch_bytes(end, header.epoch, header.base_timestamp, records);
             let path = &log.segments().last().unwrap().path;
             fs::write(path, [fs::read(path).unwrap(), batch].concat()).unwrap();
@@ -152,7 +152,7 @@ fn repaired(recovery: &Recovery) -> State {
 /// The replicas and the ISR of a partition. The first of the ISR is its leader.
 fn assignment(state: &State, topic: &str, number: i32) -> (Vec<i32>, Vec<i32>) {
     let partition = state.image().topics().by_name(topic).unwrap().partition(number).unwrap();
-    let view = state.image().partition(partition);
+    let view = state.image().partition_view(partition);
     assert_eq!(view.isr.iter().next(), Some(partition.leader().0));
     (view.replicas.iter().collect(), view.isr.iter().collect())
 }

@@ -24,10 +24,10 @@ impl CivilTime {
     /// days), so that the leap day ends each year.
     // Not using chrono: Java's years go much further.
     fn from_timestamp(timestamp: Timestamp) -> Self {
-        const CYCLE: i64 = 146_097;
+        const DAYS_PER_CYCLE: i64 = 146_097;
         // Days from 0000-03-01 to 1970-01-01.
         let days = timestamp.0.div_euclid(DAY_MS) + 719_468;
-        let (cycle, day_of_cycle) = (days.div_euclid(CYCLE), days.rem_euclid(CYCLE));
+        let (cycle, day_of_cycle) = (days.div_euclid(DAYS_PER_CYCLE), days.rem_euclid(DAYS_PER_CYCLE));
         let year_of_cycle = (day_of_cycle - day_of_cycle / 1460 + day_of_cycle / 36_524 - day_of_cycle / 146_096) / 365;
         let day_of_year = day_of_cycle - (365 * year_of_cycle + year_of_cycle / 4 - year_of_cycle / 100);
         let month_from_march = (5 * day_of_year + 2) / 153;

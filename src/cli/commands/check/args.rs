@@ -11,11 +11,11 @@ use crate::cli::commands::help::explain;
 use crate::cli::commands::preflight::parse_release;
 use crate::cli::outcome::{Failure, usage};
 use crate::diagnosis::audit::{AuditOptions, Baseline};
-use crate::diagnosis::{Filter, to_baseline};
+use crate::diagnosis::{CauseFilter, to_baseline};
 use crate::export::{OutputFile, OutputOptions};
 use crate::kafka::releases::Release;
 use crate::predict::upgrade::VoterSource;
-use crate::source::Files;
+use crate::source::Storage;
 use clap::{Args, ValueEnum};
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -165,7 +165,7 @@ pub(crate) struct AuditArgs {
 }
 
 impl AuditArgs {
-    pub(super) fn apply(&self, rules: &mut AuditOptions, filter: &mut Filter) -> Result<(), Failure> {
+    pub(super) fn apply(&self, rules: &mut AuditOptions, filter: &mut CauseFilter) -> Result<(), Failure> {
         let check = |codes: &[String]| -> Result<BTreeSet<String>, Failure> {
             codes.iter().map(|code| explain::check_code(code).map(|()| code.clone())).collect()
         };
@@ -183,7 +183,7 @@ impl AuditArgs {
     pub(super) fn save_baseline(&self, report: &CheckReport<'_>) -> Result<(), Failure> {
         let Some(path) = &self.write_baseline else { return Ok(()) };
         // Never overwrite anything but a baseline: it could be the log.
-        if Files::Disk.size(path).is_some() && (!Files::Disk.is_file(path) || read_baseline(path).is_err()) {
+        if Storage::Disk.size(path).is_some() && (!Storage::Disk.is_file(path) || read_baseline(path).is_err()) {
             return Err(usage(format!("{} exists and is not a baseline: choose another name", path.display())));
         }
         let text = to_baseline(report.causes()).to_json()?;

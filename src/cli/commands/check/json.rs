@@ -6,7 +6,7 @@ use crate::base::problem::{Problem, Severity};
 use crate::cli::outcome::Failure;
 use crate::cli::output::console::Console;
 use crate::diagnosis::{BackupStatus, Cause, Situation};
-use crate::evidence::{Fork, History, IdCollision, NodeIndex, Subject};
+use crate::evidence::{CopyIdentity, Fork, IdCollision, LogLineage, NodeIndex};
 use crate::plan::{Assessment, Safety, Step};
 use crate::predict::replicas::MissingReplica;
 use crate::predict::{Loss, StartupEvent};
@@ -51,7 +51,7 @@ struct ClusterEntry<'a> {
     voters: Vec<NodeId>,
     /// Voters of which no disk is here.
     absent_voters: Vec<NodeId>,
-    histories: &'a [History],
+    histories: &'a [LogLineage],
     forks: &'a [Fork],
     /// Other fields refer to these by index.
     nodes: Vec<NodeEntry<'a>>,
@@ -80,7 +80,7 @@ struct StepEntry<'a> {
 #[serde(rename_all = "camelCase")]
 struct NodeEntry<'a> {
     #[serde(flatten)]
-    subject: Subject,
+    subject: CopyIdentity,
     /// `controller`, `broker` or both, from registrations and voters.
     roles: Vec<&'static str>,
     /// Where its log ends once Kafka has opened it, exclusive.
@@ -166,7 +166,7 @@ impl<'a> NodeEntry<'a> {
         });
         let has_partitions = node.log_dirs.iter().any(|dir| !dir.partitions.is_empty());
         Self {
-            subject: Subject { node_id: node.id(), ..Subject::new(node.state(), node.path()) },
+            subject: CopyIdentity { node_id: node.id(), ..CopyIdentity::new(node.state(), node.path()) },
             roles: roles(node, cluster.best_node().state().image()),
             log_end: startup.log_end.1,
             at_start: &startup.events,

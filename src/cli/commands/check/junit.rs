@@ -1,6 +1,6 @@
 //! `JUnit` XML: one suite per cluster, one test case per rule and per other kind of problem found.
 
-use super::{CheckReport, Request};
+use super::{CheckReport, CheckRequest};
 use crate::base::problem::{Code, Problem};
 use crate::diagnosis::audit::RULES;
 use crate::diagnosis::{Cause, Scope};
@@ -10,7 +10,7 @@ use std::fmt::{self, Write as _};
 use std::io::{self, Write};
 
 pub(super) fn write(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result<()> {
-    let Request { filter, fail_on, .. } = report.request;
+    let CheckRequest { filter, fail_on, .. } = report.request;
     let is_wanted = |code: &Code| {
         (filter.only_codes.is_empty() || filter.only_codes.contains(code.as_str()))
             && !filter.ignored_codes.contains(code.as_str())
@@ -32,7 +32,7 @@ pub(super) fn write(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result
             write_case(code, &matching, failed, &mut cases).map_err(io::Error::other)?;
         }
         let (name, tests) = (cluster_label(assessment, &report.clusters), codes.len());
-        writeln!(out, r#"  <testsuite name="{}" tests="{tests}" failures="{failures}">"#, Xml(&name))?;
+        writeln!(out, r#"  <testsuite name="{}" tests="{tests}" failures="{failures}">"#, XmlEscaped(&name))?;
         writeln!(out, "{cases}  </testsuite>")?;
     }
     writeln!(out, "</testsuites>")
@@ -45,18 +45,18 @@ fn write_case(code: Code, matching: &[&Problem], failed: bool, out: &mut String)
     match matching.first() {
         None => return writeln!(out, "/>"),
         Some(first) if failed => {
-            let summary = Xml(&first.summary);
-            write!(out, r#"><failure message="{summary}" type="{code}">{}</failure>"#, Xml(&text))?;
+            let summary = XmlEscaped(&first.summary);
+            write!(out, r#"><failure message="{summary}" type="{code}">{}</failure>"#, XmlEscaped(&text))?;
         }
-        Some(_) => write!(out, "><system-out>{}</system-out>", Xml(&text))?,
+        Some(_) => write!(out, "><system-out>{}</system-out>", XmlEscaped(&text))?,
     }
     writeln!(out, "</testcase>")
 }
 
 /// Text escaped for an XML element or attribute.
-struct Xml<'a>(&'a str);
+struct XmlEscaped<'a>(&'a str);
 
-impl fmt::Display for Xml<'_> {
+impl fmt::Display for XmlEscaped<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for c in self.0.chars() {
             match c {

@@ -12,8 +12,8 @@ use crate::cli::args::fail_on::FailOn;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::outcome::{CommandResult, Failure, Outcome, interrupted_error, print_error, usage};
 use crate::cli::output::console::Console;
-use crate::cli::output::progress::ReplayProgress;
-use crate::diagnosis::{Cause, DiagnoseOptions, Filter, Scope, diagnose};
+use crate::cli::output::progress::TerminalProgress;
+use crate::diagnosis::{Cause, CauseFilter, DiagnoseOptions, Scope, diagnose};
 use crate::evidence::{Cluster, Evidence, IdCollision, collect};
 use crate::image::State;
 use crate::log::ServerProperties;
@@ -23,7 +23,7 @@ use args::{CheckArgs, CheckFormat};
 use std::path::{Path, PathBuf};
 
 /// How many unreadable paths are listed individually.
-const MAX_ERRORS: usize = 20;
+const MAX_LISTED_UNREADABLE: usize = 20;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum CheckCommand {
@@ -34,29 +34,29 @@ enum CheckCommand {
 }
 
 /// What a command asks for.
-struct Request<'a> {
+struct CheckRequest<'a> {
     command: CheckCommand,
     check_args: &'a CheckArgs,
     options: DiagnoseOptions,
-    filter: Filter,
+    filter: CauseFilter,
     fail_on: FailOn,
 }
 
 /// The answer for all clusters in the paths.
 struct CheckReport<'a> {
-    request: &'a Request<'a>,
+    request: &'a CheckRequest<'a>,
     clusters: Vec<Assessment>,
     collisions: Vec<IdCollision>,
     unreadable: Vec<Error>,
 }
 
-impl<'a> Request<'a> {
+impl<'a> CheckRequest<'a> {
     fn new(command: CheckCommand, check_args: &'a CheckArgs, scopes: &[Scope]) -> Self {
         let options =
             DiagnoseOptions { decodes_all_records: command == CheckCommand::Verify, ..DiagnoseOptions::default() };
         let fail_on =
             check_args.fail_on.unwrap_or(if command == CheckCommand::Info { FailOn::Never } else { FailOn::Warning });
-        let filter = Filter { scopes: scopes.to_vec(), ..Filter::default() };
+        let filter = CauseFilter { scopes: scopes.to_vec(), ..CauseFilter::default() };
         Self { command, check_args, options, filter, fail_on }
     }
 
@@ -98,7 +98,7 @@ pub(crate) fn assess_paths(
     for dir in dirs.filter_map(|node| node.log_dirs.first()).filter(|dir| !is_given(&dir.path)) {
         global.note(format!("the metadata of this node is in {}, which was read too", dir.path.display()));
     }
-    let progress = ReplayProgress::new("checking", &global.interrupted);
+    let progress = TerminalProgress::new("checking", &global.interrupted);
     let clusters = clusters.into_iter().map(|cluster| assess(cluster, options, &progress));
     let mut clusters: Vec<Assessment> = clusters.collect::<Option<_>>().ok_or_else(interrupted_error)?;
     // What could not be read may contradict an all-clear, so that is no reason to start anything.
@@ -118,7 +118,7 @@ fn collect_evidence(paths: &[PathBuf], configs: &[ServerProperties], global: &Gl
         [path] => path.clone(),
         _ => crate::cli::args::choose_copy::choose_copy(paths, global)?,
     };
-    Ok(Evidence::from_log(global.open(&path)?, configs.first().cloned()))
+    Ok(Evidence::from_log(global.open_log(&path)?, configs.first().cloned()))
 }
 
 impl CheckReport<'_> {
@@ -158,8 +158,8 @@ impl CheckReport<'_> {
     }
 
     fn print(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-        self.unreadable.iter().take(MAX_ERRORS).for_each(|error| print_error(error, console.err));
-        if let more @ 1.. = self.unreadable.len().saturating_sub(MAX_ERRORS) {
+        self.unreadable.iter().take(MAX_LISTED_UNREADABLE).for_each(|error| print_error(error, console.err));
+        if let more @ 1.. = self.unreadable.len().saturating_sub(MAX_LISTED_UNREADABLE) {
             writeln!(console.err, "kraftlens: {more} more paths could not be read")?;
         }
         let mut outcome = self.outcome();
@@ -182,7 +182,7 @@ impl CheckReport<'_> {
 
     /// The exit status of all four commands.
     fn outcome(&self) -> Outcome {
-        let Request { command, fail_on, .. } = *self.request;
+        let CheckRequest { command, fail_on, .. } = *self.request;
         let are_different_clusters =
             command == CheckCommand::Compare && self.clusters.len() > 1 && fail_on != FailOn::Never;
         let negative =
@@ -193,7 +193,7 @@ impl CheckReport<'_> {
             hidden.any(|cause| cause.problem.code.is_data_damage() && fail_on.includes(cause.problem.severity));
         Outcome {
             is_negative_verdict: negative,
-            failed: !self.unreadable.is_empty() || hides_damage && !negative,
+            is_unanswered: !self.unreadable.is_empty() || hides_damage && !negative,
             ..Outcome::default()
         }
     }
@@ -201,7 +201,7 @@ impl CheckReport<'_> {
 
 /// For `list problems`: the newest state, with everything that `audit` finds as its problems, each cause before its
 /// symptoms. Also returns how many more were only counted.
-pub(crate) fn state_with_problems(
+pub(crate) fn diagnose_state(
     path: &Path,
     configs: &[ServerProperties],
     global: &GlobalArgs,
@@ -210,7 +210,7 @@ pub(crate) fn state_with_problems(
     if let Some(error) = unreadable.into_iter().next() {
         return Err(error.into());
     }
-    let progress = ReplayProgress::new("checking", &global.interrupted);
+    let progress = TerminalProgress::new("checking", &global.interrupted);
     let diagnoses = clusters.iter().map(|cluster| diagnose(cluster, &DiagnoseOptions::default(), &progress));
     let diagnoses: Vec<_> = diagnoses.collect::<Option<_>>().ok_or_else(interrupted_error)?;
     let causes = diagnoses.iter().flat_map(|diagnosis| &diagnosis.causes);
@@ -221,11 +221,11 @@ pub(crate) fn state_with_problems(
 }
 
 pub(crate) fn info(args: &InfoArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    Request::new(CheckCommand::Info, &args.check_args, &[]).run(global, console)
+    CheckRequest::new(CheckCommand::Info, &args.check_args, &[]).run(global, console)
 }
 
 pub(crate) fn audit(args: &AuditArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    let mut request = Request::new(CheckCommand::Audit, &args.check_args, &[]);
+    let mut request = CheckRequest::new(CheckCommand::Audit, &args.check_args, &[]);
     args.apply(&mut request.options.rules, &mut request.filter)?;
     let report = global.leak_on_exit(request.assess(global)?);
     args.save_baseline(&report)?;
@@ -233,12 +233,13 @@ pub(crate) fn audit(args: &AuditArgs, global: &GlobalArgs, console: &mut Console
 }
 
 pub(crate) fn verify(args: &VerifyArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    Request::new(CheckCommand::Verify, &args.check_args, &[Scope::Quorum, Scope::Files, Scope::Node])
+    CheckRequest::new(CheckCommand::Verify, &args.check_args, &[Scope::Quorum, Scope::Files, Scope::Node])
         .run(global, console)
 }
 
 pub(crate) fn compare(args: &CompareArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    let request = Request::new(CheckCommand::Compare, &args.check_args, &[Scope::Quorum, Scope::Files, Scope::Node]);
+    let request =
+        CheckRequest::new(CheckCommand::Compare, &args.check_args, &[Scope::Quorum, Scope::Files, Scope::Node]);
     let report = global.leak_on_exit(request.assess(global)?);
     if report.unreadable.is_empty()
         && report.clusters.iter().map(|assessment| assessment.cluster.nodes.len()).sum::<usize>() < 2

@@ -44,7 +44,7 @@ fn command_for_paths(report: &CheckReport<'_>, name: &[&str], global: &GlobalArg
 }
 
 fn unread_rows(report: &CheckReport<'_>) -> Vec<Row> {
-    let errors = report.unreadable.iter().take(super::MAX_ERRORS);
+    let errors = report.unreadable.iter().take(super::MAX_LISTED_UNREADABLE);
     errors.map(|error| Row::new("not read", error.to_string()).with_tone(Tone::Error)).collect()
 }
 
@@ -176,7 +176,7 @@ fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, global: &Gl
     if command == CheckCommand::Verify {
         page.add_verified_files(assessment);
     }
-    let not_seen_rows = [unread_rows(report), render::not_seen_row(assessment).into_iter().collect()].concat();
+    let not_seen_rows = [unread_rows(report), render::evidence_gaps_row(assessment).into_iter().collect()].concat();
     if !not_seen_rows.is_empty() {
         page.blank_line();
         page.rows(not_seen_rows);

@@ -4,16 +4,16 @@ use super::DiffArgs;
 use crate::base::error::ErrorKind;
 use crate::base::text::Utc;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::when::When;
+use crate::cli::args::when::MomentSpec;
 use crate::cli::outcome::{Failure, usage};
-use crate::diff::{are_different_clusters, damage_problems};
+use crate::diff::{are_different_clusters, damage_defects};
 use crate::image::State;
 use crate::log::Moment;
 use std::fmt;
 use std::path::Path;
 
 /// How far the log of a running node may be behind a `--to` that means now.
-const MAX_LAG_MS: i64 = 60_000;
+const MAX_TIME_PAST_END_MS: i64 = 60_000;
 
 pub(super) struct DiffInput<'a> {
     pub(super) path: &'a Path,
@@ -22,7 +22,7 @@ pub(super) struct DiffInput<'a> {
 
 impl DiffInput<'_> {
     pub(super) fn is_damaged(&self) -> bool {
-        damage_problems(&self.state).next().is_some()
+        damage_defects(&self.state).next().is_some()
     }
 
     /// Says so if the files end before the moment that `flag` asked for, so that the state there is unknown.
@@ -30,11 +30,11 @@ impl DiffInput<'_> {
         let log = self.state.image().log();
         let end = match moment.filter(|_| !log.has_records_past_cutoff())? {
             Moment::Time(time) => {
-                let end = log.batches().rev().find(|batch| batch.is_applicable())?.header.max_timestamp;
+                let end = log.batches().rev().find(|batch| batch.may_be_applied())?.header.max_timestamp;
                 (time.0.saturating_sub(end.0) > max_lag_ms).then(|| Utc(end).to_string())
             }
             Moment::Offset(offset) => {
-                log.end().filter(|end| offset >= *end).map(|end| format!("offset {}", end.plus(-1)))
+                log.end_offset().filter(|end| offset >= *end).map(|end| format!("offset {}", end.plus(-1)))
             }
         };
         Some(format!("{flag} is past the end of {} ({}): later changes are unknown", self.path.display(), end?))
@@ -73,29 +73,29 @@ impl<'a> DiffInputs<'a> {
             }
             paths => (&paths[0], &paths[paths.len() - 1]),
         };
-        let resolve = |when: Option<When>, path| {
+        let resolve = |when: Option<MomentSpec>, path| {
             Ok::<_, Failure>(global.with_moment(when.map(|when| when.resolve(path, global)).transpose()?))
         };
         let (from, to) = (resolve(args.from, first)?, resolve(args.to, second)?);
         let (before, after) = std::thread::scope(|scope| {
-            let after = scope.spawn(|| to.read(second));
+            let after = scope.spawn(|| to.read_state(second));
             // The thread has already printed its panic.
-            (from.read(first), after.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+            (from.read_state(first), after.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
         });
         let mut gaps = Vec::new();
         let before = match (before, from.at) {
             (Err(error), Some(Moment::Time(time))) if matches!(error.kind(), ErrorKind::MomentUnavailable(_)) => {
-                let start = global.open(first)?.available_offsets().first().ok_or(error)?.first;
+                let start = global.open_log(first)?.available_offsets().first().ok_or(error)?.first;
                 if start.0 > 0 {
                     gaps.push(format!("the log begins after {}: changes up to offset {start} are unknown", Utc(time)));
                 }
-                global.with_moment(Some(Moment::Offset(start))).read(first)?
+                global.with_moment(Some(Moment::Offset(start))).read_state(first)?
             }
             (before, _) => before?,
         };
         let (before, after) = (DiffInput { path: first, state: before }, DiffInput { path: second, state: after? });
         gaps.extend(before.describe_uncovered_end("--from", from.at, 0));
-        gaps.extend(after.describe_uncovered_end("--to", to.at, MAX_LAG_MS));
+        gaps.extend(after.describe_uncovered_end("--to", to.at, MAX_TIME_PAST_END_MS));
         gaps.iter().for_each(|gap| global.note(gap.clone()));
         let by_name = args.by_name
             || (args.paths.len() == 2

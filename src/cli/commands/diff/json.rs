@@ -2,8 +2,8 @@
 
 use super::DiffInputs;
 use crate::base::ids::{Offset, Position};
-use crate::diff::{self, Risk, damage_problems};
-use crate::evidence::Subject;
+use crate::diff::{self, Risk, damage_defects};
+use crate::evidence::CopyIdentity;
 use crate::model::{FieldChange, ObjectKey, Value};
 use crate::render::formats::csv::CsvWriter;
 use crate::render::formats::json::{ChangedField, OriginJson, changed_fields};
@@ -14,8 +14,8 @@ use std::io::{self, Write};
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub(super) struct DocumentHeader<'a> {
-    before: Subject,
-    after: Subject,
+    before: CopyIdentity,
+    after: CopyIdentity,
     /// The states are from different clusters, so ids, epochs and addresses are ignored.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     by_name: bool,
@@ -46,7 +46,7 @@ impl<'a> DocumentHeader<'a> {
     pub(super) fn new(inputs: &'a DiffInputs<'_>) -> Self {
         let DiffInputs { before, after, compares_by_name: by_name, coverage_gaps: gaps } = inputs;
         let damage = [("before", before), ("after", after)].into_iter().flat_map(|(state, input)| {
-            damage_problems(&input.state).map(move |defect| Damage {
+            damage_defects(&input.state).map(move |defect| Damage {
                 state,
                 code: defect.code.as_str(),
                 summary: &defect.summary,
@@ -55,7 +55,7 @@ impl<'a> DocumentHeader<'a> {
                 offset: defect.location.offset,
             })
         });
-        let [before, after] = [before, after].map(|input| Subject::new(&input.state, input.path));
+        let [before, after] = [before, after].map(|input| CopyIdentity::new(&input.state, input.path));
         Self { before, after, by_name: *by_name, masked: inputs.is_masked(), damage: damage.collect(), gaps }
     }
 }

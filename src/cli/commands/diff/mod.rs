@@ -9,7 +9,7 @@ use crate::base::problem::{Code, Severity};
 use crate::base::text::{Thousands, counted};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::selection::SelectionArgs;
-use crate::cli::args::when::{When, parse_when};
+use crate::cli::args::when::{MomentSpec, parse_when};
 use crate::cli::outcome::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
 use crate::diff::{AssessedDifference, Comparison, RiskLevel, Selection, SelectionTerm, Totals};
@@ -53,11 +53,11 @@ pub(crate) struct DiffArgs {
 
     /// Offset or time of the first state, or last-healthy
     #[arg(long, value_name = "WHEN", value_parser = parse_when, allow_hyphen_values = true)]
-    from: Option<When>,
+    from: Option<MomentSpec>,
 
     /// Offset or time of the second state [default: end]
     #[arg(long, value_name = "WHEN", value_parser = parse_when, allow_hyphen_values = true)]
-    to: Option<When>,
+    to: Option<MomentSpec>,
 
     #[command(flatten)]
     selection: SelectionArgs,
@@ -153,7 +153,8 @@ pub(crate) fn run(args: &DiffArgs, global: &GlobalArgs, console: &mut Console<'_
         } else {
             inputs.is_reversed() && totals.changes > 0 && args.fail_on.min_level().is_some()
         };
-    outcome.failed = inputs.is_damaged() || is_doubtful || (!inputs.is_complete() && !outcome.is_negative_verdict);
+    outcome.is_unanswered =
+        inputs.is_damaged() || is_doubtful || (!inputs.is_complete() && !outcome.is_negative_verdict);
 
     let is_listed = args.format == DiffFormat::Text && totals.changes > 0;
     if let Some(caveat) = inputs.caveat().filter(|_| is_doubtful || !(is_listed || global.quiet || args.by_name)) {

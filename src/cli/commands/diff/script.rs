@@ -7,12 +7,12 @@ use crate::diff::{Action, AssessedDifference, Comparison, Totals};
 use crate::plan::restore::{FILE_PLACEHOLDER, RestoreCommand, RestorePlanner, RestoreStep, RestoreSteps};
 use std::io::{self, Write};
 
-const FIRST_DAMAGED_WARNING: &str = "\
+const BEFORE_DAMAGED_WARNING: &str = "\
 #
 # WARNING: the files of the first state are damaged, so this script only creates what is gone.
 # It deletes and resets nothing. `kraftlens verify` shows what is lost.";
 
-const SECOND_DAMAGED_WARNING: &str = "\
+const AFTER_DAMAGED_WARNING: &str = "\
 #
 # WARNING: the files of the second state are damaged. The cluster may still have what this script
 # creates, and newer values than it sets back. `kraftlens verify` shows what is lost.";
@@ -100,8 +100,8 @@ fn write_header(inputs: &DiffInputs<'_>, commands: &[&RestoreCommand], out: &mut
     writeln!(out, "#!/usr/bin/env bash\n# Restores a cluster to the state of\n{before}\n# from the state of\n{after}")?;
     let has_commands = !commands.is_empty();
     let parts = [
-        (inputs.before.is_damaged(), FIRST_DAMAGED_WARNING),
-        (inputs.after.is_damaged(), SECOND_DAMAGED_WARNING),
+        (inputs.before.is_damaged(), BEFORE_DAMAGED_WARNING),
+        (inputs.after.is_damaged(), AFTER_DAMAGED_WARNING),
         (inputs.is_damaged(), "#"),
         (!has_commands, "# There is no command to run."),
         (has_commands, SCRIPT_PREAMBLE),

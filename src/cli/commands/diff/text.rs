@@ -73,10 +73,10 @@ impl<'a> ChangeTable<'a> {
                 writeln!(console.out, "{:indent$}{}", "", paint.text(Tone::Dim, line))?;
             }
         }
-        paint.write_page(&self.details(change), self.screen_width, console.out)
+        paint.write_page(&self.details_page(change), self.screen_width, console.out)
     }
 
-    fn details(&self, AssessedDifference { difference, .. }: &AssessedDifference) -> Page {
+    fn details_page(&self, AssessedDifference { difference, .. }: &AssessedDifference) -> Page {
         let mut rows = Vec::new();
         // The message already has the only field of a config, quota or feature.
         if difference.kind().compared_fields().nth(1).is_some() {

@@ -3,11 +3,11 @@
 use crate::base::problem::Code;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::commands::shell::complete::{self, Candidates};
-use crate::cli::commands::shell::tokens::{ENTRY_COMMANDS, operands};
+use crate::cli::commands::shell::tokens::{TREE_PATH_COMMANDS, operands};
 use crate::cli::commands::tree::entries::WorkingDir;
 use crate::cli::outcome::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
-use crate::diagnosis::audit::codes;
+use crate::diagnosis::audit::all_codes;
 use crate::query::tree::Tree;
 use clap::{Args, ValueEnum};
 use std::path::{Path, PathBuf};
@@ -95,20 +95,20 @@ fn candidates(before: &[String], last: &str, global: &GlobalArgs) -> Candidates 
     let program = crate::cli::command();
     let Some(name) = before.first() else {
         let visible = program.get_subcommands().filter(|command| !command.is_hide_set());
-        return complete::commands(visible.map(clap::Command::get_name), last, 0);
+        return complete::matching_names(visible.map(clap::Command::get_name), last, 0);
     };
     let operand_indexes = operands(&program, before).0;
     let path = operand_indexes.first().and_then(|index| before.get(*index));
     match path {
-        Some(path) if ENTRY_COMMANDS.contains(&name.as_str()) && !last.starts_with('-') => {
-            match global.read(Path::new(path)) {
+        Some(path) if TREE_PATH_COMMANDS.contains(&name.as_str()) && !last.starts_with('-') => {
+            match global.read_state(Path::new(path)) {
                 Ok(state) => complete::entries(WorkingDir::root(Tree::new(&state, global.secrets())), last, 0),
                 Err(_) => Candidates::default(),
             }
         }
         None if name == "explain" => {
-            let codes = codes().map(Code::as_str);
-            complete::commands(codes, last, 0)
+            let all_codes = all_codes().map(Code::as_str);
+            complete::matching_names(all_codes, last, 0)
         }
         _ => complete::arguments(&program, before, last, 0),
     }

@@ -1,14 +1,14 @@
 //! `explain`: what a problem code or an error message of Kafka means.
 
 use crate::base::problem::{Code, Command};
-use crate::base::text::{Thousands, edit_distance, shell_quote};
+use crate::base::text::{Thousands, distance_if_similar, shell_quote};
 use crate::cli::outcome::{CommandResult, Failure, Outcome, usage};
 use crate::cli::output::console::{Console, Tone};
-use crate::diagnosis::audit::{Explanation, KnownMessage, codes, find_known_messages, rule};
+use crate::diagnosis::audit::{Explanation, KnownMessage, all_codes, find_known_messages, rule};
 use crate::render::formats::json;
 use crate::render::formats::rows::DocumentFormat;
 use crate::render::{Page, Row};
-use crate::source::{Files, STDIN};
+use crate::source::{STDIN, Storage};
 use clap::Args;
 use serde::Serialize;
 use std::path::Path;
@@ -63,7 +63,7 @@ struct ExplainDocument {
 impl ExplainDocument {
     fn new(is_selected: impl Fn(&Code) -> bool) -> Self {
         let (rules, file_problems): (Vec<Code>, Vec<Code>) =
-            codes().filter(is_selected).partition(|code| rule(*code).is_some());
+            all_codes().filter(is_selected).partition(|code| rule(*code).is_some());
         let explain = |codes: Vec<Code>| codes.into_iter().filter_map(Explanation::new).collect();
         Self { messages: None, rules: explain(rules), file_problems: explain(file_problems) }
     }
@@ -162,7 +162,7 @@ fn find_messages(subject: &str) -> Result<Vec<KnownMessage>, Failure> {
     if found.is_empty() {
         return Err(usage(match subject {
             STDIN => "the cause is not known: no line is an error that kraftlens knows. `kraftlens audit DIR` checks the files".to_owned(),
-            _ if Files::Disk.is_file(Path::new(subject)) => format!("give a server log on standard input: kraftlens explain - < {}", shell_quote(subject)),
+            _ if Storage::Disk.is_file(Path::new(subject)) => format!("give a server log on standard input: kraftlens explain - < {}", shell_quote(subject)),
             _ => "this message is not known. Try the whole log (`kraftlens explain - < server.log`), or check the files with `kraftlens audit DIR`".to_owned(),
         }));
     }
@@ -171,11 +171,11 @@ fn find_messages(subject: &str) -> Result<Vec<KnownMessage>, Failure> {
 
 /// Rejects an unknown problem code.
 pub(crate) fn check_code(code: &str) -> Result<(), Failure> {
-    let all: Vec<&str> = codes().map(Code::as_str).collect();
+    let all: Vec<&str> = all_codes().map(Code::as_str).collect();
     if all.contains(&code) {
         return Ok(());
     }
-    let nearest = all.iter().filter_map(|known| Some((edit_distance(code, known)?, known))).min();
+    let nearest = all.iter().filter_map(|known| Some((distance_if_similar(code, known)?, known))).min();
     let nearest = nearest.map_or_else(String::new, |(_, nearest)| format!("Did you mean {nearest}? "));
     Err(usage(format!("no problem has the code {code}. {nearest}`kraftlens explain` lists all")))
 }

@@ -25,12 +25,12 @@ pub(super) fn run(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let log = global.open_from(&args.path, BaseSnapshot::EarliestWithDeleted)?;
+    let log = global.open_log_from(&args.path, BaseSnapshot::EarliestWithDeletedFiles)?;
     let mut pass = ReplayPass::new(&log, HistoryRecorder::new(&log, options));
     pass.read_all();
     let (state, recorder) = pass.finish_with_observer();
     global.warnings.warn_if_incomplete(&state);
-    args.selection.check_names_ever_existed(&[state.image()], |selector| is_mentioned(selector, &log))?;
+    args.selection.check_names_ever_existed(&[state.image()], |selector| is_mentioned_in_log(selector, &log))?;
     let history = recorder.finish();
     let intervals = || history.intervals.iter().map(|interval| IntervalRow::new(interval, history.cause(interval)));
     match args.format {
@@ -57,7 +57,7 @@ pub(super) fn run(
 }
 
 /// Whether any record is about the object, which may have been deleted since.
-fn is_mentioned(selector: &Selector, log: &Arc<Log>) -> bool {
+fn is_mentioned_in_log(selector: &Selector, log: &Arc<Log>) -> bool {
     let history =
         ObjectHistory::new(log, selector.clone(), HistoryBounds::default(), |_| {}).skip_unselected_partitions();
     history.read(log, &()).is_some_and(|(_, history)| history.event_count() > 0)
@@ -70,7 +70,7 @@ pub(super) fn follow(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let mut following = FollowSession::open(&args.path, global, BaseSnapshot::EarliestWithDeleted)?;
+    let mut following = FollowSession::open(&args.path, global, BaseSnapshot::EarliestWithDeletedFiles)?;
     let mut writer = begin_rows(args.format, following.live_state.log(), EventRow::CSV_HEADER, console.out)?;
     let mut recorder = HistoryRecorder::new(following.live_state.log(), options.clone());
     let (mut days, mut next_id) = (DayHeadings::default(), 0);
@@ -90,7 +90,7 @@ pub(super) fn follow(
         }
         match following.next_update()? {
             None => break,
-            Some(LiveUpdate::Appended { .. }) => recorder.continue_with(following.live_state.log()),
+            Some(LiveUpdate::Appended { .. }) => recorder.extend_log(following.live_state.log()),
             Some(LiveUpdate::Diverged(diverged)) => {
                 writeln!(console.err, "kraftlens: {}", describe_divergence(&diverged))?;
                 options.bounds.from = Some(Moment::Offset(diverged.diverges_at));

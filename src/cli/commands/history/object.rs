@@ -11,7 +11,7 @@ use crate::cli::output::console::{Console, Paint};
 use crate::history::{HistoryOptions, ObjectEvent, ObjectEventKind, ObjectHistory};
 use crate::image::LiveUpdate;
 use crate::log::{BaseSnapshot, FileKind, Log};
-use crate::model::{Id, Kind, Selector, Value, suggestions};
+use crate::model::{Id, Kind, Selector, Value, suggest_selectors};
 use crate::render::formats::records::formatter::describe_divergence;
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use crate::render::{Page, Tone, UNKNOWN_DELETER_NOTE, event_summary, event_tone};
@@ -26,27 +26,27 @@ pub(super) fn run(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let log = global.open_from(&args.path, BaseSnapshot::EarliestWithDeleted)?;
+    let log = global.open_log_from(&args.path, BaseSnapshot::EarliestWithDeletedFiles)?;
     let mut printer = EventPrinter::new(args, object, options, console);
     // Text is held back until the log has been read, so that warnings about it come first. Very long text is not.
     let is_text = args.format == RowFormat::Text;
     let mut out = io::BufWriter::with_capacity(if is_text { 16 << 20 } else { 0 }, &mut *console.out);
     printer.begin(&log, &mut out)?;
-    let failed = std::cell::OnceCell::new();
+    let write_error = std::cell::OnceCell::new();
     let history = ObjectHistory::new(&log, object.clone(), options.bounds, |event: &ObjectEvent<'_>| {
-        if failed.get().is_none()
+        if write_error.get().is_none()
             && let Err(error) = printer.print(event, &mut out)
         {
-            drop(failed.set(error));
+            drop(write_error.set(error));
         }
     });
-    let Some((state, history)) = history.read(&log, &failed) else {
-        return failed.into_inner().map_or(Ok(Outcome::default()), |error| Err(error.into()));
+    let Some((state, history)) = history.read(&log, &write_error) else {
+        return write_error.into_inner().map_or(Ok(Outcome::default()), |error| Err(error.into()));
     };
     let is_unknown = history.event_count() == 0;
-    let hints = if is_unknown { suggestions(object, state.image(), history.names()) } else { Vec::new() };
+    let hints = if is_unknown { suggest_selectors(object, state.image(), history.names()) } else { Vec::new() };
     drop(history);
-    failed.into_inner().map_or(Ok(()), Err)?;
+    write_error.into_inner().map_or(Ok(()), Err)?;
     global.warnings.warn_if_incomplete(&state);
     // `history PATH orders-1`: the name is not a topic, but it matches another object.
     let is_name = |hint: &str| match (object, hint.split_once(':')) {
@@ -80,7 +80,7 @@ pub(super) fn run(
                 global.command_line(&["records", &args.path.to_string_lossy(), "--type", "REMOVE_TOPIC_RECORD"]);
             writeln!(console.err, "hint: a deletion records only the topic id; see `{command}`")?;
         }
-        outcome.failed = true;
+        outcome.is_unanswered = true;
     } else if is_empty {
         writeln!(console.err, "kraftlens: none of its changes is selected")?;
     }
@@ -95,7 +95,7 @@ pub(super) fn follow(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let mut following = FollowSession::open(&args.path, global, BaseSnapshot::EarliestWithDeleted)?;
+    let mut following = FollowSession::open(&args.path, global, BaseSnapshot::EarliestWithDeletedFiles)?;
     let mut printer = EventPrinter::new(args, object, options, console);
     printer.begin(following.live_state.log(), console.out)?;
     let (mut update, mut event_count) = (None, 0);
@@ -223,7 +223,7 @@ impl<'a> EventPrinter<'a> {
 
     fn print(&mut self, event: &ObjectEvent<'_>, out: &mut dyn Write) -> io::Result<()> {
         let selection = &self.options.selection;
-        if selection.is_everything() || !event.kind.is_object_event() {
+        if selection.selects_everything() || !event.kind.is_object_event() {
             return self.write(event, out);
         }
         let mut selected = event.clone();

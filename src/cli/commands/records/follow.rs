@@ -30,19 +30,19 @@ pub(super) fn follow(
             LiveUpdate::Appended { batches, .. } => {
                 let before = session.live_state.image().clone();
                 session.live_state.apply_new_records(NoObserver);
-                transactions = transactions.scan_more(batches_in(&log, &batches));
+                transactions = transactions.scan_appended(batches_in(&log, &batches));
                 (batches, before, last, defect_count)
             }
             LiveUpdate::Diverged(divergence) => {
                 if divergence.has_lost_records() {
-                    printer.emit(|formatter, out| formatter.diverged(&divergence, out))?;
+                    printer.emit(|formatter, out| formatter.divergence(&divergence, out))?;
                 }
                 session.live_state.apply_new_records(NoObserver);
                 let new = log.batches().filter(|b| !b.in_snapshot());
                 let new = new.filter(|batch| batch.header.base_offset >= divergence.diverges_at);
                 let first = new.map(|batch| batch.index).next();
                 let batches = first.unwrap_or(log.batch_count())..log.batch_count();
-                transactions = Transactions::default().scan_more(batches_in(&log, &batches));
+                transactions = Transactions::default().scan_appended(batches_in(&log, &batches));
                 (batches, session.live_state.image().clone(), None, 0)
             }
         };

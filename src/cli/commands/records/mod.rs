@@ -5,7 +5,7 @@ mod follow;
 use crate::base::ids::Offset;
 use crate::base::text::Escaped;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::when::{When, parse_when};
+use crate::cli::args::when::{MomentSpec, parse_when};
 use crate::cli::follow::FollowSession;
 use crate::cli::outcome::{CommandResult, Outcome, usage};
 use crate::cli::output::console::Console;
@@ -51,11 +51,11 @@ pub(crate) struct RecordsArgs {
 
     /// Start at this offset or time; `end` with --follow
     #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
-    from: Option<When>,
+    from: Option<MomentSpec>,
 
     /// Stop at this offset or time
     #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
-    to: Option<When>,
+    to: Option<MomentSpec>,
 
     /// Show the bytes of every field as well
     #[arg(long)]
@@ -83,7 +83,7 @@ enum RecordsFormat {
 }
 
 pub(crate) fn run(args: &RecordsArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    if args.from == Some(When::End) && !args.follow {
+    if args.from == Some(MomentSpec::End) && !args.follow {
         return Err(usage("--from end needs --follow"));
     }
     // Validate the arguments before reading anything.
@@ -95,11 +95,11 @@ pub(crate) fn run(args: &RecordsArgs, global: &GlobalArgs, console: &mut Console
     let log = match &session {
         Some(session) => Arc::clone(session.live_state.log()),
         // An older snapshot precedes the log and has the names of topics deleted since.
-        None => global.open_from(&args.path, BaseSnapshot::Earliest)?,
+        None => global.open_log_from(&args.path, BaseSnapshot::Earliest)?,
     };
-    let resolve = |when: Option<When>| when.map(|when| when.resolve(&args.path, global)).transpose();
+    let resolve = |when: Option<MomentSpec>| when.map(|when| when.resolve(&args.path, global)).transpose();
     let from = match args.from {
-        Some(When::End) => log.log_end().map(Moment::Offset),
+        Some(MomentSpec::End) => log.segments_end().map(Moment::Offset),
         when => resolve(when)?,
     };
     let filter = RecordFilter { types, object: args.object.clone(), from, to: resolve(args.to)? };
@@ -151,7 +151,7 @@ fn covers_offsets_below(log: &Log, end: Offset) -> bool {
         if next >= end {
             break;
         }
-        if !batch.is_applicable() || batch.header.base_offset != next {
+        if !batch.may_be_applied() || batch.header.base_offset != next {
             return false;
         }
         next = batch.header.next_offset();

@@ -44,7 +44,7 @@ pub(crate) struct ApplyArgs {
 }
 
 pub(crate) fn run(args: &ApplyArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    let bytes = crate::source::Files::Disk.head(&args.plan, u64::MAX);
+    let bytes = crate::source::Storage::Disk.head(&args.plan, u64::MAX);
     let plan = RecoveryPlan::parse(&bytes.map_err(|error| crate::Error::io(error, &args.plan))?.0)?;
     let progress = spinner("checking");
     let repair = NodeRepair::open(&plan, args.node, &args.dirs)?;
@@ -60,7 +60,7 @@ pub(crate) fn run(args: &ApplyArgs, global: &GlobalArgs, console: &mut Console<'
             write!(console.err, "\nType yes to continue: ")?;
             if std::io::stdin().lines().next().transpose()?.is_none_or(|answer| answer.trim() != "yes") {
                 writeln!(console.err, "Nothing was changed.")?;
-                return Ok(Outcome::failed());
+                return Ok(Outcome::unanswered());
             }
         }
         let progress = spinner("moving files");

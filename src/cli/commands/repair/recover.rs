@@ -10,11 +10,11 @@ use crate::cli::output::console::Console;
 use crate::cli::output::progress::spinner;
 use crate::evidence::collect;
 use crate::export::{OutputFile, OutputOptions};
-use crate::recover::{Alternative, Note, RecoverOptions, Repaired, SourceCopy, recover};
+use crate::recover::{Alternative, Note, RecoverOptions, RepairedCluster, SourceCopy, recover};
 use crate::render::formats::json;
 use crate::render::formats::rows::DocumentFormat;
 use crate::render::pages::recovery::recovery_page;
-use crate::source::Files;
+use crate::source::Storage;
 use clap::Args;
 use serde::Serialize;
 use std::io::Write as _;
@@ -99,7 +99,7 @@ struct Document<'a> {
     /// The copy that the plan starts from; null if no metadata is left.
     source: &'a Option<SourceCopy>,
     /// The cluster afterwards.
-    cluster: &'a Repaired,
+    cluster: &'a RepairedCluster,
     /// What is lost, may come back, is guessed, is changed and remains, in this order.
     notes: &'a [Note],
 }
@@ -133,7 +133,7 @@ pub(crate) fn run(args: &RecoverArgs, global: &GlobalArgs, console: &mut Console
             .iter()
             .chain(&args.backup)
             .chain(&args.server_properties)
-            .filter(|path| Files::Disk.is_file(path));
+            .filter(|path| Storage::Disk.is_file(path));
         check_outside(out, dirs.chain(files.map(PathBuf::as_path)))?;
         Ok(OutputFile::create(out, OutputOptions { replace: args.force, has_secrets: true })?)
     };

@@ -6,11 +6,11 @@ use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::node_config::read_all_server_properties;
 use crate::cli::outcome::{CommandResult, Failure, Outcome, usage};
 use crate::cli::output::console::Console;
-use crate::cli::output::progress::ReplayProgress;
-use crate::export::bundle::{BundleError, BundleOptions, BundleSummary, Contents, write_bundle};
+use crate::cli::output::progress::TerminalProgress;
+use crate::export::bundle::{BundleContents, BundleError, BundleOptions, BundleSummary, write_bundle};
 use crate::export::{OutputFile, OutputOptions};
 use crate::log::file_name;
-use crate::source::{Files, STDIN};
+use crate::source::{STDIN, Storage};
 use clap::Args;
 use itertools::Itertools as _;
 use std::path::{Path, PathBuf};
@@ -58,10 +58,10 @@ pub(crate) fn run(args: &BundleArgs, global: &GlobalArgs, console: &mut Console<
         return Err(usage("--out - writes an archive: redirect it to a file or a pipe, without -t and --quiet"));
     }
     let configs = read_all_server_properties(&args.server_properties)?;
-    let contents = Contents::find(&args.paths, &configs, &global.log_options())?;
+    let contents = BundleContents::find(&args.paths, &configs, &global.log_options())?;
     contents.ignored.iter().for_each(|error| global.note(format!("ignored {error}")));
     if !is_stream {
-        let archives = args.paths.iter().map(PathBuf::as_path).filter(|path| Files::Disk.is_file(path));
+        let archives = args.paths.iter().map(PathBuf::as_path).filter(|path| Storage::Disk.is_file(path));
         super::check_outside(&args.out, contents.inputs().chain(archives))?;
     }
     let output = OutputOptions { replace: args.force, has_secrets: global.reveal };
@@ -70,7 +70,7 @@ pub(crate) fn run(args: &BundleArgs, global: &GlobalArgs, console: &mut Console<
     let time = Timestamp(chrono::Utc::now().timestamp_millis());
     let options =
         BundleOptions { reveal: global.reveal, name: top_dir_name(args, &contents), time, log: global.log_options() };
-    let progress = ReplayProgress::new("packing", &global.interrupted);
+    let progress = TerminalProgress::new("packing", &global.interrupted);
     let written = match file {
         None => write_bundle(&contents, &options, console.out, &progress),
         Some(mut file) => match write_bundle(&contents, &options, &mut file, &progress) {
@@ -97,7 +97,7 @@ pub(crate) fn run(args: &BundleArgs, global: &GlobalArgs, console: &mut Console<
 }
 
 /// The name of the file without its extensions, so that bundles can be unpacked side by side.
-fn top_dir_name(args: &BundleArgs, contents: &Contents) -> String {
+fn top_dir_name(args: &BundleArgs, contents: &BundleContents) -> String {
     let name = file_name(&args.out);
     match (name.trim_end_matches(".gz").trim_end_matches(".tar").trim_end_matches(".tgz"), &contents.nodes[..]) {
         (name, _) if name.starts_with(char::is_alphanumeric) => name.to_owned(),
@@ -106,7 +106,7 @@ fn top_dir_name(args: &BundleArgs, contents: &Contents) -> String {
     }
 }
 
-fn describe(args: &BundleArgs, contents: &Contents, packed: &BundleSummary, reveal: bool) -> Vec<String> {
+fn describe(args: &BundleArgs, contents: &BundleContents, packed: &BundleSummary, reveal: bool) -> Vec<String> {
     let nodes = match contents.nodes.iter().copied().collect::<Option<Vec<_>>>() {
         Some(ids) if ids.len() == 1 => format!("node {}", ids[0]),
         Some(ids) if !ids.is_empty() && ids.iter().sorted().dedup().count() == ids.len() => {
@@ -115,7 +115,7 @@ fn describe(args: &BundleArgs, contents: &Contents, packed: &BundleSummary, reve
         _ => counted(contents.nodes.len().max(1), "copy of the metadata", "copies of the metadata"),
     };
     let partitions = counted(Thousands(packed.partitions as u64), "partition directory", "partition directories");
-    let size = Files::Disk.size(&args.out).filter(|_| args.out != Path::new(STDIN));
+    let size = Storage::Disk.size(&args.out).filter(|_| args.out != Path::new(STDIN));
     let target = size.map_or_else(String::new, |size| format!(" into {} ({:#})", args.out.display(), ByteSize(size)));
     let secrets = if reveal {
         "It has every password and SCRAM key: keep it as safe as the node."

@@ -9,7 +9,7 @@ use crate::cli::commands::check::{AssessedClusters, assess_paths};
 use crate::cli::commands::history::rows::{EventRow, IntervalRow, event_rows};
 use crate::cli::outcome::{CommandResult, Failure, Outcome, interrupted_error, print_error, usage};
 use crate::cli::output::console::Console;
-use crate::cli::output::progress::ReplayProgress;
+use crate::cli::output::progress::TerminalProgress;
 use crate::cli::output::table::TableWriter;
 use crate::diagnosis::{Cause, DiagnoseOptions};
 use crate::export::bundle::masked_config;
@@ -83,7 +83,7 @@ pub(crate) fn run(args: &ExportArgs, global: &GlobalArgs, console: &mut Console<
         return Err(usage("these are several clusters, but --cluster-id and --server-properties apply to one"));
     }
     assessed.unreadable.iter().for_each(|error| print_error(error, console.err));
-    let mut outcome = Outcome { failed: !assessed.unreadable.is_empty(), ..Outcome::default() };
+    let mut outcome = Outcome { is_unanswered: !assessed.unreadable.is_empty(), ..Outcome::default() };
     for assessment in &assessed.clusters {
         let state = assessment.cluster.best_node().state();
         global.warnings.warn_if_incomplete(state);
@@ -93,7 +93,7 @@ pub(crate) fn run(args: &ExportArgs, global: &GlobalArgs, console: &mut Console<
             Ok(summary) => writeln!(console.out, "{}", Escaped(&summary))?,
             Err(Failure::Error(error)) => {
                 print_error(&error, console.err);
-                outcome.failed = true;
+                outcome.is_unanswered = true;
             }
             Err(failure) => return Err(failure),
         }
@@ -135,7 +135,7 @@ fn export_cluster(
     let marker = create("clusters")?;
     let (mut files, mut rows) = (Vec::new(), 0);
     let mut write = |name: &'static str, mut file: OutputFile, table: ExportTable<'_>| {
-        let progress = ReplayProgress::for_table_rows(name, &global.interrupted);
+        let progress = TerminalProgress::for_table_rows(name, &global.interrupted);
         write_table(&table, args.format, global.reveal, &mut file, &progress).map_err(|error| file.error(error))?;
         rows += table.row_count as u64;
         files.push(file);
@@ -147,12 +147,12 @@ fn export_cluster(
     let configs = assessment.cluster.server_properties(&all.server_properties);
     let configs = if global.reveal { configs } else { configs.iter().map(masked_config).collect() };
     for &kind in Kind::ALL {
-        let derived = DerivedState::with_files(&state, &configs).with_full_replay();
+        let derived = DerivedState::with_server_properties(&state, &configs).with_full_replay();
         write(kind.plural(), create(kind.plural())?, ExportTable::from_objects(derived, kind))?;
     }
     let options = HistoryOptions { reveals_secrets: global.reveal, ..HistoryOptions::default() };
-    let progress = ReplayProgress::new("reading the history", &global.interrupted);
-    let history = ClusterHistory::replay_longest(&node.log, &options, &progress).ok_or_else(interrupted_error)?;
+    let progress = TerminalProgress::new("reading the history", &global.interrupted);
+    let history = ClusterHistory::replay_from_earliest(&node.log, &options, &progress).ok_or_else(interrupted_error)?;
     drop(progress);
     write("events", create("events")?, ExportTable::from_rows(event_rows(&history.events, &mut 0), EventRow::FIELDS))?;
     let intervals = history.intervals.iter().map(|interval| IntervalRow::new(interval, history.cause(interval)));
@@ -179,15 +179,15 @@ fn write_table(
         ExportFormat::Jsonl => RowFormat::Jsonl,
     };
     let writer = TableWriter { format, json_kind_and_key: ["", ""], columns: &table.columns, reveal };
-    let (mut out, mut err) = (LineCounter(file, progress), io::sink());
+    let (mut out, mut err) = (RowProgressWriter(file, progress), io::sink());
     writer.print(table.row_count, &|rows| (table.write_rows)(rows), &mut Console::new(&mut out, &mut err, false))?;
     out.flush()
 }
 
 /// Reports each line that is written as one row of progress.
-struct LineCounter<'a>(&'a mut OutputFile, &'a dyn Progress);
+struct RowProgressWriter<'a>(&'a mut OutputFile, &'a dyn Progress);
 
-impl Write for LineCounter<'_> {
+impl Write for RowProgressWriter<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.0.write_all(bytes)?;
         let is_wanted = self.1.advance(memchr::memchr_iter(b'\n', bytes).count());

@@ -6,7 +6,7 @@ pub(crate) mod report;
 
 use super::check::AssessedClusters;
 use crate::cli::outcome::{Failure, usage};
-use crate::source::Files;
+use crate::source::Storage;
 use std::path::Path;
 
 /// Refuses to write into a directory of Kafka: a broker does not start with an unknown directory among its partitions,
@@ -29,9 +29,9 @@ fn check_outside_inputs(out: &Path, assessed: &AssessedClusters) -> Result<(), F
 
 pub(super) fn check_outside<'a>(out: &Path, mut inputs: impl Iterator<Item = &'a Path>) -> Result<(), Failure> {
     let absolute = std::path::absolute(out)?;
-    let existing = absolute.ancestors().find(|path| Files::Disk.size(path).is_some()).unwrap_or(&absolute);
-    let existing = Files::Disk.canonical(existing);
-    match inputs.find(|input| existing.starts_with(Files::Disk.canonical(input))) {
+    let existing = absolute.ancestors().find(|path| Storage::Disk.size(path).is_some()).unwrap_or(&absolute);
+    let existing = Storage::Disk.canonical(existing);
+    match inputs.find(|input| existing.starts_with(Storage::Disk.canonical(input))) {
         Some(input) => {
             Err(usage(format!("--out would change {}, which is an input: choose another place", input.display())))
         }

@@ -7,7 +7,7 @@ use crate::cli::args::when::BoundsArgs;
 use crate::cli::commands::check::assess_paths;
 use crate::cli::outcome::{CommandResult, Failure, Outcome, interrupted_error, print_error};
 use crate::cli::output::console::Console;
-use crate::cli::output::progress::ReplayProgress;
+use crate::cli::output::progress::TerminalProgress;
 use crate::diagnosis::DiagnoseOptions;
 use crate::evidence::{Cluster, NodeIndex};
 use crate::export::bundle::masked_config;
@@ -60,8 +60,8 @@ pub(crate) fn run(args: &ReportArgs, global: &GlobalArgs, console: &mut Console<
     let options = DiagnoseOptions::default();
     let assessed = global.leak_on_exit(assess_paths(&args.paths, &args.server_properties, &options, global)?);
     assessed.unreadable.iter().for_each(|error| print_error(error, console.err));
-    let Some(first) = assessed.clusters.first() else { return Ok(Outcome::failed()) };
-    let mut outcome = Outcome { failed: !assessed.unreadable.is_empty(), ..Outcome::default() };
+    let Some(first) = assessed.clusters.first() else { return Ok(Outcome::unanswered()) };
+    let mut outcome = Outcome { is_unanswered: !assessed.unreadable.is_empty(), ..Outcome::default() };
     let mut clusters = Vec::new();
     for assessment in &assessed.clusters {
         let (cluster, log) = (&assessment.cluster, &assessment.cluster.best_node().log);
@@ -81,7 +81,7 @@ pub(crate) fn run(args: &ReportArgs, global: &GlobalArgs, console: &mut Console<
         clusters,
         collisions: describe_collisions(&assessed.clusters, &assessed.collisions),
         paths: &args.paths,
-        unread: assessed.unreadable.iter().map(ToString::to_string).collect(),
+        read_errors: assessed.unreadable.iter().map(ToString::to_string).collect(),
         has_checksums: args.checksums,
     };
     if args.out == Path::new("-") {
@@ -109,9 +109,9 @@ fn histories(
     let mut groups: Vec<Vec<NodeIndex>> = cluster.histories.iter().map(|history| history.nodes.clone()).collect();
     groups.iter_mut().for_each(|nodes| nodes.sort_by_key(|node| *node != cluster.best_node_index));
     groups.sort_by_key(|nodes| !nodes.contains(&cluster.best_node_index));
-    let progress = ReplayProgress::new("reading the history", &global.interrupted);
+    let progress = TerminalProgress::new("reading the history", &global.interrupted);
     let replay = |nodes: Vec<NodeIndex>| {
-        let history = ClusterHistory::replay_longest(&cluster.nodes[nodes[0]].log, options, &progress);
+        let history = ClusterHistory::replay_from_earliest(&cluster.nodes[nodes[0]].log, options, &progress);
         Ok((nodes, history.ok_or_else(interrupted_error)?))
     };
     groups.into_iter().map(replay).collect()

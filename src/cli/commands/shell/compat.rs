@@ -3,13 +3,13 @@
 //! What it would print on stdout goes to stdout here too, its messages included. Where it stops with an exception
 //! (names that it lists and cannot look up) we continue.
 
-use super::complete::{self, Candidates, Target};
+use super::complete::{self, Candidates, CompletionTarget};
 use super::{Interpreter, LineResult, LineStatus, tokens};
 use crate::base::text::escape;
 use crate::cli::outcome::{Failure, usage};
 use crate::cli::output::console::Console;
-use crate::cli::output::listing::{Entry, NameFormat, write_listing};
-use crate::query::tree::{ShellEntry, ShellNode, ShellTree};
+use crate::cli::output::listing::{ListingEntry, NameFormat, write_listing};
+use crate::query::tree::{KafkaShellTree, ShellEntry, ShellNode};
 use itertools::Itertools as _;
 use std::io;
 
@@ -51,13 +51,13 @@ static COMMANDS: [KafkaCommand; 10] = [
 
 /// Kafka's shell over one file.
 pub(super) struct KafkaShell<'a> {
-    tree: ShellTree<'a>,
+    tree: KafkaShellTree<'a>,
     cwd: Vec<String>,
     is_interactive: bool,
 }
 
 impl<'a> KafkaShell<'a> {
-    pub(super) fn new(tree: ShellTree<'a>, is_interactive: bool) -> Self {
+    pub(super) fn new(tree: KafkaShellTree<'a>, is_interactive: bool) -> Self {
         Self { tree, cwd: Vec::new(), is_interactive }
     }
 
@@ -101,7 +101,7 @@ impl<'a> KafkaShell<'a> {
     }
 
     fn list(&self, entries: &[ShellEntry], console: &mut Console<'_>) -> io::Result<()> {
-        let entry = |name| Entry { name, note: None };
+        let entry = |name| ListingEntry { name, note: None };
         let (dirs, leaves): (Vec<_>, Vec<_>) = entries.iter().partition(|entry| self.tree.is_directory(&entry.node));
         let leaves: Vec<_> = leaves.iter().map(|leaf| entry(leaf.name().to_owned())).collect();
         let dirs = dirs.iter().map(|dir| {
@@ -147,7 +147,7 @@ impl<'a> KafkaShell<'a> {
 
 impl Interpreter for KafkaShell<'_> {
     fn tokens(&self, line: &str) -> Vec<String> {
-        tokens::texts(tokens::split_kafka(line))
+        tokens::into_texts(tokens::split_kafka(line))
     }
 
     fn run(&mut self, tokens: &[String], lines: &[String], console: &mut Console<'_>) -> LineResult {
@@ -197,8 +197,10 @@ impl Interpreter for KafkaShell<'_> {
     fn complete(&self, line: &str) -> Candidates {
         let (before, from, last) = complete::split_last(&tokens::split_kafka(line), line);
         match complete::target(&before, &last) {
-            Target::Command(prefix) => complete::commands(COMMANDS.iter().map(|c| c.name), prefix, from),
-            Target::Path(path) => {
+            CompletionTarget::Command(prefix) => {
+                complete::matching_names(COMMANDS.iter().map(|c| c.name), prefix, from)
+            }
+            CompletionTarget::Path(path) => {
                 let (dir, name) = path.split_at(path.rfind('/').map_or(0, |slash| slash + 1));
                 let mut entries = self.tree.find(&self.cwd, dir);
                 let node = match (entries.pop(), entries.pop()) {
@@ -207,9 +209,9 @@ impl Interpreter for KafkaShell<'_> {
                 };
                 let matching = self.tree.complete(&node, name, complete::MAX_CANDIDATES);
                 let dir = complete::escape_for_kafka(dir);
-                complete::names(matching, &dir, from, complete::escape_for_kafka)
+                complete::entry_candidates(matching, &dir, from, complete::escape_for_kafka)
             }
-            Target::File | Target::Nothing => Candidates::default(),
+            CompletionTarget::File | CompletionTarget::Nothing => Candidates::default(),
         }
     }
 }

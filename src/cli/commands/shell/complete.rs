@@ -18,7 +18,7 @@ pub(crate) struct Candidates {
 }
 
 /// What is completed.
-pub(super) enum Target<'w> {
+pub(super) enum CompletionTarget<'w> {
     /// A command, by its beginning.
     Command(&'w str),
     Path(&'w str),
@@ -46,14 +46,14 @@ fn is_ended_by_space(line: &str, token: &Token) -> bool {
 }
 
 /// What the last word of a line of these commands is.
-pub(super) fn target<'w>(before: &[String], last: &'w str) -> Target<'w> {
+pub(super) fn target<'w>(before: &[String], last: &'w str) -> CompletionTarget<'w> {
     match before {
-        [] => Target::Command(last),
-        [man] if man == "man" => Target::Command(last),
-        [cd] if cd == "cd" => Target::Path(last),
-        [first, ..] if matches!(first.as_str(), "cat" | "find" | "ls" | "tree") => Target::Path(last),
-        [first, ..] if matches!(first.as_str(), "diff" | "compare") => Target::File,
-        _ => Target::Nothing,
+        [] => CompletionTarget::Command(last),
+        [man] if man == "man" => CompletionTarget::Command(last),
+        [cd] if cd == "cd" => CompletionTarget::Path(last),
+        [first, ..] if matches!(first.as_str(), "cat" | "find" | "ls" | "tree") => CompletionTarget::Path(last),
+        [first, ..] if matches!(first.as_str(), "diff" | "compare") => CompletionTarget::File,
+        _ => CompletionTarget::Nothing,
     }
 }
 
@@ -66,7 +66,7 @@ pub(super) fn files(line: &str) -> Candidates {
 }
 
 /// Completes a command name.
-pub(crate) fn commands<'n>(names: impl Iterator<Item = &'n str>, prefix: &str, from: usize) -> Candidates {
+pub(crate) fn matching_names<'n>(names: impl Iterator<Item = &'n str>, prefix: &str, from: usize) -> Candidates {
     let names = names.filter(|name| name.starts_with(prefix));
     Candidates { replace_from: from, list: names.map(|n| (n.to_owned(), format!("{n} "))).collect() }
 }
@@ -86,7 +86,7 @@ pub(crate) fn arguments(program: &clap::Command, before: &[String], last: &str, 
         let values = pending_flag.or(positional).into_iter().flat_map(clap::Arg::get_possible_values);
         values.map(|value| value.get_name().to_owned()).collect()
     };
-    commands(names.iter().map(String::as_str), last, from)
+    matching_names(names.iter().map(String::as_str), last, from)
 }
 
 /// Completes a tree path.
@@ -97,11 +97,11 @@ pub(crate) fn entries(cwd: WorkingDir<'_>, path: &str, from: usize) -> Candidate
         (Some(node), None) if node.is_directory() => node,
         _ => return Candidates::default(),
     };
-    names(cwd.tree.complete(&node, &name, MAX_CANDIDATES), dir, from, quote_component)
+    entry_candidates(cwd.tree.complete(&node, &name, MAX_CANDIDATES), dir, from, quote_component)
 }
 
 /// The names in the typed directory that have this prefix.
-pub(super) fn names(matching: Completions, dir: &str, from: usize, typed: fn(&str) -> String) -> Candidates {
+pub(super) fn entry_candidates(matching: Completions, dir: &str, from: usize, typed: fn(&str) -> String) -> Candidates {
     let omitted = matching.total - matching.matches.len();
     let candidate = |(name, is_directory): &(String, bool)| {
         let slash = if *is_directory { "/" } else { "" };
@@ -159,7 +159,7 @@ mod tests {
 
     #[test]
     fn flags_and_values_are_completed() {
-        let program = crate::cli::prompt_command();
+        let program = crate::cli::shell_clap_command();
         for (line, expected) in [
             ("list pa", "partitions "),
             ("list topics --format cs", "csv "),

@@ -11,7 +11,7 @@ use crate::cli::args::when::AtArg;
 use crate::cli::outcome::{CommandResult, Failure, Outcome, report_damage, usage};
 use crate::cli::output::console::{Console, Paint};
 use crate::image::State;
-use crate::query::tree::{ShellTree, Tree, read_as_shell};
+use crate::query::tree::{KafkaShellTree, Tree, read_as_kafka_shell};
 use crate::source::STDIN;
 use clap::Args;
 use compat::KafkaShell;
@@ -64,18 +64,18 @@ pub(crate) fn run(args: &ShellArgs, global: &GlobalArgs, console: &mut Console<'
         return Err(usage("stdin is used for the metadata, so there is no prompt: add a COMMAND"));
     }
     if !args.compat {
-        let state = global.read(path)?;
+        let state = global.read_state(path)?;
         return run_shell(&mut NativeShell::new(path.to_owned(), global, &state), &tokens, &state, global, console);
     }
-    let log = global.open(path)?;
+    let log = global.open_log(path)?;
     if log.dir().is_some() {
         return Err(usage(format!(
             "--compat reads one file, as Kafka's shell does; {} is a directory",
             path.display()
         )));
     }
-    let state = read_as_shell(log);
-    let mut shell = KafkaShell::new(ShellTree::new(Tree::new(&state, global.secrets())), tokens.is_empty());
+    let state = read_as_kafka_shell(log);
+    let mut shell = KafkaShell::new(KafkaShellTree::new(Tree::new(&state, global.secrets())), tokens.is_empty());
     console.paint = Paint::new(false);
     if tokens.is_empty() {
         writeln!(console.out, "Loading...\nStarting...\n[ Kafka Metadata Shell ]")?;
@@ -92,14 +92,14 @@ fn run_shell(
     console: &mut Console<'_>,
 ) -> CommandResult {
     if !tokens.is_empty() {
-        let failed = shell.run(tokens, &[], console)? == LineStatus::Failed;
-        return Ok(Outcome { failed, ..Outcome::new(state.defects()) });
+        let is_unanswered = shell.run(tokens, &[], console)? == LineStatus::Failed;
+        return Ok(Outcome { is_unanswered, ..Outcome::new(state.defects()) });
     }
     // Damage is reported before the first prompt, so leaving the shell is a success.
     global.print_notes(console.err);
     report_damage(state.defects(), console.err);
     console.out.flush()?;
-    Ok(Outcome { failed: prompt::run(shell, &global.interrupted, console)?, ..Outcome::default() })
+    Ok(Outcome { is_unanswered: prompt::run(shell, &global.interrupted, console)?, ..Outcome::default() })
 }
 
 /// The result of a line.

@@ -1,6 +1,6 @@
 //! The commands of our prompt: Kafka's ten, and every command of the command line without its PATH.
 
-use super::complete::{self, Candidates, Target};
+use super::complete::{self, Candidates, CompletionTarget};
 use super::{Interpreter, LineResult, LineStatus, tokens};
 use crate::base::text::Escaped;
 use crate::cli::args::global::GlobalArgs;
@@ -40,7 +40,7 @@ pub(super) struct NativeShell<'a> {
 
 impl<'a> NativeShell<'a> {
     pub(super) fn new(path: PathBuf, global: &'a GlobalArgs, state: &'a State) -> Self {
-        Self { path, global, state, cwd: "/".to_owned(), command: cli::prompt_command() }
+        Self { path, global, state, cwd: "/".to_owned(), command: cli::shell_clap_command() }
     }
 
     fn tree(&self) -> Tree<'a> {
@@ -130,14 +130,15 @@ impl<'a> NativeShell<'a> {
         let mut global = self.global.merge(&line.global);
         let at = line.command.as_ref().and_then(Command::at);
         let at = at.map(|when| when.resolve(&self.path, &global)).transpose()?;
-        global.at = at.or(self.global.at).filter(|_| cli::takes_at(name));
+        global.at = at.or(self.global.at).filter(|_| cli::accepts_at_flag(name));
         let failed = match line.command {
             Some(Command::Tree(command)) => {
-                let reread = (!global.reads_same_state(self.global)).then(|| global.read(&self.path)).transpose()?;
+                let reread =
+                    (!global.reads_same_state(self.global)).then(|| global.read_state(&self.path)).transpose()?;
                 let tree = Tree::new(reread.as_ref().unwrap_or(self.state), global.secrets());
                 command.show(WorkingDir { tree, path: &self.cwd }, console)?
             }
-            Some(command) => command.run(&global, console)?.failed,
+            Some(command) => command.run(&global, console)?.is_unanswered,
             None => false,
         };
         global.print_notes(console.err);
@@ -185,10 +186,14 @@ impl Interpreter for NativeShell<'_> {
     fn complete(&self, line: &str) -> Candidates {
         let (before, from, last) = complete::split_last(&tokens::split_native(line), line);
         match complete::target(&before, &last) {
-            Target::Command(prefix) => complete::commands(self.command_names().into_iter(), prefix, from),
-            Target::Path(path) => complete::entries(WorkingDir { tree: self.tree(), path: &self.cwd }, path, from),
-            Target::File => complete::files(line),
-            Target::Nothing => complete::arguments(&self.command, &before, &last, from),
+            CompletionTarget::Command(prefix) => {
+                complete::matching_names(self.command_names().into_iter(), prefix, from)
+            }
+            CompletionTarget::Path(path) => {
+                complete::entries(WorkingDir { tree: self.tree(), path: &self.cwd }, path, from)
+            }
+            CompletionTarget::File => complete::files(line),
+            CompletionTarget::Nothing => complete::arguments(&self.command, &before, &last, from),
         }
     }
 }

@@ -3,7 +3,7 @@
 use super::{Interpreter, LineResult, LineStatus};
 use crate::cli::outcome::Failure;
 use crate::cli::output::console::Console;
-use crate::cli::signal::set_on_interrupt;
+use crate::cli::signal::set_flag_on_signal;
 use etcetera::BaseStrategy as _;
 use rustyline::completion::{Completer, Pair};
 use rustyline::error::ReadlineError;
@@ -74,7 +74,7 @@ fn run_interactive(
         let _ = editor.load_history(file);
     }
     // Ctrl-C ends the search or the output of a running command.
-    set_on_interrupt(signal_hook::consts::SIGINT, stop)?;
+    set_flag_on_signal(signal_hook::consts::SIGINT, stop)?;
     loop {
         let line = match editor.readline(PROMPT) {
             Ok(line) if !line.trim().is_empty() => line,

@@ -113,19 +113,19 @@ pub(super) fn split_kafka(line: &str) -> Vec<Token> {
 }
 
 /// Commands that take tree paths, in which double quotes have a meaning.
-pub(crate) const ENTRY_COMMANDS: [&str; 5] = ["cat", "cd", "find", "ls", "tree"];
+pub(crate) const TREE_PATH_COMMANDS: [&str; 5] = ["cat", "cd", "find", "ls", "tree"];
 
-/// Splits a line of our prompt: with [`split_native`] for [`ENTRY_COMMANDS`] or an unclosed quote, else like a shell.
+/// Splits a line of our prompt: with [`split_native`] for [`TREE_PATH_COMMANDS`] or an unclosed quote, else like a shell.
 pub(super) fn tokenize(line: &str) -> Vec<String> {
-    let tokens = texts(split_native(line));
-    let nodes = tokens.first().is_none_or(|name| ENTRY_COMMANDS.contains(&&**name));
+    let tokens = into_texts(split_native(line));
+    let takes_tree_paths = tokens.first().is_none_or(|name| TREE_PATH_COMMANDS.contains(&&**name));
     match shlex::split(line) {
-        Some(split) if !nodes => split,
+        Some(split) if !takes_tree_paths => split,
         _ => tokens,
     }
 }
 
-pub(super) fn texts(tokens: Vec<Token>) -> Vec<String> {
+pub(super) fn into_texts(tokens: Vec<Token>) -> Vec<String> {
     tokens.into_iter().map(|token| token.text).collect()
 }
 
@@ -134,7 +134,7 @@ mod tests {
     use super::*;
 
     fn split_native(line: &str) -> Vec<String> {
-        texts(super::split_native(line))
+        into_texts(super::split_native(line))
     }
 
     #[test]
@@ -166,15 +166,15 @@ mod tests {
     #[test]
     fn kafka_prompt_removes_quotes_and_backslashes() {
         assert_eq!(
-            texts(split_kafka(r#"cat "/image/p" '/image/prov'enance prov\enance "#)),
+            into_texts(split_kafka(r#"cat "/image/p" '/image/prov'enance prov\enance "#)),
             ["cat", "/image/p", "/image/provenance", "provenance"]
         );
-        assert_eq!(texts(split_kafka("''")), [""]);
+        assert_eq!(into_texts(split_kafka("''")), [""]);
     }
 
     #[test]
     fn path_is_inserted_after_command_or_first_operand() {
-        let program = crate::cli::prompt_command();
+        let program = crate::cli::shell_clap_command();
         for (line, index) in [
             ("info", 1),
             ("list topics --sort name", 2),

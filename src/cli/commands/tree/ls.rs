@@ -3,7 +3,7 @@
 use super::entries::{ListingArgs, NodeJson, WorkingDir, node_writer, note};
 use crate::cli::outcome::Failure;
 use crate::cli::output::console::Console;
-use crate::cli::output::listing::{Entry, write_listing};
+use crate::cli::output::listing::{ListingEntry, write_listing};
 use crate::query::tree::{Node, push_component, quote};
 use crate::render::formats::rows::RowFormat;
 
@@ -11,7 +11,7 @@ pub(super) fn show(args: &ListingArgs, cwd: WorkingDir<'_>, console: &mut Consol
     let tree = &cwd.tree;
     let (nodes, failed) = cwd.resolve(&args.entries.nodes, ".", console);
     if args.format == RowFormat::Text {
-        let entry = |name, node: &Node| Entry { name, note: note(tree, node) };
+        let entry = |name, node: &Node| ListingEntry { name, note: note(tree, node) };
         let (dirs, leaves): (Vec<_>, Vec<_>) = nodes.iter().partition(|node| node.is_directory());
         let leaves: Vec<_> = leaves.into_iter().map(|node| entry(tree.name(node), node)).collect();
         let dirs = dirs.into_iter().map(|dir| {

@@ -46,9 +46,9 @@ impl TreeCommand {
     }
 
     pub(super) fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-        let state = global.leak_on_exit(global.read(&self.entry_args().path)?);
-        let failed = self.show(WorkingDir::root(Tree::new(&state, global.secrets())), console)?;
-        Ok(Outcome { failed, ..Outcome::new(state.defects()) })
+        let state = global.leak_on_exit(global.read_state(&self.entry_args().path)?);
+        let is_unanswered = self.show(WorkingDir::root(Tree::new(&state, global.secrets())), console)?;
+        Ok(Outcome { is_unanswered, ..Outcome::new(state.defects()) })
     }
 
     /// Returns true if part of the request failed; the error is already on stderr.

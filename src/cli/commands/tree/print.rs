@@ -5,12 +5,12 @@ use crate::base::text::{Append as _, Escaped, escape};
 use crate::cli::args::selection::SelectionArgs;
 use crate::cli::outcome::{Failure, usage};
 use crate::cli::output::console::{Console, Paint, Tone};
-use crate::diff::{damage_problems, write_state_lines};
+use crate::diff::{damage_defects, write_state_lines};
 use crate::image::Topic;
 use crate::log::TrustMode;
 use crate::model::{DerivedState, Field, Id, Kind, Object, ObjectData, ValueFormat, ValueWriter};
-use crate::query::tree::{Child, Node, TopicsBy, Tree, partitions_by_name, quote, topic_fields};
-use crate::render::formats::chunks::{CHUNK_BYTES, format_in_order};
+use crate::query::tree::{Child, Node, TopicsBy, Tree, partitions_in_text_order, quote, topic_field_names};
+use crate::render::formats::chunks::{CHUNK_BYTES, format_chunks_in_parallel};
 use crate::render::formats::rows::RowFormat;
 use clap::{Args, ValueEnum};
 use std::io::{self, Write};
@@ -61,7 +61,7 @@ enum TreeFormat {
 
 pub(super) fn show(args: &TreeArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
     let tree = cwd.tree;
-    if args.format != TreeFormat::Lines && !args.selection.parse()?.is_everything() {
+    if args.format != TreeFormat::Lines && !args.selection.parse()?.selects_everything() {
         return Err(usage("--only and --ignore need -o lines; other formats take an ENTRY"));
     }
     match (args.format, args.entries.nodes.is_empty()) {
@@ -75,7 +75,7 @@ pub(super) fn show(args: &TreeArgs, cwd: WorkingDir<'_>, console: &mut Console<'
     let (nodes, failed) = cwd.resolve(&args.entries.nodes, if cwd.path == "/" { "/image" } else { "." }, console);
     match args.format {
         TreeFormat::KafkaJsonl => {
-            tree.kafka_lines(&mut |line| writeln!(console.out, "{line}").map_err(Failure::Write))?
+            tree.for_each_kafka_line(&mut |line| writeln!(console.out, "{line}").map_err(Failure::Write))?
         }
         TreeFormat::Text | TreeFormat::Lines => {
             let writer = TextWriter { tree, paint: console.paint };
@@ -91,7 +91,7 @@ pub(super) fn show(args: &TreeArgs, cwd: WorkingDir<'_>, console: &mut Console<'
 /// Returns true if the input is damaged: in git, whatever it lacks would look deleted.
 fn write_lines_format(args: &TreeArgs, tree: Tree<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
     let (selection, image) = (args.selection.parse()?, tree.state().image());
-    let is_damaged = damage_problems(tree.state()).next().is_some();
+    let is_damaged = damage_defects(tree.state()).next().is_some();
     if is_damaged && image.log().trust() != TrustMode::AllReadable {
         writeln!(console.err, "kraftlens: the input is damaged, or partly unreadable; --untrusted prints the rest")?;
         return Ok(true);
@@ -147,7 +147,7 @@ impl<'a> TextWriter<'a> {
             }
             (text, end)
         };
-        format_in_order(0..children.len(), &make, &mut |text, end| {
+        format_chunks_in_parallel(0..children.len(), &make, &mut |text, end| {
             out.write_all(text.as_bytes())?;
             let last = &children[end - 1].node;
             if is_small(last) { Ok(()) } else { self.write(last, depth + 1, out) }
@@ -156,7 +156,7 @@ impl<'a> TextWriter<'a> {
 
     fn write_heading(&self, child: &Child, depth: usize, out: &mut String) {
         indent(depth, out);
-        if self.paint.is_on() {
+        if self.paint.is_enabled() {
             out.push_str(&self.paint.text(Tone::Heading, quote(&child.name)));
         } else {
             out.push_str(&quote(&child.name));
@@ -195,7 +195,7 @@ impl<'a> TextWriter<'a> {
         let fields: Vec<_> = Kind::Partition.compared_fields().collect();
         self.tree.state().image().records().prefetch_partitions([topic]);
         let mut object = None;
-        for partition in partitions_by_name(topic) {
+        for partition in partitions_in_text_order(topic) {
             let object = object.get_or_insert_with(|| {
                 let (id, part) =
                     (Id::Partition(topic.id(), partition.id()), ObjectData::Partition(Some(topic), partition));
@@ -204,7 +204,7 @@ impl<'a> TextWriter<'a> {
             object.set_partition(partition);
             let line_start = out.len();
             indent(depth, out);
-            if self.paint.is_on() {
+            if self.paint.is_enabled() {
                 out.push_str(&self.paint.text(Tone::Heading, partition.id()));
             } else {
                 out.number(partition.id());
@@ -212,7 +212,7 @@ impl<'a> TextWriter<'a> {
             out.push_str(": ");
             self.write_fields(object, &fields, depth + 1, line_start, out);
         }
-        for field in topic_fields(topic) {
+        for field in topic_field_names(topic) {
             let node = Node::TopicField(by, topic.id(), field);
             self.write_object(&Child { name: (*field).to_owned(), node }, depth, out);
         }

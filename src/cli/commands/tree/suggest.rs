@@ -26,7 +26,7 @@ pub(crate) fn report_missing(tree: &Tree<'_>, path: &str, err: &mut dyn Write) {
         let topic = shell_quote(topic.split('/').next().unwrap_or(topic));
         let _ = writeln!(err, "hint: `kraftlens history {input} {topic}` shows whether it existed earlier");
     }
-    let _ = match nearest(tree, path) {
+    let _ = match nearest_path(tree, path) {
         // Tree paths are safe to print, and escaping would make them unusable as input.
         Some(near) => writeln!(err, "hint: did you mean {near}"),
         None => writeln!(err, "hint: `kraftlens ls {input} /` lists the top of the tree"),
@@ -56,12 +56,12 @@ fn search_by_name(tree: &Tree<'_>, path: &str) -> Option<(String, Vec<Node>)> {
 }
 
 /// The existing path that is most similar.
-fn nearest(tree: &Tree<'_>, path: &str) -> Option<String> {
+fn nearest_path(tree: &Tree<'_>, path: &str) -> Option<String> {
     let below_image = format!("/image/{}", path.trim_start_matches('/'));
     if let Some(node) = tree.find(&below_image).first() {
         return Some(tree.path(node));
     }
-    let (parent, Component::Quoted(name) | Component::Unquoted(name)) = tree.first_missing(path)?;
+    let (parent, Component::Quoted(name) | Component::Unquoted(name)) = tree.first_missing_component(path)?;
     let mut found = tree.path(&parent);
     push_component(&mut found, &tree.nearest_child(&parent, &name, usize::MAX)?);
     Some(found)

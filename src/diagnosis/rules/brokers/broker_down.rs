@@ -1,6 +1,6 @@
 use super::stale_broker::is_stale_broker;
 use super::stalled_reassignments::find_stalled_reassignments;
-use super::stopping_broker::is_stopping_alone;
+use super::stopping_broker::is_stopping_while_others_serve;
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("broker-down", Severity::Warning, Check::State(check), {
@@ -25,7 +25,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let brokers = context.registered_brokers();
     // Restarts are routine only as long as they leave a quorum.
     let has_quorum = stopped_voter_majority(context.image()).is_none();
-    let first_up = longest_up_by_epoch(context);
+    let longest_up = longest_up_broker_by_epoch(context);
     let mut is_expected = true;
     let mut down = Vec::new();
     for broker in brokers.clone().filter(|broker| broker.fenced) {
@@ -34,7 +34,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             continue;
         }
         let starting = is_starting(context, broker);
-        is_expected = is_expected && (starting || is_restarting(context, broker, has_quorum, &first_up));
+        is_expected = is_expected && (starting || is_restarting(context, broker, has_quorum, &longest_up));
         down.push((broker, placement, describe_state(context, broker, starting)));
     }
     let is_moving = down.iter().any(|(_, placement, _)| placement.reassigning > 0);
@@ -68,10 +68,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     // A snapshot in which all brokers are fenced could show either an outage or a start.
     let is_only_in_snapshot = |broker: &Broker| {
         let origin = context.log().origin(broker.fencing_record);
-        origin.is_some_and(|o| o.in_snapshot && context.uptime_since(broker.fencing_record) < RESTART_GRACE_MS)
+        origin.is_some_and(|o| o.in_snapshot && context.cluster_uptime_since(broker.fencing_record) < RESTART_GRACE_MS)
     };
     if is_expected || brokers.clone().all(|broker| broker.fenced && is_only_in_snapshot(broker)) {
-        let is_outage = down.iter().any(|(broker, own, _)| own.offline > 0 && is_stopping_alone(context, broker));
+        let is_outage =
+            down.iter().any(|(broker, own, _)| own.offline > 0 && is_stopping_while_others_serve(context, broker));
         violations.set_severity(if is_outage { Severity::Warning } else { Severity::Info });
     } else if all.offline > 0 || all.under_min_isr > 0 {
         violations.set_severity(Severity::Error);
@@ -90,7 +91,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 fn describe_state(context: &Context<'_>, broker: &Broker, starting: bool) -> (&'static str, String) {
     let fenced_by = broker.fencing_record;
     // A newly registered broker is fenced until it has caught up.
-    let has_registered = context.image().records().broker(fenced_by).is_some()
+    let has_registered = context.image().records().broker_record(fenced_by).is_some()
         && context.log().origin(fenced_by).is_some_and(|origin| !origin.in_snapshot);
     match (starting, has_registered) {
         (true, _) => ("is ", format!("starting {}", context.format_since(fenced_by))),
@@ -105,10 +106,10 @@ fn add_fixes(context: &Context<'_>, ids: &[i32], offline: Option<PartitionName<'
         [_] => ("broker", "its disk"),
         _ => ("brokers", "their disks"),
     };
-    let behind: Vec<i32> = ids.iter().copied().filter(|id| context.placement(*id).to_truncate > 0).collect();
+    let behind: Vec<i32> = ids.iter().copied().filter(|id| context.placement(*id).pending_truncations > 0).collect();
     let name = |id: &i32| {
         let placement = context.placement(*id);
-        placement.first_to_truncate.filter(|_| placement.to_truncate == 1).map(|name| name.to_string())
+        placement.first_pending_truncation.filter(|_| placement.pending_truncations == 1).map(|name| name.to_string())
     };
     if let Some(first) = behind.first().map(name) {
         let only = first.clone().filter(|_| behind.iter().all(|id| name(id) == first));
@@ -128,7 +129,7 @@ fn add_fixes(context: &Context<'_>, ids: &[i32], offline: Option<PartitionName<'
     let Some(name @ PartitionName(topic, id)) = offline else { return };
     let Some(partition) = topic.partition(id) else { return };
 
-    let view = context.image().partition(partition);
+    let view = context.image().partition_view(partition);
     let alive = view.replicas.iter().any(|id| context.brokers.state(id) == BrokerState::Active);
     // With several ELR members, other complete replicas are down as well.
     let is_only_one = view.elr.len() < 2;
@@ -151,12 +152,12 @@ fn is_starting(context: &Context<'_>, broker: &Broker) -> bool {
     let Some(registered) = context.log().origin(broker.registration) else { return false };
     let is_still_fenced =
         context.log().origin(broker.fencing_record).is_none_or(|fenced| fenced.offset <= registered.offset);
-    !registered.in_snapshot && context.uptime_since(broker.registration) < MAX_STARTUP_MS && is_still_fenced
+    !registered.in_snapshot && context.cluster_uptime_since(broker.registration) < MAX_STARTUP_MS && is_still_fenced
 }
 
 /// For each leader epoch in which running brokers registered, the one that has been up longest. If that one has just
 /// restarted, so have the others, and a cluster with many brokers is not searched once for each.
-fn longest_up_by_epoch<'a>(context: &Context<'a>) -> BTreeMap<Option<Epoch>, &'a Broker> {
+fn longest_up_broker_by_epoch<'a>(context: &Context<'a>) -> BTreeMap<Option<Epoch>, &'a Broker> {
     let origin = |record| context.log().origin(record);
     let mut up: Vec<&Broker> =
         context.registered_brokers().filter(|broker| !broker.fenced).map(|broker| &**broker).collect();
@@ -175,7 +176,7 @@ fn is_restarting(
     context: &Context<'_>,
     broker: &Broker,
     has_quorum: bool,
-    first_up: &BTreeMap<Option<Epoch>, &Broker>,
+    longest_up: &BTreeMap<Option<Epoch>, &Broker>,
 ) -> bool {
     let cluster = context.image().cluster();
     // A combined node registers as a controller first, and as a broker when its old session has expired.
@@ -188,9 +189,9 @@ fn is_restarting(
     // After a cold start its old session may expire when the others are already back.
     let epoch = context.log().origin(broker.registration).map(|origin| origin.epoch);
     let cause = |other_epoch| if other_epoch > epoch { broker.registration } else { broker.fencing_record };
-    let all_restarted = !first_up.is_empty()
-        && first_up.iter().all(|(epoch, other)| context.was_unfenced_after(other.id, cause(*epoch)));
-    context.uptime_since(broker.fencing_record) < RESTART_GRACE_MS
+    let all_restarted = !longest_up.is_empty()
+        && longest_up.iter().all(|(epoch, other)| context.was_just_unfenced_after(other.id, cause(*epoch)));
+    context.cluster_uptime_since(broker.fencing_record) < RESTART_GRACE_MS
         && (broker.in_controlled_shutdown && has_quorum || is_back || all_restarted)
 }
 

@@ -32,7 +32,7 @@ pub(super) fn find_stalled_reassignments(context: &Context<'_>) -> Vec<StalledRe
         for partition in
             topic.partitions().iter().filter(|partition| partition.is_reassigning() && !partition.is_offline())
         {
-            let view = context.image().partition(partition);
+            let view = context.image().partition_view(partition);
             let (in_sync, adding) = (ReplicaSet::new(view.isr), ReplicaSet::new(view.adding));
             if view.adding.iter().any(|id| !in_sync.contains(id) && context.brokers.state(id) == BrokerState::Fenced) {
                 stalled.push(StalledReassignment {

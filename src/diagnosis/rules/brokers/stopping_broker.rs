@@ -15,7 +15,7 @@ pub(super) const STUCK_AFTER_MS: i64 = 600_000;
 
 /// Milliseconds that the broker has been in controlled shutdown; `None` if it is not shutting down.
 pub(super) fn shutdown_ms(context: &Context<'_>, broker: &Broker) -> Option<i64> {
-    (broker.in_controlled_shutdown && !broker.fenced).then(|| context.uptime_since(broker.shutdown_record))
+    (broker.in_controlled_shutdown && !broker.fenced).then(|| context.cluster_uptime_since(broker.shutdown_record))
 }
 
 /// Describes how many partitions the broker still leads.
@@ -29,10 +29,10 @@ pub(super) fn describe_leaderships(placement: &BrokerPlacement<'_>) -> String {
 
 /// Whether a broker began its controlled shutdown a while ago, and others still serve clients. Partitions that wait for
 /// it are then an outage. For a few seconds that is how every cluster looks that is being shut down.
-pub(super) fn is_stopping_alone(context: &Context<'_>, broker: &Broker) -> bool {
+pub(super) fn is_stopping_while_others_serve(context: &Context<'_>, broker: &Broker) -> bool {
     const MIN_OUTAGE_MS: i64 = 60_000;
     broker.in_controlled_shutdown
-        && context.uptime_since(broker.shutdown_record) >= MIN_OUTAGE_MS
+        && context.cluster_uptime_since(broker.shutdown_record) >= MIN_OUTAGE_MS
         && context.registered_brokers().any(|other| !other.fenced && !other.in_controlled_shutdown)
 }
 
@@ -47,7 +47,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.add_consequence(ConsequenceKind::Offline, context.down_broker_impact.offline, None);
         violations.add_replica_shortage(context.down_broker_impact);
         if context.down_broker_impact.offline > 0
-            && context.registered_brokers().any(|broker| is_stopping_alone(context, broker))
+            && context.registered_brokers().any(|broker| is_stopping_while_others_serve(context, broker))
         {
             violations.set_severity(Severity::Warning);
         }

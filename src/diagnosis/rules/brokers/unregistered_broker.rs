@@ -10,21 +10,21 @@ pub(crate) const RULE: Rule = rule!("unregistered-broker", Severity::Error, CHEC
     kafka_references: "ClusterControlManager, UnregisterBrokerRecord",
 });
 
-const CHECK: Check = Check::Log { keep: |change| unregistration(change).is_some(), limit: usize::MAX, check };
+const CHECK: Check = Check::Log { keep: |change| as_unregistration(change).is_some(), limit: usize::MAX, check };
 
 /// The broker that a change unregisters, and its registration.
-fn unregistration(change: &Change) -> Option<(i32, RecordRef)> {
+fn as_unregistration(change: &Change) -> Option<(i32, RecordRef)> {
     let Change::Broker { id, before: Some(before), after: None } = change else { return None };
     Some((*id, before.registration))
 }
 
 /// Advises upgrading the brokers whose last registration does not support the current metadata.version.
-fn add_upgrade_fix(context: &Context<'_>, kept: &KeptChanges, violations: &mut Violations<'_>) {
-    let last: BTreeMap<_, _> = kept.changes.iter().filter_map(|(_, change)| unregistration(change)).collect();
+fn add_upgrade_fix(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violations<'_>) {
+    let last: BTreeMap<_, _> = kept.changes.iter().filter_map(|(_, change)| as_unregistration(change)).collect();
     // Kafka: ClusterControlManager.registerBroker refuses a broker that does not support a finalized level.
     let level = context.metadata_version();
     let is_outdated = |record: RecordRef| {
-        let mut features = context.image().records().broker(record).into_iter().flat_map(|r| r.features.iter());
+        let mut features = context.image().records().broker_record(record).into_iter().flat_map(|r| r.features.iter());
         features.any(|feature| feature.name == *METADATA_VERSION && feature.max_supported_version < level)
     };
     let needed = last.iter().filter(|(id, _)| context.placements.contains_key(id));
@@ -39,7 +39,7 @@ fn add_upgrade_fix(context: &Context<'_>, kept: &KeptChanges, violations: &mut V
     }
 }
 
-fn check(context: &Context<'_>, kept: &KeptChanges, violations: &mut Violations<'_>) {
+fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violations<'_>) {
     add_upgrade_fix(context, kept, violations);
     let (mut ids, mut offline, mut led, mut first) = (Vec::new(), 0u64, 0, None);
     for (&id, placement) in &context.placements {

@@ -1,5 +1,5 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::configs::ignore_reason;
+use crate::kafka::configs::why_broker_ignores;
 
 pub(crate) const RULE: Rule = rule!("ignored-broker-config", Severity::Warning, Check::State(check), {
     title: "Dynamic configs that brokers ignore",
@@ -20,7 +20,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             let Some(value) = image.config_value(record) else {
                 continue;
             };
-            let Some(why) = ignore_reason(key, &value, resource.name.is_empty()) else {
+            let Some(why) = why_broker_ignores(key, &value, resource.name.is_empty()) else {
                 continue;
             };
             violations.add_lazy(|| {

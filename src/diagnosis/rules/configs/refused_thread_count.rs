@@ -26,7 +26,7 @@ fn sets_thread_count(change: &Change) -> bool {
     matches!(change, Change::Config { key, .. } if THREAD_KEYS.contains(&&**key))
 }
 
-fn check(context: &Context<'_>, kept: &KeptChanges, violations: &mut Violations<'_>) {
+fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violations<'_>) {
     for (key, &broker) in
         THREAD_KEYS.iter().flat_map(|key| context.image().cluster().brokers().keys().map(move |id| (*key, id)))
     {
@@ -39,7 +39,7 @@ fn check(context: &Context<'_>, kept: &KeptChanges, violations: &mut Violations<
         };
         let resource = Resource { kind: ConfigResourceType::BROKER.0, name: name.into() };
         let saved = value_in_snapshot(context, kept, &resource, key)
-            .filter(|_| context.brokers.max_metadata_version(broker) >= levels::HIGHEST_OF_4_1);
+            .filter(|_| context.brokers.max_metadata_version(broker) >= levels::HIGHEST_LEVEL_IN_4_1);
         let is_known = saved.is_some() || context.configs.knows_static_configs(broker);
         let file = settings.iter().find(|other| other.source >= ConfigSource::BrokerStatic);
         let number = |value: &str| value.trim().parse::<u32>().ok();
@@ -60,7 +60,7 @@ fn check(context: &Context<'_>, kept: &KeptChanges, violations: &mut Violations<
 }
 
 /// The value of a config in the newest snapshot.
-fn value_in_snapshot(context: &Context<'_>, kept: &KeptChanges, owner: &Resource, name: &str) -> Option<String> {
+fn value_in_snapshot(context: &Context<'_>, kept: &CollectedChanges, owner: &Resource, name: &str) -> Option<String> {
     let end = context.activity().snapshots.last().map(|snapshot| snapshot.end);
     let (record, _) = kept.changes.iter().rfind(|(record, change)| {
         matches!(change, Change::Config { resource, key, .. } if resource == owner && **key == *name)

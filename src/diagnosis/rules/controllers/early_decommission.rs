@@ -15,7 +15,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (id, decommission) in context.decommissions.iter() {
         let early = decommission.metadata_version.filter(|level| *level < CONTROLLER_REGISTRATION);
         if let Some(level) = early {
-            let detail = format!("{}, at {}", context.describe_decommission(decommission), LevelText(level));
+            let detail = format!("{}, at {}", context.describe_decommission(decommission), MetadataVersionText(level));
             violations.add(Id::Controller(id), decommission.first_record, detail);
         }
     }

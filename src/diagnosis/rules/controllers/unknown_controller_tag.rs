@@ -18,7 +18,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
     for controller in image.cluster().controllers().values() {
-        let Some(record) = image.records().controller(controller.registration) else {
+        let Some(record) = image.records().controller_record(controller.registration) else {
             continue;
         };
         let tags = record.unknown_tags.iter();

@@ -20,10 +20,10 @@ const CHECK: Check = Check::Partitions {
         (partition.state.last_record(), detail)
     },
     categories: &[],
-    fixes: Some(fixes),
+    add_fixes: Some(add_fixes),
 };
 
-fn fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
+fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     // Checked with Kafka 4.4.0: the node hangs at level 20, and comes up once the level is 23.
     if context.feature_state().metadata_version.is_some_and(|level| level < ELR) {
         violations.set_severity(Severity::Error);
@@ -32,7 +32,7 @@ fn fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
         );
         return violations.add_fix(format!(
             "with all nodes on Kafka 4.0 or later, start only the controllers and raise metadata.version to {}",
-            LevelText(ELR)
+            MetadataVersionText(ELR)
         ));
     }
     let upgrade = AdminCommand::UpdateFeatures(UpgradeType::Upgrade, vec![(ELR_VERSION.to_owned(), 1)]);

@@ -20,8 +20,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         (context.overrides.release, context.image().features().metadata_version())
         && let Some(needed) = levels::first_production_release(level).filter(|needed| *needed > release)
     {
-        violations
-            .set_summary_if_one(format!("Kafka {release} does not start on metadata.version {}", LevelText(level)));
+        violations.set_summary_if_one(format!(
+            "Kafka {release} does not start on metadata.version {}",
+            MetadataVersionText(level)
+        ));
         violations.add(Id::Feature(METADATA_VERSION.into()), record, format!("raised {}", context.format_time(record)));
         violations.set_severity(Severity::Error);
         return violations.add_fix(format!("start the nodes with Kafka {needed} or later"));
@@ -57,7 +59,7 @@ fn describe_mismatch(node: &RegisteredNode, name: &str, level: i16) -> Option<St
         return None;
     }
     let level = match name {
-        METADATA_VERSION => LevelText(level).to_string(),
+        METADATA_VERSION => MetadataVersionText(level).to_string(),
         _ => level.to_string(),
     };
     Some(match max {

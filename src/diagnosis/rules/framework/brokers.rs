@@ -43,7 +43,7 @@ impl BrokerIndex {
         let mut addresses: HashMap<(String, u16), i32> = HashMap::new();
         let mut sharing_address = BTreeSet::new();
         for broker in image.cluster().brokers().values() {
-            let view = image.broker(broker);
+            let view = image.broker_view(broker);
             let registration = view.as_ref().map(|view| view.registration);
             let endpoints = registration.iter().flat_map(|record| record.end_points.iter()).filter(|_| !broker.fenced);
             for address in endpoints.map(|e| (e.host.to_str().to_lowercase(), e.port)) {

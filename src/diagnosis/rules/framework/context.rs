@@ -15,8 +15,10 @@ use crate::kafka::secrets::{REDACTED, is_secret_config, is_secret_static_config}
 use crate::kafka::tools::AdminCommand;
 use crate::log::{Log, QuorumState, ServerProperties};
 use crate::model::Id;
-use crate::model::analysis::{BrokerConfigs, EffectiveConfigs, EventTime, MinIsr, UncleanElections, admin_endpoints};
-use crate::predict::upgrade::{ClusterOverrides, FeatureState};
+use crate::model::analysis::{
+    BrokerConfigs, EffectiveConfigs, EventTime, MinIsr, UncleanElectionPolicy, admin_endpoints,
+};
+use crate::predict::upgrade::{ClusterFeatures, ClusterOverrides};
 use crate::source::RecordRef;
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
@@ -37,7 +39,7 @@ pub struct Context<'a> {
     /// The min.insync.replicas in force.
     pub min_isr: MinIsr<'a>,
     /// Which topics allow unclean leader election.
-    pub unclean_elections: UncleanElections<'a>,
+    pub unclean_elections: UncleanElectionPolicy<'a>,
     /// The problem that reports missing or unreadable records. Objects absent from the state may be in those records.
     pub missing_records: Option<&'a Defect>,
     /// The node id and directory id from meta.properties.
@@ -60,7 +62,7 @@ pub struct Context<'a> {
     pub(crate) static_configs: BrokerConfigs<'a>,
     /// Sorted by resource pattern. Empty during the partition pass.
     pub acls: Acls<'a>,
-    features: OnceLock<FeatureState>,
+    features: OnceLock<ClusterFeatures>,
     activity: OnceLock<LogActivity>,
     recently_unfenced: OnceLock<BTreeMap<i32, RecordRef>>,
 }
@@ -81,7 +83,7 @@ impl<'a> Context<'a> {
             now,
             configs,
             min_isr: MinIsr::from_configs(configs),
-            unclean_elections: UncleanElections::new(configs),
+            unclean_elections: UncleanElectionPolicy::new(configs),
             missing_records: state.image().log().find_missing_records(),
             identity: identity.and_then(|identity| Some((identity.node_id?, identity.directory_id))),
             brokers: BrokerIndex::from_image(state.image()),
@@ -188,8 +190,8 @@ impl<'a> Context<'a> {
     }
 
     /// The nodes that are checked in a feature update, with their supported ranges.
-    pub(crate) fn feature_state(&self) -> &FeatureState {
-        self.features.get_or_init(|| FeatureState::from_image(self.image(), self.overrides))
+    pub(crate) fn feature_state(&self) -> &ClusterFeatures {
+        self.features.get_or_init(|| ClusterFeatures::from_image(self.image(), self.overrides))
     }
 
     /// The node's quorum-state, unless an earlier state was requested: the file describes only the end of the log.
@@ -203,17 +205,18 @@ impl<'a> Context<'a> {
     }
 
     /// Milliseconds that the cluster has run since a record was written. Time in which it was off does not count.
-    pub(crate) fn uptime_since(&self, record: RecordRef) -> i64 {
+    pub(crate) fn cluster_uptime_since(&self, record: RecordRef) -> i64 {
         self.log().origin(record).map_or(0, |origin| self.activity().uptime_ms(origin.time, self.now))
     }
 
     /// Whether a record is less than two minutes old, which is too early to know what follows from it.
     pub(crate) fn is_recent(&self, record: RecordRef) -> bool {
-        self.log().origin(record).is_some_and(|origin| !origin.in_snapshot) && self.uptime_since(record) < 120_000
+        self.log().origin(record).is_some_and(|origin| !origin.in_snapshot)
+            && self.cluster_uptime_since(record) < 120_000
     }
 
     /// Whether the broker came up recently, and after `record` was written.
-    pub(crate) fn was_unfenced_after(&self, broker: i32, record: RecordRef) -> bool {
+    pub(crate) fn was_just_unfenced_after(&self, broker: i32, record: RecordRef) -> bool {
         let recently_unfenced = self.recently_unfenced.get_or_init(|| {
             let brokers = self.registered_brokers();
             brokers

@@ -18,12 +18,12 @@ pub(crate) use brokers::DirectoryStatus;
 pub(crate) use context::Context;
 pub(crate) use decommissions::DecommissionHistory;
 pub(crate) use fixes::{
-    IF_NODE_GONE, RESTORE_DISK, add_remove_voter_fixes, can_unregister_controllers, delete_config, retire_controller,
-    unregister_broker,
+    IF_NODE_GONE, RESTORE_DISK_FIX, add_remove_voter_fixes, can_unregister_controllers, delete_config,
+    retire_controller, unregister_broker,
 };
 pub(crate) use partition::{MissingReplicaCause, PartitionContext};
 pub(crate) use placement::{BrokerPlacement, BrokerPlacements, PartitionImpact, PartitionName};
-pub(crate) use rule::{Check, KeptChanges, Rule, rule};
+pub(crate) use rule::{Check, CollectedChanges, Rule, rule};
 pub(crate) use violations::{AcceptedObjects, Summary, Violations};
 
 pub(crate) use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
@@ -35,7 +35,7 @@ pub(crate) use crate::kafka::codes::{
     AclOperation, AclPermissionType, AclResourceType, ConfigResourceType, ZkMigrationState,
 };
 pub(crate) use crate::kafka::features::{ELR_VERSION, KRAFT_VERSION};
-pub(crate) use crate::kafka::levels::{self, CONTROLLER_UNREGISTRATION, LevelText, METADATA_VERSION};
+pub(crate) use crate::kafka::levels::{self, CONTROLLER_UNREGISTRATION, METADATA_VERSION, MetadataVersionText};
 pub(crate) use crate::kafka::tools::{AdminCommand, ConfigChange};
 pub(crate) use crate::model::Id;
 pub(crate) use crate::model::analysis::{ConfigSource, ReplicaSet};

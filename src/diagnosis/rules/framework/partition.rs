@@ -23,7 +23,7 @@ pub struct PartitionContext<'a> {
     pub min_isr: (i32, ConfigSource),
     /// A bit for each `DirectoryStatus` that one of its replicas is in.
     dir_status_bits: u8,
-    missing_cause: OnceCell<MissingReplicaCause>,
+    missing_replica_cause: OnceCell<MissingReplicaCause>,
 }
 
 /// Why replicas of a partition are missing.
@@ -50,7 +50,7 @@ impl<'a> PartitionContext<'a> {
         partition: &'a Partition,
         topic_min_isr: Option<i32>,
     ) -> Self {
-        let view = context.image().records().partition(partition);
+        let view = context.image().records().partition_view(partition);
         let directories = context.brokers.replica_dirs(&view).fold(0, |all, (_, status)| all | 1 << status as u8);
         let min_isr = context.min_isr.resolve(topic_min_isr, partition.leader().0);
         Self {
@@ -60,7 +60,7 @@ impl<'a> PartitionContext<'a> {
             view,
             min_isr,
             dir_status_bits: directories,
-            missing_cause: OnceCell::new(),
+            missing_replica_cause: OnceCell::new(),
         }
     }
 
@@ -71,19 +71,24 @@ impl<'a> PartitionContext<'a> {
 
     /// Why replicas or the leader are missing.
     #[inline]
-    pub(crate) fn missing_cause(&self) -> MissingReplicaCause {
+    pub(crate) fn missing_replica_cause(&self) -> MissingReplicaCause {
         if !self.state.is_offline() && !self.state.is_under_replicated() {
             return MissingReplicaCause::NoneMissing;
         }
         *self
-            .missing_cause
-            .get_or_init(|| if self.state.is_offline() { self.offline_cause() } else { self.lag_cause() })
+            .missing_replica_cause
+            .get_or_init(|| if self.state.is_offline() { self.offline_cause() } else { self.under_replication_cause() })
     }
 
     fn offline_cause(&self) -> MissingReplicaCause {
-        let LeaderCandidates { electable: ready, inactive_complete: inactive, unclean, last_known_leader: last_known } =
-            self.candidates();
-        let is_stuck = ready.is_empty() && !self.will_elect_unclean(&unclean) && self.unclean_leader_in_elr().is_none();
+        let LeaderCandidates {
+            electable: ready,
+            electable_once_active: inactive,
+            unclean,
+            last_known_leader: last_known,
+        } = self.leader_candidates();
+        let is_stuck =
+            ready.is_empty() && !self.will_elect_unclean(&unclean) && self.unclean_candidate_in_elr().is_none();
         let is_away = |id: i32| self.context.brokers.state(id) != BrokerState::Active;
         let waits = if inactive.is_empty() {
             // Kafka elects the last known leader when it returns.
@@ -94,7 +99,7 @@ impl<'a> PartitionContext<'a> {
         if is_stuck && waits { MissingReplicaCause::BrokerDown } else { MissingReplicaCause::Unexplained }
     }
 
-    fn lag_cause(&self) -> MissingReplicaCause {
+    fn under_replication_cause(&self) -> MissingReplicaCause {
         let brokers = &self.context.brokers;
         // A broker in controlled shutdown is not a problem yet.
         let is_away = |id: i32| brokers.is_down(id) || brokers.state(id) == BrokerState::ShuttingDown;
@@ -102,7 +107,7 @@ impl<'a> PartitionContext<'a> {
         for id in self.out_of_sync().filter(|id| !is_away(*id)) {
             if brokers.shares_address(id) {
                 cause = MissingReplicaCause::SharedAddress;
-            } else if !self.context.was_unfenced_after(id, self.topic.record()) {
+            } else if !self.context.was_just_unfenced_after(id, self.topic.record()) {
                 return MissingReplicaCause::Unexplained;
             } else if !self.out_of_sync().any(is_away) {
                 cause = MissingReplicaCause::CatchingUp;
@@ -143,12 +148,12 @@ impl<'a> PartitionContext<'a> {
     }
 
     /// Whether any replica is in such a directory.
-    pub(crate) fn has_replica_in(&self, directory: DirectoryStatus) -> bool {
+    pub(crate) fn has_replica_in_dir(&self, directory: DirectoryStatus) -> bool {
         self.dir_status_bits & 1 << directory as u8 != 0
     }
 
     /// The brokers whose replica is in such a directory.
-    pub(crate) fn replicas_in(&self, directory: DirectoryStatus) -> impl Iterator<Item = i32> {
+    pub(crate) fn replicas_in_dir(&self, directory: DirectoryStatus) -> impl Iterator<Item = i32> {
         let replicas = self.context.brokers.replica_dirs(&self.view);
         replicas.filter_map(move |(broker, status)| (status == directory).then_some(broker))
     }
@@ -170,18 +175,18 @@ impl<'a> PartitionContext<'a> {
 
     /// The replicas that could become leader.
     // Kafka: ReplicationControlManager's LeaderAcceptor also checks the directory.
-    pub(crate) fn candidates(&self) -> LeaderCandidates {
+    pub(crate) fn leader_candidates(&self) -> LeaderCandidates {
         use DirectoryStatus::{Lost, OnOtherBroker, Removed};
-        let gone = [Lost, Removed, OnOtherBroker].into_iter().filter(|status| self.has_replica_in(*status));
-        let without_disk: BTreeSet<i32> = gone.flat_map(|status| self.replicas_in(status)).collect();
+        let gone = [Lost, Removed, OnOtherBroker].into_iter().filter(|status| self.has_replica_in_dir(*status));
+        let without_disk: BTreeSet<i32> = gone.flat_map(|status| self.replicas_in_dir(status)).collect();
         let active = |id| self.context.brokers.state(id) == BrokerState::Active && !without_disk.contains(&id);
         LeaderCandidates::new(&self.view, self.context.elr_enabled, active)
     }
 
     /// The replica that an unclean election would choose, if it is in the ELR and so has all committed records. Kafka
     /// consults the ELR only when the ISR is empty.
-    pub(crate) fn unclean_leader_in_elr(&self) -> Option<i32> {
-        let first = self.candidates().unclean.first().copied();
+    pub(crate) fn unclean_candidate_in_elr(&self) -> Option<i32> {
+        let first = self.leader_candidates().unclean.first().copied();
         first.filter(|id| self.context.elr_enabled && ReplicaSet::new(self.view.elr).contains(*id))
     }
 

@@ -36,9 +36,9 @@ pub struct BrokerPlacement<'a> {
     /// Online partitions on which it is out of sync.
     pub out_of_sync: u64,
     /// Partitions that had an unclean election while it was down. It truncates them when it starts.
-    pub to_truncate: u64,
+    pub pending_truncations: u64,
     /// The first of them.
-    pub first_to_truncate: Option<PartitionName<'a>>,
+    pub first_pending_truncation: Option<PartitionName<'a>>,
 }
 
 impl<'a> BrokerPlacement<'a> {
@@ -51,10 +51,10 @@ impl<'a> BrokerPlacement<'a> {
         self.reassigning += next.reassigning;
         self.offline += next.offline;
         self.out_of_sync += next.out_of_sync;
-        self.to_truncate += next.to_truncate;
+        self.pending_truncations += next.pending_truncations;
         self.first_partition = self.first_partition.or(next.first_partition);
         self.first_offline = self.first_offline.or(next.first_offline);
-        self.first_to_truncate = self.first_to_truncate.or(next.first_to_truncate);
+        self.first_pending_truncation = self.first_pending_truncation.or(next.first_pending_truncation);
     }
 
     /// Whether a partition may need this broker as its leader, or for records that other replicas lack.

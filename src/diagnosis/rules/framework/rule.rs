@@ -69,9 +69,9 @@ pub enum Check {
         /// a baseline.
         describe: fn(&PartitionContext<'_>) -> (RecordRef, String),
         /// Categories of violations that are counted separately.
-        categories: &'static [Category],
+        categories: &'static [PartitionCategory],
         /// Adds fixes after the pass, in place of the rule's general advice.
-        fixes: Option<fn(&Context<'_>, &mut Violations<'_>)>,
+        add_fixes: Option<fn(&Context<'_>, &mut Violations<'_>)>,
     },
     /// Runs once, after the partition pass.
     State(fn(&Context<'_>, &mut Violations<'_>)),
@@ -83,16 +83,16 @@ pub enum Check {
         /// How many changes to keep. Later ones are only counted.
         limit: usize,
         /// Runs after the partition pass.
-        check: fn(&Context<'_>, &KeptChanges, &mut Violations<'_>),
+        check: fn(&Context<'_>, &CollectedChanges, &mut Violations<'_>),
     },
 }
 
 /// A category of partitions: its kind and its predicate.
-pub(crate) type Category = (ConsequenceKind, fn(&PartitionContext<'_>) -> bool);
+pub(crate) type PartitionCategory = (ConsequenceKind, fn(&PartitionContext<'_>) -> bool);
 
 /// The changes that a [`Check::Log`] asked for.
 #[derive(Debug, Default)]
-pub struct KeptChanges {
+pub struct CollectedChanges {
     /// The first ones with their records, oldest first.
     pub changes: Vec<(RecordRef, Change)>,
     /// How many more there were.

@@ -106,7 +106,7 @@ impl<'a> Violations<'a> {
     /// baseline. Returns false if the baseline accepts it.
     pub(crate) fn add_lazy(&mut self, describe: impl FnOnce() -> (Id, Option<RecordRef>, String)) -> bool {
         let (image, mut id) = (self.image, None);
-        let is_counted = self.add_named(|| {
+        let is_counted = self.add_by_name_and_path(|| {
             let (object, record, detail) = describe();
             let topic = object.topic_name(image);
             let label = match object {
@@ -124,7 +124,7 @@ impl<'a> Violations<'a> {
     }
 
     /// Like `add_lazy`, with a name and a tree path in place of an id. For what is not a state object.
-    pub(crate) fn add_named(
+    pub(crate) fn add_by_name_and_path(
         &mut self,
         describe: impl FnOnce() -> ((String, String), Option<RecordRef>, String),
     ) -> bool {
@@ -153,7 +153,7 @@ impl<'a> Violations<'a> {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let mut node = "/files".to_owned();
         crate::base::text::path::push(&mut node, &name);
-        self.add_named(|| ((format!("file {name}"), node), record, detail));
+        self.add_by_name_and_path(|| ((format!("file {name}"), node), record, detail));
     }
 
     /// Counts objects whose details were not kept.
@@ -162,7 +162,7 @@ impl<'a> Violations<'a> {
     }
 
     /// Counts the most recently added partition under a kind of consequence.
-    pub(crate) fn count_consequence(&mut self, kind: ConsequenceKind) {
+    pub(crate) fn increment_consequence(&mut self, kind: ConsequenceKind) {
         self.add_to_consequence(kind, 1);
     }
 
@@ -236,7 +236,7 @@ impl<'a> Violations<'a> {
     /// Like `set_summary_if_one`, for a summary that makes the object's description redundant.
     pub(crate) fn set_summary_and_hide_detail(&mut self, summary: String) {
         self.set_summary_if_one(summary);
-        self.affected.is_in_summary = true;
+        self.affected.is_described_by_summary = true;
     }
 
     /// Sets what Kafka does about it.
@@ -256,7 +256,7 @@ impl<'a> Violations<'a> {
     }
 
     /// Adds a fix for the partitions that were counted under `kind`, and the general advice for any others.
-    pub(crate) fn add_consequence_fix(&mut self, kind: ConsequenceKind, action: &str) {
+    pub(crate) fn add_fix_for_consequence(&mut self, kind: ConsequenceKind, action: &str) {
         let Some(part) = self.consequences.iter().find(|consequence| consequence.kind == kind) else { return };
         if part.partition_count >= self.affected.count {
             return self.add_fix(Fix::new(action));
@@ -286,7 +286,7 @@ impl<'a> Violations<'a> {
         if self.affected.count == 0 || self.is_within_baseline() {
             return None;
         }
-        self.affected.is_in_summary &= self.affected.count == 1;
+        self.affected.is_described_by_summary &= self.affected.count == 1;
         let summary = self.summary_if_one.take().filter(|_| self.affected.count == 1).unwrap_or_else(|| self.summary());
         if self.fixes.is_empty() {
             self.add_general_advice();

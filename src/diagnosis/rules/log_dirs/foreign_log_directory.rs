@@ -16,7 +16,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     };
     for broker in image.cluster().brokers().values().filter(|broker| broker.id != node.0) {
-        if image.broker(broker).is_some_and(|view| view.log_dirs.iter().any(|id| id == directory)) {
+        if image.broker_view(broker).is_some_and(|view| view.log_dirs.iter().any(|id| id == directory)) {
             let id = broker.id;
             violations.add(Id::Broker(id), broker.registration, format!("registered directory.id {directory}"));
             violations

@@ -20,7 +20,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         if let Some((Some(value), record)) = context.broker_config_value(broker.id, KEY)
             && !value.is_empty()
         {
-            let detail = format!("{KEY}={value}, at metadata.version {}", LevelText(level));
+            let detail = format!("{KEY}={value}, at metadata.version {}", MetadataVersionText(level));
             violations.add(Id::Broker(broker.id), record, detail);
         }
     }

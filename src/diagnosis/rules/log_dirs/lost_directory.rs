@@ -14,11 +14,11 @@ pub(crate) const RULE: Rule = rule!("lost-directory", Severity::Error, CHECK, {
 });
 
 const CHECK: Check = Check::Partitions {
-    is_violated: |partition| partition.has_replica_in(DirectoryStatus::Lost),
+    is_violated: |partition| partition.has_replica_in_dir(DirectoryStatus::Lost),
     describe: |partition| {
-        let on = partition.context.brokers.describe_ids(partition.replicas_in(DirectoryStatus::Lost));
+        let on = partition.context.brokers.describe_ids(partition.replicas_in_dir(DirectoryStatus::Lost));
         (partition.state.last_record(), format!("lost on broker {on}"))
     },
     categories: &[(ConsequenceKind::Offline, |partition| partition.state.is_offline())],
-    fixes: Some(|_, violations| violations.add_consequence_fix(ConsequenceKind::Offline, RESTORE_DISK)),
+    add_fixes: Some(|_, violations| violations.add_fix_for_consequence(ConsequenceKind::Offline, RESTORE_DISK_FIX)),
 };

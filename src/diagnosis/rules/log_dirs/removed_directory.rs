@@ -16,15 +16,15 @@ pub(crate) const RULE: Rule = rule!("removed-directory", Severity::Error, CHECK,
 });
 
 const CHECK: Check = Check::Partitions {
-    is_violated: |partition| partition.has_replica_in(DirectoryStatus::Removed),
+    is_violated: |partition| partition.has_replica_in_dir(DirectoryStatus::Removed),
     describe: |partition| {
-        let on = partition.context.brokers.describe_ids(partition.replicas_in(DirectoryStatus::Removed));
-        let detail = match partition.replicas_in(DirectoryStatus::Removed).count() {
+        let on = partition.context.brokers.describe_ids(partition.replicas_in_dir(DirectoryStatus::Removed));
+        let detail = match partition.replicas_in_dir(DirectoryStatus::Removed).count() {
             1 => format!("on broker {on}, which has no such directory"),
             _ => format!("on brokers {on}, which have no such directories"),
         };
         (partition.state.last_record(), detail)
     },
     categories: &[(ConsequenceKind::Offline, |partition| partition.state.is_offline())],
-    fixes: Some(|_, violations| violations.add_consequence_fix(ConsequenceKind::Offline, RESTORE_DISK)),
+    add_fixes: Some(|_, violations| violations.add_fix_for_consequence(ConsequenceKind::Offline, RESTORE_DISK_FIX)),
 };

@@ -23,7 +23,7 @@ fn irregular_step(change: &Change) -> Option<(i64, i64)> {
     (step > 0 && step % BLOCK_SIZE != 0).then_some((before, after))
 }
 
-fn check(_: &Context<'_>, kept: &KeptChanges, violations: &mut Violations<'_>) {
+fn check(_: &Context<'_>, kept: &CollectedChanges, violations: &mut Violations<'_>) {
     for (record, change) in &kept.changes {
         let Some((before, after)) = irregular_step(change) else { continue };
         violations.add(Id::ProducerIds, *record, format!("the next id jumped from {before} to {after}"));

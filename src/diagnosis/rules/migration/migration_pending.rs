@@ -56,7 +56,7 @@ pub(crate) fn report_migration_state(
     let records = image.records();
     let controllers = image.cluster().controllers().values();
     let not_ready = controllers.filter(|controller| {
-        let record = records.controller(controller.registration);
+        let record = records.controller_record(controller.registration);
         record.is_some_and(|record| !record.zk_migration_ready)
     });
     let not_ready: Vec<i32> = not_ready.map(|controller| controller.id).collect();
@@ -84,6 +84,6 @@ pub(crate) fn report_migration_state(
 
 /// Whether a broker registered in ZooKeeper mode.
 pub(crate) fn is_zk_broker(context: &Context<'_>, broker: &Broker) -> bool {
-    let record = context.image().records().broker(broker.registration);
+    let record = context.image().records().broker_record(broker.registration);
     record.is_some_and(|record| record.is_migrating_zk_broker.value())
 }

@@ -14,7 +14,7 @@ const CHECK: Check =
     Check::Log { keep: |change| matches!(change, Change::ZkMigration { before: None, .. }), limit: 1, check };
 
 /// `kept` has the first migration state in the log.
-fn check(context: &Context<'_>, kept: &KeptChanges, violations: &mut Violations<'_>) {
+fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violations<'_>) {
     let image = context.image();
     let in_log = |record| context.log().origin(record).is_some_and(|origin| !origin.in_snapshot);
     if context.missing_records.is_some() {

@@ -24,5 +24,5 @@ const CHECK: Check = Check::Partitions {
     categories: &[(ConsequenceKind::Custom("all replicas in sync"), |partition| {
         partition.state.isr_count() == partition.state.replica_count()
     })],
-    fixes: None,
+    add_fixes: None,
 };

@@ -1,4 +1,4 @@
-use super::events::{MAX_EVENTS, PartitionEvent, report_events};
+use super::events::{MAX_EVENTS, PartitionEvent, report_partition_events};
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("decreasing-epoch", Severity::Error, CHECK, {
@@ -18,8 +18,8 @@ fn is_decrease(change: &Change) -> bool {
     PartitionEvent::from_change(change).is_some_and(|event| describe_decrease(&event).is_some())
 }
 
-fn check(context: &Context<'_>, kept: &KeptChanges, violations: &mut Violations<'_>) {
-    report_events(context, kept, violations, describe_decrease);
+fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violations<'_>) {
+    report_partition_events(context, kept, violations, describe_decrease);
 }
 
 fn describe_decrease(PartitionEvent { before, after, .. }: &PartitionEvent<'_>) -> Option<String> {

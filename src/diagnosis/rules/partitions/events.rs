@@ -20,9 +20,9 @@ impl<'a> PartitionEvent<'a> {
 }
 
 /// Adds each event for which `describe` returns a text, with its time, and counts those that were not kept.
-pub(super) fn report_events(
+pub(super) fn report_partition_events(
     context: &Context<'_>,
-    kept: &KeptChanges,
+    kept: &CollectedChanges,
     violations: &mut Violations<'_>,
     mut describe: impl FnMut(&PartitionEvent<'_>) -> Option<String>,
 ) {

@@ -13,19 +13,19 @@ pub(crate) const RULE: Rule = rule!("invalid-partition", Severity::Error, CHECK,
 
 const CHECK: Check = Check::Partitions {
     is_violated: |partition| {
-        !is_plainly_valid(partition) && find_faults(partition).iter().any(|(is_broken, _)| *is_broken)
+        !is_in_steady_state(partition) && find_faults(partition).iter().any(|(is_broken, _)| *is_broken)
     },
     describe: |partition| {
         let faults = find_faults(partition).into_iter().filter_map(|(is_present, text)| is_present.then_some(text));
         (partition.state.last_record(), faults.collect::<Vec<_>>().join("; "))
     },
     categories: &[],
-    fixes: Some(fixes),
+    add_fixes: Some(add_fixes),
 };
 
 /// Whether all replicas are valid and in sync, the first one leads, and nothing else is going on.
 #[inline(always)]
-fn is_plainly_valid(PartitionContext { state: partition, view, .. }: &PartitionContext<'_>) -> bool {
+fn is_in_steady_state(PartitionContext { state: partition, view, .. }: &PartitionContext<'_>) -> bool {
     (partition.has_preferred_leader() && !partition.is_offline())
         && !(partition.is_reassigning() || partition.has_elr())
         && view.isr.len() == view.replicas.len()
@@ -57,7 +57,7 @@ fn find_faults(partition: &PartitionContext<'_>) -> [(bool, &'static str); 12] {
     ]
 }
 
-fn fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
+fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     let history = violations.first_ids().first().map(|first| context.history_command(first));
     violations.add_fix(Fix::new("find out what wrote the record").command(history));
     violations.add_fix("set the replicas again with kafka-reassign-partitions.sh");

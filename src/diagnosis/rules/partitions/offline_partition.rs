@@ -30,12 +30,12 @@ named! {
 
 impl ElectionPrediction {
     fn predict(partition: &PartitionContext<'_>) -> Self {
-        let candidates = partition.candidates();
-        if !candidates.electable.is_empty() {
+        let leader_candidates = partition.leader_candidates();
+        if !leader_candidates.electable.is_empty() {
             Self::CleanElection
-        } else if partition.unclean_leader_in_elr().is_some() {
+        } else if partition.unclean_candidate_in_elr().is_some() {
             Self::ElectableFromElr
-        } else if partition.will_elect_unclean(&candidates.unclean) {
+        } else if partition.will_elect_unclean(&leader_candidates.unclean) {
             Self::UncleanElection
         } else {
             Self::NoCompleteReplica
@@ -53,7 +53,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             continue;
         }
         let prediction = ElectionPrediction::predict(&partition);
-        violations.count_consequence(ConsequenceKind::Custom(prediction.name()));
+        violations.increment_consequence(ConsequenceKind::Custom(prediction.name()));
         if first.iter().all(|(known, _)| *known != prediction) {
             first.push((prediction, partition));
         }
@@ -67,13 +67,14 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 
 /// The fix for the first partition with this prediction.
 fn fix_for(prediction: ElectionPrediction, partition: &PartitionContext<'_>) -> Fix {
-    let LeaderCandidates { electable: ready, last_known_leader: last_known, unclean, .. } = partition.candidates();
+    let LeaderCandidates { electable: ready, last_known_leader: last_known, unclean, .. } =
+        partition.leader_candidates();
     let name = partition.name();
     let election =
         partition.context.command(AdminCommand::ElectUnclean(partition.topic.name().to_string(), partition.state.id()));
     let leader = match prediction {
         ElectionPrediction::CleanElection => ready.first().copied(),
-        ElectionPrediction::ElectableFromElr => partition.unclean_leader_in_elr(),
+        ElectionPrediction::ElectableFromElr => partition.unclean_candidate_in_elr(),
         ElectionPrediction::UncleanElection | ElectionPrediction::NoCompleteReplica => {
             last_known.filter(|id| unclean.contains(id)).or_else(|| unclean.first().copied())
         }
@@ -97,8 +98,8 @@ fn fix_for(prediction: ElectionPrediction, partition: &PartitionContext<'_>) -> 
 
 /// Describes which replica can lead next, and whether records would be lost.
 fn describe_prediction(partition: &PartitionContext<'_>) -> String {
-    let LeaderCandidates { electable: ready, inactive_complete: awaited, last_known_leader: last_known, unclean } =
-        partition.candidates();
+    let LeaderCandidates { electable: ready, electable_once_active: awaited, last_known_leader: last_known, unclean } =
+        partition.leader_candidates();
     let describe_ids = |ids: &[i32]| partition.context.brokers.describe_ids(ids.iter().copied());
     let membership =
         |id: i32| if partition.view.isr.iter().any(|other| other == id) { "in the ISR" } else { "in the ELR" };
@@ -108,7 +109,7 @@ fn describe_prediction(partition: &PartitionContext<'_>) -> String {
         let (list, others) = (membership(*first), unless_none(format!("; {complete} has all records too")));
         return format!("{first} is up and {list}: an active controller elects it without loss{others}");
     }
-    if let Some(first) = partition.unclean_leader_in_elr() {
+    if let Some(first) = partition.unclean_candidate_in_elr() {
         return format!("{first} is up and in the ELR, so it has all committed records; {complete} is in the ISR");
     }
     if partition.will_elect_unclean(&unclean) {

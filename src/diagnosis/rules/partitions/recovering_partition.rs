@@ -18,7 +18,7 @@ const CHECK: Check = Check::Partitions {
     categories: &[(ConsequenceKind::ReplicaDown, |partition| {
         partition.out_of_sync().any(|id| partition.context.brokers.is_down(id))
     })],
-    fixes: Some(fixes),
+    add_fixes: Some(add_fixes),
 };
 
 /// A single replica loses nothing. A leader that has just restarted may be the previous one: unclean-election checks
@@ -26,13 +26,13 @@ const CHECK: Check = Check::Partitions {
 pub(super) fn is_lossy_recovery(context: &Context<'_>, topic: &Topic, partition: &Partition) -> bool {
     partition.is_recovering()
         && partition.replica_count() > 1
-        && !context.was_unfenced_after(partition.leader().0, topic.record())
+        && !context.was_just_unfenced_after(partition.leader().0, topic.record())
 }
 
-fn fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
+fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     let back_up =
         "back up these partitions on the stopped brokers before you start them: they truncate to the new leader";
-    violations.add_consequence_fix(ConsequenceKind::ReplicaDown, back_up);
+    violations.add_fix_for_consequence(ConsequenceKind::ReplicaDown, back_up);
     let history = violations.first_ids().first().map(|first| context.history_command(first));
     violations.add_fix(Fix::new("see when it happened, and inform the topic owners").command(history));
 }

@@ -30,5 +30,5 @@ const CHECK: Check = Check::Partitions {
         (partition.state.leader_record(), format!("led by broker {leader}"))
     },
     categories: &[],
-    fixes: None,
+    add_fixes: None,
 };

@@ -1,4 +1,4 @@
-use super::events::{MAX_EVENTS, PartitionEvent, report_events};
+use super::events::{MAX_EVENTS, PartitionEvent, report_partition_events};
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("unclean-election", Severity::Warning, CHECK, {
@@ -19,10 +19,10 @@ fn is_unclean_election(change: &Change) -> bool {
         .is_some_and(|event| event.after.is_recovering() && !event.before.is_recovering())
 }
 
-fn check(context: &Context<'_>, kept: &KeptChanges, violations: &mut Violations<'_>) {
+fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violations<'_>) {
     let mut fix = None;
-    report_events(context, kept, violations, |event| {
-        (!is_harmless(context, event)).then(|| {
+    report_partition_events(context, kept, violations, |event| {
+        (!is_harmless_or_reported(context, event)).then(|| {
             fix = fix.take().or_else(|| backup_advice(context, event));
             format!("{} was elected", event.after.leader())
         })
@@ -38,8 +38,8 @@ fn check(context: &Context<'_>, kept: &KeptChanges, violations: &mut Violations<
 fn backup_advice(context: &Context<'_>, event: &PartitionEvent<'_>) -> Option<String> {
     let image = context.image();
     let topic = image.topics().by_id(event.topic)?;
-    let now = image.partition(topic.partition(event.after.id())?);
-    let before = image.partition(event.before);
+    let now = image.partition_view(topic.partition(event.after.id())?);
+    let before = image.partition_view(event.before);
     let mut complete = before.isr.iter().chain(before.elr.iter()).chain(before.last_known_elr.iter());
     let down = complete.find(|id| context.brokers.is_down(*id) && now.replicas.iter().any(|other| other == *id))?;
     let name = format!("{}-{}", topic.name(), event.after.id());
@@ -47,11 +47,11 @@ fn backup_advice(context: &Context<'_>, event: &PartitionEvent<'_>) -> Option<St
 }
 
 /// Whether the only replica or the last leader was elected, or another rule already reports the election.
-fn is_harmless(context: &Context<'_>, event: &PartitionEvent<'_>) -> bool {
+fn is_harmless_or_reported(context: &Context<'_>, event: &PartitionEvent<'_>) -> bool {
     let PartitionEvent { topic, before, after } = event;
     let image = context.image();
     let now = image.topics().by_id(*topic).and_then(|topic| Some((topic, topic.partition(after.id())?)));
-    let view = image.partition(before);
+    let view = image.partition_view(before);
     let last = view.last_known_elr;
     now.is_some_and(|(topic, now)| super::recovering_partition::is_lossy_recovery(context, topic, now))
         || before.replica_count() == 1

@@ -17,7 +17,10 @@ pub(crate) const RULE: Rule = rule!("under-min-isr", Severity::Error, CHECK, {
 const CHECK: Check = Check::Partitions {
     is_violated: |partition| {
         partition.rejects_acks_all()
-            && matches!(partition.missing_cause(), MissingReplicaCause::NoneMissing | MissingReplicaCause::Unexplained)
+            && matches!(
+                partition.missing_replica_cause(),
+                MissingReplicaCause::NoneMissing | MissingReplicaCause::Unexplained
+            )
     },
     describe: |partition| {
         let required = partition.required_isr();
@@ -33,11 +36,11 @@ const CHECK: Check = Check::Partitions {
         (ConsequenceKind::TooFewReplicas, |partition| partition.state.isr_count() >= partition.state.replica_count()),
         (ConsequenceKind::Custom("Kafka's default of 1"), |partition| partition.min_isr.1 == ConfigSource::Default),
     ],
-    fixes: Some(fixes),
+    add_fixes: Some(add_fixes),
 };
 
-fn fixes(_: &Context<'_>, violations: &mut Violations<'_>) {
+fn add_fixes(_: &Context<'_>, violations: &mut Violations<'_>) {
     let action = "set min.insync.replicas no higher than the number of replicas, or add replicas with \
                   kafka-reassign-partitions.sh";
-    violations.add_consequence_fix(ConsequenceKind::TooFewReplicas, action);
+    violations.add_fix_for_consequence(ConsequenceKind::TooFewReplicas, action);
 }

@@ -13,25 +13,25 @@ pub(crate) const RULE: Rule = rule!("under-replicated-partition", Severity::Warn
 
 const CHECK: Check = Check::Partitions {
     is_violated: |partition| {
-        !partition.state.is_offline() && partition.missing_cause() == MissingReplicaCause::Unexplained
+        !partition.state.is_offline() && partition.missing_replica_cause() == MissingReplicaCause::Unexplained
     },
     describe: |partition| {
         let missing = partition.context.brokers.describe_ids(partition.out_of_sync());
         (partition.state.isr_record(), format!("{}, without {missing}", partition.describe_isr()))
     },
     categories: &[],
-    fixes: Some(fixes),
+    add_fixes: Some(add_fixes),
 };
 
 /// If no follower at all is in sync, they do not reach their leaders, and no disk is to blame.
-fn fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
+fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
     let mut partitions = image.topics().iter().flat_map(|topic| topic.partitions());
     if violations.first_ids().len() < 2 || partitions.any(|partition| partition.isr_count() > 1) {
         return;
     }
     let brokers = image.cluster().brokers().values().filter(|broker| !broker.fenced);
-    let mut registrations = brokers.filter_map(|broker| image.records().broker(broker.registration));
+    let mut registrations = brokers.filter_map(|broker| image.records().broker_record(broker.registration));
     let is_local = |host: &str| host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
     violations.add_fix(if registrations.any(|r| r.end_points.iter().all(|e| is_local(&e.host.to_str()))) {
         "nothing replicates: check advertised.listeners. In separate containers or machines, localhost does not lead \

@@ -19,7 +19,7 @@ fn deleted_record(change: &Change) -> Option<RecordRef> {
     *before
 }
 
-fn check(context: &Context<'_>, kept: &KeptChanges, violations: &mut Violations<'_>) {
+fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violations<'_>) {
     let image = context.image();
     if image.features().metadata_version().is_none() || context.missing_records.is_some() {
         return;

@@ -39,7 +39,7 @@ fn mismatch_reason(host: &str, level: i16) -> Option<String> {
         };
         return match bits.parse::<u8>() {
             Ok(bits) if bits <= max_bits => (level < CIDR_LEVEL)
-                .then(|| format!("metadata.version {} does not support CIDR ranges", LevelText(level))),
+                .then(|| format!("metadata.version {} does not support CIDR ranges", MetadataVersionText(level))),
             _ => Some("that is not a CIDR range".to_owned()),
         };
     }

@@ -17,7 +17,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
     for broker in context.registered_brokers().filter(|broker| !reports(broker.id)) {
-        let level = LevelText(context.brokers.max_metadata_version(broker.id));
+        let level = MetadataVersionText(context.brokers.max_metadata_version(broker.id));
         violations.add(Id::Broker(broker.id), broker.registration, format!("supports metadata.version up to {level}"));
     }
 }

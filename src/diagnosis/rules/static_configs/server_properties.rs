@@ -99,7 +99,7 @@ fn check_static_voters(context: &Context<'_>, file: &ServerProperties) -> Option
     let image = context.image();
     let last = image.quorum().leaders().last().filter(|last| !last.voters.is_empty())?;
     if image.quorum().voters().is_some()
-        || image.kraft_level() != Some(0)
+        || image.kraft_version_level() != Some(0)
         || file.get(STATIC_VOTERS_KEY).is_some_and(|voters| !voters.trim().is_empty())
     {
         return None;
@@ -247,7 +247,8 @@ fn check_metadata_dir(context: &Context<'_>, file: &ServerProperties) -> Option<
 fn check_log_dirs(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     let (image, node) = (context.image(), file.node_id()?);
     let listed = list_value(file, "log.dirs").or_else(|| list_value(file, "log.dir"))?.len();
-    let views = image.topics().iter().flat_map(|topic| topic.partitions()).map(|partition| image.partition(partition));
+    let views =
+        image.topics().iter().flat_map(|topic| topic.partitions()).map(|partition| image.partition_view(partition));
     let own = views.filter_map(|view| view.replicas.iter().zip(view.directories.iter()).find(|(id, _)| *id == node));
     let used = own.map(|(_, dir)| dir).filter(|dir| !dir.is_reserved()).collect::<BTreeSet<_>>().len();
     (used > listed).then(|| Misconfiguration {

@@ -20,8 +20,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let known: Vec<_> = groups.filter(|(_, group)| group.value != ConfigValue::Unknown).collect();
         let Some((_, newest)) = known.last() else { continue };
         if known.iter().any(|(_, group)| group.value != newest.value) {
-            let values =
-                known.iter().map(|(level, group)| format!("{} on brokers up to {}", group.value, LevelText(*level)));
+            let values = known
+                .iter()
+                .map(|(level, group)| format!("{} on brokers up to {}", group.value, MetadataVersionText(*level)));
             let (broker, detail) = (newest.brokers[0], values.collect::<Vec<_>>().join(", "));
             violations.add(Id::StaticConfig(broker, key), context.registration(broker), detail);
         }

@@ -1,4 +1,4 @@
-use super::client_push_policy::{POLICY_KEY, SIZE_KEY, format_others_have};
+use super::client_push_policy::{PUSH_POLICY_KEY, PUSH_SIZE_KEY, format_others_have};
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::secrets::is_secret_static_config;
 use crate::model::analysis::{ConfigAgreement, KeyComparison, ValueGroup};
@@ -33,8 +33,9 @@ pub(super) fn differing_keys(context: &Context<'_>) -> Vec<(Arc<str>, ValuesByRe
         let mut settings = reports.iter().filter_map(|report| report.get(key));
         settings.any(|setting| setting.is_masked()) && !is_secret_static_config(key, "")
     };
-    let keys =
-        keys.into_iter().filter(|key| ![POLICY_KEY, SIZE_KEY].contains(&&***key) && differs(key) && !is_masked(key));
+    let keys = keys
+        .into_iter()
+        .filter(|key| ![PUSH_POLICY_KEY, PUSH_SIZE_KEY].contains(&&***key) && differs(key) && !is_masked(key));
     let comparisons = keys.map(|key| configs.compare(Arc::clone(key)));
     let comparisons =
         comparisons.filter(|key| key.agreement != ConfigAgreement::PerNode && key.overriding_synonym.is_none());

@@ -21,7 +21,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     violations.set_severity(Severity::Info);
     for topic in internal.into_iter().flatten().filter(|topic| !is_replicated(topic)) {
         let brokers: BTreeSet<i32> =
-            topic.partitions().iter().filter_map(|p| image.partition(p).replicas.first()).collect();
+            topic.partitions().iter().filter_map(|p| image.partition_view(p).replicas.first()).collect();
         let detail = match Vec::from_iter(brokers).as_slice() {
             [] => continue,
             [broker] => {

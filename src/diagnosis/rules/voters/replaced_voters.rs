@@ -13,7 +13,7 @@ pub(crate) const RULE: Rule = rule!("replaced-voters", Severity::Warning, Check:
 });
 
 /// The voters in `one` but not in `other`, compared by node id and directory id.
-fn difference<'a>(one: &'a VoterSet, other: &VoterSet) -> Vec<&'a Voter> {
+fn subtract_voters<'a>(one: &'a VoterSet, other: &VoterSet) -> Vec<&'a Voter> {
     let is_in = |voter: &Voter| {
         let mut others = other.voters.iter();
         others.any(|o| o.id == voter.id && o.directory_id == voter.directory_id)
@@ -28,7 +28,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     for pair in context.image().quorum().voter_history().windows(2) {
         let [before, after] = pair else { continue };
-        let (gone, new) = (difference(before, after), difference(after, before));
+        let (gone, new) = (subtract_voters(before, after), subtract_voters(after, before));
         if gone.len() <= 1 && new.len() <= 1 {
             continue;
         }

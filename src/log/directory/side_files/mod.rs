@@ -5,8 +5,8 @@ use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
 use crate::base::problem::{Code, Defect, Defects, Severity};
 use crate::base::text::parse_properties;
 use crate::log::batch::header::{BatchHeader, Codec};
-use crate::log::file::{file_name, has_metadata_name};
-use crate::source::Files;
+use crate::log::file::{file_name, has_metadata_dir_name};
+use crate::source::Storage;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -92,21 +92,21 @@ pub(crate) enum SideFileError {
 
 impl MetaProperties {
     /// Reads the file from disk or an archive. Returns `None` if it is absent.
-    pub(crate) fn load(storage: &Files, path: &Path) -> Result<Option<Self>, SideFileError> {
+    pub(crate) fn load(storage: &Storage, path: &Path) -> Result<Option<Self>, SideFileError> {
         load_file(storage, path, parse_meta_properties).transpose()
     }
 }
 
 impl PartitionMetadata {
     /// Reads the file from disk or an archive. Returns `None` if it is absent.
-    pub(crate) fn load(storage: &Files, path: &Path) -> Result<Option<Self>, SideFileError> {
+    pub(crate) fn load(storage: &Storage, path: &Path) -> Result<Option<Self>, SideFileError> {
         load_file(storage, path, parse_partition_metadata).transpose()
     }
 }
 
 impl LeaderEpochs {
     /// Reads the file in the directory of a partition. Returns `None` if it is absent.
-    pub(crate) fn load(storage: &Files, dir: &Path) -> Result<Option<Self>, SideFileError> {
+    pub(crate) fn load(storage: &Storage, dir: &Path) -> Result<Option<Self>, SideFileError> {
         load_file(storage, &dir.join("leader-epoch-checkpoint"), parse_leader_epochs).transpose()
     }
 }
@@ -119,7 +119,7 @@ impl SideFiles {
 
     /// Reads the side files of a metadata directory, or else those of the single file at `path`. That has none unless
     /// it is in a metadata directory, since files next to a stray copy may be unrelated.
-    pub(crate) fn load(storage: &Files, dir: Option<&Path>, path: &Path, defects: &mut Defects) -> Self {
+    pub(crate) fn load(storage: &Storage, dir: Option<&Path>, path: &Path, defects: &mut Defects) -> Self {
         let load_meta = |dir: &Path, defects: &mut Defects| {
             load_or_report(storage, &dir.join("meta.properties"), defects, parse_meta_properties)
         };
@@ -144,7 +144,7 @@ impl SideFiles {
     }
 
     /// Reads the side files of a log directory that has no metadata directory.
-    pub(crate) fn for_log_dir(storage: &Files, log_dir: &Path, defects: &mut Defects) -> Self {
+    pub(crate) fn for_log_dir(storage: &Storage, log_dir: &Path, defects: &mut Defects) -> Self {
         load_or_report(storage, &log_dir.join("bootstrap.checkpoint"), defects, validate_bootstrap);
         let meta_properties = load_or_report(storage, &log_dir.join("meta.properties"), defects, parse_meta_properties);
         Self { meta_properties, ..Self::default() }
@@ -164,13 +164,13 @@ pub(crate) fn is_valid_side_file(path: &Path, bytes: &[u8]) -> bool {
 }
 
 /// The directory of a file, if that is a metadata directory.
-pub(crate) fn enclosing_metadata_dir<'a>(storage: &Files, file: &'a Path) -> Option<&'a Path> {
+pub(crate) fn enclosing_metadata_dir<'a>(storage: &Storage, file: &'a Path) -> Option<&'a Path> {
     file.parent().filter(|dir| storage.is_file(&dir.join("quorum-state")))
 }
 
 /// Reads `partition.metadata` and checks that it has the metadata topic's id.
 // Kafka: UnifiedLog throws InconsistentTopicIdException.
-fn read_checked_partition_metadata(storage: &Files, dir: &Path, defects: &mut Defects) -> Option<PartitionMetadata> {
+fn read_checked_partition_metadata(storage: &Storage, dir: &Path, defects: &mut Defects) -> Option<PartitionMetadata> {
     let path = dir.join("partition.metadata");
     let file = load_or_report(storage, &path, defects, parse_partition_metadata)?;
     if file.topic_id != METADATA_TOPIC_ID {
@@ -193,7 +193,7 @@ type ParseResult<T> = Result<T, String>;
 
 /// Reads and parses a file. Returns `None` if it is absent.
 fn load_file<T>(
-    storage: &Files,
+    storage: &Storage,
     path: &Path,
     parse: impl FnOnce(Arc<Path>, &[u8]) -> ParseResult<T>,
 ) -> Option<Result<T, SideFileError>> {
@@ -210,7 +210,7 @@ fn load_file<T>(
 }
 
 fn load_or_report<T>(
-    storage: &Files,
+    storage: &Storage,
     path: &Path,
     defects: &mut Defects,
     parse: impl FnOnce(Arc<Path>, &[u8]) -> ParseResult<T>,
@@ -424,9 +424,9 @@ fn parse_leader_epochs(path: Arc<Path>, bytes: &[u8]) -> ParseResult<LeaderEpoch
 pub(crate) const METADATA_TOPIC_ID: Uuid = Uuid::UNASSIGNED;
 
 /// Whether a directory belongs to a data topic, judging by its name and the id in `partition.metadata`.
-pub(crate) fn is_data_partition(storage: &Files, dir: &Path) -> bool {
+pub(crate) fn is_data_partition(storage: &Storage, dir: &Path) -> bool {
     let load = || PartitionMetadata::load(storage, &dir.join("partition.metadata")).ok().flatten();
-    !has_metadata_name(dir) && load().is_some_and(|file| file.topic_id != METADATA_TOPIC_ID)
+    !has_metadata_dir_name(dir) && load().is_some_and(|file| file.topic_id != METADATA_TOPIC_ID)
 }
 
 // Kafka: PartitionMetadataFile relies on line order and ignores the key names.

@@ -26,7 +26,7 @@ pub(crate) use error::FilterError;
 
 use super::order::value_order;
 use super::rows::Table;
-use crate::base::text::Pattern;
+use crate::base::text::GlobPattern;
 use crate::model::{Field, Kind, Object, Value, ValueFormat};
 use std::cmp::Ordering;
 
@@ -48,7 +48,7 @@ impl Filter {
     /// value.
     pub(crate) fn from_substring(text: &str, kind: Kind) -> Self {
         let fields = searched_fields(kind);
-        if let Some(glob) = Pattern::new(text) {
+        if let Some(glob) = GlobPattern::new(text) {
             let matches = |field| Expression::Predicate(Predicate::Matches(field, Matcher::Glob(glob.clone())));
             return Self(Expression::Any(fields.into_iter().map(matches).collect()));
         }
@@ -71,8 +71,8 @@ impl Filter {
     }
 
     /// The result of the filters for all partitions of `object`'s topic, or `None` if it depends on the partition.
-    pub(super) fn matches_topic<'a>(filters: &[Self], table: &Table<'a>, object: &Object<'a>) -> Option<bool> {
-        and_all(filters.iter().map(|filter| filter.0.eval_for_topic(table, object)))
+    pub(super) fn eval_all_for_topic<'a>(filters: &[Self], table: &Table<'a>, object: &Object<'a>) -> Option<bool> {
+        three_valued_and(filters.iter().map(|filter| filter.0.eval_for_topic(table, object)))
     }
 
     /// Whether a row passes the filter.
@@ -167,13 +167,13 @@ enum Comparison {
 
 #[derive(Debug)]
 enum Matcher {
-    Glob(Pattern),
+    Glob(GlobPattern),
     Exact(String),
     Regex(regex::Regex),
 }
 
 /// Three-valued AND, where `None` means unknown.
-fn and_all(parts: impl Iterator<Item = Option<bool>>) -> Option<bool> {
+fn three_valued_and(parts: impl Iterator<Item = Option<bool>>) -> Option<bool> {
     let mut all = Some(true);
     for part in parts {
         match part {
@@ -189,10 +189,10 @@ impl Expression {
     /// The result for all partitions of `object`'s topic, or `None` if it depends on the partition.
     fn eval_for_topic<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> Option<bool> {
         match self {
-            Self::All(parts) => and_all(parts.iter().map(|part| part.eval_for_topic(table, object))),
+            Self::All(parts) => three_valued_and(parts.iter().map(|part| part.eval_for_topic(table, object))),
             Self::Any(parts) => {
                 let not = |part: &Self| part.eval_for_topic(table, object).map(|result| !result);
-                and_all(parts.iter().map(not)).map(|none| !none)
+                three_valued_and(parts.iter().map(not)).map(|none| !none)
             }
             Self::Not(part) => part.eval_for_topic(table, object).map(|result| !result),
             Self::Predicate(predicate) => predicate.is_same_per_topic().then(|| predicate.eval(table, object)),
@@ -234,7 +234,7 @@ impl Predicate {
             }
             Self::Contains(field, operand) => {
                 if let Some(Some(number)) = operand.packed_int(object)
-                    && let Some(has) = field.has_broker(object, number)
+                    && let Some(has) = field.list_contains_broker(object, number)
                 {
                     return has;
                 }

@@ -4,7 +4,7 @@ use super::error::FilterError;
 use super::lexer::{Token, TokenKind, tokenize};
 use super::literal::{canonical_enum_value, describe_type, filter_type, is_null, parse_literal};
 use super::{Comparison, Expression, Matcher, Operand, Predicate};
-use crate::base::text::Pattern;
+use crate::base::text::GlobPattern;
 use crate::model::{Field, FieldType, Kind, Value};
 use itertools::Itertools;
 use std::ops::Range;
@@ -257,7 +257,7 @@ impl Parser {
         };
         let matcher = if operator.kind == TokenKind::Symbol("=~") {
             Matcher::Regex(compile_regex(&pattern, &span)?)
-        } else if let Some(glob) = Pattern::new(&pattern) {
+        } else if let Some(glob) = GlobPattern::new(&pattern) {
             Matcher::Glob(glob)
         } else {
             Matcher::Exact(canonical_enum_value(field, pattern, &span)?)

@@ -24,7 +24,7 @@ impl RecordFormatter for CsvFormatter {
             context.log_offset.to_string(),
             context.batch.header.epoch.to_string(),
             if context.log_time.0 < 0 { String::new() } else { Rfc3339(context.log_time).to_string() },
-            context.batch.is_applicable().to_string(),
+            context.batch.may_be_applied().to_string(),
             record_type_label(context),
             escape(&context.subject().notation()).into_owned(),
             value.trim().trim_start_matches("= ").to_owned(),
@@ -32,7 +32,7 @@ impl RecordFormatter for CsvFormatter {
         add_csv_row(cells, out);
     }
 
-    fn diverged(&mut self, divergence: &Divergence, out: &mut String) {
+    fn divergence(&mut self, divergence: &Divergence, out: &mut String) {
         add_csv_row(["", "", "", "", "", "", &escape(&describe_divergence(divergence))], out);
     }
 }

@@ -256,7 +256,7 @@ impl RecordFormatter for DumpLogFormatter {
         out.push_str(&format!("Found {} invalid bytes at the end of {name}\n", tail.len()));
     }
 
-    fn diverged(&mut self, divergence: &Divergence, out: &mut String) {
+    fn divergence(&mut self, divergence: &Divergence, out: &mut String) {
         out.add(NOTE_PREFIX).add(&describe_divergence(divergence)).add("\n");
     }
 }

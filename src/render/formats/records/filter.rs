@@ -1,7 +1,7 @@
 //! Selects records by type, object, offset and time.
 
 use super::formatter::CONTROL_TYPE_NAMES;
-use crate::base::text::edit_distance;
+use crate::base::text::distance_if_similar;
 use crate::history::HistoryBounds;
 use crate::log::Moment;
 use crate::model::Selector;
@@ -44,7 +44,7 @@ pub(crate) enum RecordType {
 impl RecordType {
     fn matches(self, context: &RecordContext<'_, '_>) -> bool {
         match (self, context.content) {
-            (Self::Metadata(key), RecordContent::Data(_) | RecordContent::ExternalSchema(_)) => {
+            (Self::Metadata(key), RecordContent::Data(_) | RecordContent::SuppliedSchema(_)) => {
                 let value = context.record.value.unwrap_or_default();
                 Frame::parse(value).is_ok_and(|frame| frame.api_key == key)
             }
@@ -69,7 +69,7 @@ fn normalize(name: &str) -> String {
 }
 
 fn known_types(schemas: &Schemas) -> impl Iterator<Item = (&str, RecordType)> {
-    let metadata = schemas.supplied().iter().chain(schemas.all_metadata());
+    let metadata = schemas.supplied().iter().chain(schemas.all_builtin_metadata());
     let control = schemas.all_control().iter().map(|r| (r.kafka_name(), r.key));
     metadata.map(|r| (r.kafka_name(), RecordType::Metadata(r.key))).chain(
         control.chain(CONTROL_TYPE_NAMES.into_iter().zip(0..)).map(|(name, kind)| (name, RecordType::Control(kind))),
@@ -89,8 +89,9 @@ pub(crate) fn parse_type(text: &str, schemas: &Schemas) -> Result<RecordType, St
     if let Some((_, record_type)) = known_types(schemas).find(|(name, _)| normalize(name) == wanted) {
         return Ok(record_type);
     }
-    let nearest =
-        known_types(schemas).filter_map(|(name, _)| Some((edit_distance(&normalize(name), &wanted)?, name))).min();
+    let nearest = known_types(schemas)
+        .filter_map(|(name, _)| Some((distance_if_similar(&normalize(name), &wanted)?, name)))
+        .min();
     Err(match nearest {
         Some((_, name)) => format!("unknown record type; did you mean {name}?"),
         None => "unknown record type; write it as TOPIC_RECORD, TopicRecord, 2 or LEADER_CHANGE".to_owned(),

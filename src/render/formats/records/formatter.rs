@@ -34,7 +34,7 @@ pub(crate) trait RecordFormatter: Sync {
     /// Called at the end of a file, with the bytes after its last batch.
     fn file_end(&mut self, _: &LogFile, _tail: &[u8], _: &mut String) {}
     /// Called when the followed log is truncated or replaced, which invalidates the output from that offset on.
-    fn diverged(&mut self, divergence: &Divergence, out: &mut String);
+    fn divergence(&mut self, divergence: &Divergence, out: &mut String);
     /// Called after the last item.
     fn finish(&mut self, _: &mut String) {}
 }
@@ -43,9 +43,9 @@ pub(crate) trait RecordFormatter: Sync {
 #[derive(Default)]
 pub(crate) struct LineCache {
     /// The keys from `epoch` to `version`, cached by timestamp, apiKey and version.
-    pub(super) common_keys_json: CachedText<(Timestamp, i16, i16)>,
+    pub(super) epoch_to_version_json: CachedText<(Timestamp, i16, i16)>,
     /// The key `object` of a partition up to its number, cached by topic id.
-    pub(super) partition_prefix_json: CachedText<Uuid>,
+    pub(super) partition_object_prefix_json: CachedText<Uuid>,
     /// The absent fields, cached by apiKey, version and tags.
     pub(super) absent_fields_json: CachedText<(i16, i16, u32)>,
 }

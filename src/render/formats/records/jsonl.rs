@@ -70,7 +70,7 @@ impl RecordFormatter for JsonlFormatter {
             !is_crc_wrong,
             or_null(is_crc_wrong.then(|| batch.computed_crc())),
             batch.is_trusted(),
-            batch.is_applicable(),
+            batch.may_be_applied(),
         ));
         out.push_str("}\n");
     }
@@ -100,7 +100,7 @@ impl RecordFormatter for JsonlFormatter {
         out.add(&serde_json::to_string(&fields).unwrap_or_default()).add("\n");
     }
 
-    fn diverged(&mut self, divergence: &Divergence, out: &mut String) {
+    fn divergence(&mut self, divergence: &Divergence, out: &mut String) {
         let (offset, begins) = (divergence.diverges_at, or_null(divergence.new_start));
         out.push_str(&format!("{{\"kind\":\"cut\",\"offset\":{offset},\"begins\":{begins}}}\n"));
     }
@@ -144,7 +144,7 @@ impl RecordJson<'_, '_, '_> {
         let hidden = !self.reveal
             && match content {
                 RecordContent::Data(_) => redaction::redacts_value(trusted, key, value),
-                RecordContent::ExternalSchema(external) => {
+                RecordContent::SuppliedSchema(external) => {
                     external.dynamic().is_none_or(|decoded| redaction::redacts_supplied_schema_value(trusted, decoded))
                 }
                 RecordContent::Control(_) => false,
@@ -152,12 +152,14 @@ impl RecordJson<'_, '_, '_> {
         out.add("{\"kind\":\"record\",\"file\":").add(file).add(",\"position\":").number(position.0);
         out.add(",\"offset\":").number(log_offset.0).add(",\"offsetInFile\":").number(record.offset.0);
         let cache_key = frame.filter(|_| !is_control).map(|frame| (record.timestamp, frame.api_key, frame.version));
-        out.push_str(cache.common_keys_json.get_or_write(cache_key, |out| self.write_common_keys(frame, out)));
+        out.push_str(
+            cache.epoch_to_version_json.get_or_write(cache_key, |out| self.write_epoch_to_version(frame, out)),
+        );
         match content.record() {
             _ if hidden => {}
             // A snapshot has the partitions of a topic in a row, and their names differ only in the last digits.
             Some(MetadataRecord::Partition(partition)) if partition.partition_id >= 0 => {
-                let topic = cache.partition_prefix_json.get_or_write(Some(partition.topic_id), |out| {
+                let topic = cache.partition_object_prefix_json.get_or_write(Some(partition.topic_id), |out| {
                     self.write_object(out);
                     out.truncate(out.rfind('-').unwrap_or_default());
                 });
@@ -173,7 +175,7 @@ impl RecordJson<'_, '_, '_> {
             }
             out.add(",\"state\":\"").add(transaction.outcome.name()).add("\"}");
         }
-        self.write_envelope(out, is_control);
+        self.write_key_and_headers(out, is_control);
         if let RecordContent::Data(Ok(ParsedRecord { frame, .. })) = content
             && let Some(template) = JsonTemplate::for_frame(frame)
         {
@@ -189,7 +191,7 @@ impl RecordJson<'_, '_, '_> {
         }
         match content {
             RecordContent::Data(content) => self.write_data(out, content, hidden),
-            RecordContent::ExternalSchema(record) => self.write_external(out, record, hidden),
+            RecordContent::SuppliedSchema(record) => self.write_supplied(out, record, hidden),
             RecordContent::Control(Ok(parsed)) => self.write_control(out, parsed, value),
             RecordContent::Control(Err(fault)) => {
                 add_string(out.add(",\"fault\":"), &fault.to_string());
@@ -206,7 +208,7 @@ impl RecordJson<'_, '_, '_> {
     }
 
     /// Writes the keys from `epoch` to `version`.
-    fn write_common_keys(&self, frame: Option<Frame<'_>>, out: &mut String) {
+    fn write_epoch_to_version(&self, frame: Option<Frame<'_>>, out: &mut String) {
         let RecordContext { batch, record, content, log_time, .. } = self.context;
         let (key, is_control) = (frame.map(|frame| frame.api_key), batch.header.is_control());
         let epoch = match batch.file.kind.epoch() {
@@ -219,9 +221,9 @@ impl RecordJson<'_, '_, '_> {
         add_bool(out, ",\"inSnapshot\":", batch.in_snapshot());
         add_bool(out, ",\"control\":", is_control);
         add_bool(out, ",\"trusted\":", batch.is_trusted());
-        add_bool(out, ",\"applied\":", batch.is_applicable());
+        add_bool(out, ",\"applied\":", batch.may_be_applied());
         let (name, code, number) = match content {
-            RecordContent::Data(_) | RecordContent::ExternalSchema(_) => {
+            RecordContent::Data(_) | RecordContent::SuppliedSchema(_) => {
                 let schema = key.and_then(|key| batch.log.schemas().metadata(key));
                 (schema.map(|schema| schema.kafka_name()), ",\"apiKey\":", key)
             }
@@ -246,7 +248,7 @@ impl RecordJson<'_, '_, '_> {
     }
 
     /// Writes the key, attributes, timestamp delta and headers if present. Metadata records normally have none.
-    fn write_envelope(&self, out: &mut String, is_control: bool) {
+    fn write_key_and_headers(&self, out: &mut String, is_control: bool) {
         let record = self.context.record;
         let hidden = !self.reveal && !self.context.batch.has_valid_crc();
         if !is_control && let Some(key) = record.key {
@@ -311,7 +313,7 @@ impl RecordJson<'_, '_, '_> {
     }
 
     /// Writes a record decoded with a user-supplied or assumed schema.
-    fn write_external(&self, out: &mut String, record: &DecodedRecord<'_>, hidden: bool) {
+    fn write_supplied(&self, out: &mut String, record: &DecodedRecord<'_>, hidden: bool) {
         let Some(decoded) = record.dynamic() else {
             return;
         };

@@ -11,11 +11,11 @@ use std::fmt::Write as _;
 
 const BYTES_PER_LINE: usize = 12;
 
-pub(super) fn header_text(batch: &Batch<'_>, paint: Paint, out: &mut String) {
+pub(super) fn write_batch_header(batch: &Batch<'_>, paint: Paint, out: &mut String) {
     header_fields(batch).iter().for_each(|field| write_line(field, paint, out));
 }
 
-pub(super) fn record_text(context: &RecordContext<'_, '_>, reveal: bool, paint: Paint, out: &mut String) {
+pub(super) fn write_record(context: &RecordContext<'_, '_>, reveal: bool, paint: Paint, out: &mut String) {
     if context.batch.is_decompressed() {
         let text = "    positions are relative to the decompressed batch";
         out.add(&paint.text(Tone::Dim, text)).add("\n");

@@ -111,7 +111,7 @@ impl TextFormatter {
         if batch.is_truncated() {
             add(format_args!("{}", self.paint.text(Tone::Error, "cut!")));
         }
-        match (batch.is_trusted(), batch.is_applicable()) {
+        match (batch.is_trusted(), batch.may_be_applied()) {
             (false, true) => add(format_args!("applied anyway")),
             (true, false) => add(format_args!("ignored: Kafka truncates it")),
             _ => {}
@@ -135,13 +135,13 @@ impl RecordFormatter for TextFormatter {
         self.flush_noops(out);
         out.add(&line).add("\n");
         if self.shows_raw_bytes {
-            raw::header_text(batch, self.paint, out);
+            raw::write_batch_header(batch, self.paint, out);
         }
     }
 
     fn record(&self, context: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
         let last = context.batch.header.last_offset().to_string();
-        let mark = match (context.batch.is_trusted(), context.batch.is_applicable()) {
+        let mark = match (context.batch.is_trusted(), context.batch.may_be_applied()) {
             (true, true) => " ",
             (false, true) => "+",
             (false, false) => "?",
@@ -151,7 +151,7 @@ impl RecordFormatter for TextFormatter {
         let line = RecordLine { context, reveal: self.reveal, paint: self.paint, value_only: false };
         out.push_str(&format!("{mark} {offset:>width$}  {line}\n", width = last.len()));
         if self.shows_raw_bytes {
-            raw::record_text(context, self.reveal, self.paint, out);
+            raw::write_record(context, self.reveal, self.paint, out);
         }
     }
 
@@ -200,7 +200,7 @@ impl RecordFormatter for TextFormatter {
         self.finish(out);
     }
 
-    fn diverged(&mut self, divergence: &Divergence, out: &mut String) {
+    fn divergence(&mut self, divergence: &Divergence, out: &mut String) {
         self.finish(out);
         out.add(&self.paint.text(Tone::Warning, format!("! {}", describe_divergence(divergence)))).add("\n");
     }
@@ -212,7 +212,7 @@ impl RecordFormatter for TextFormatter {
 }
 
 fn is_applied_and_trusted(batch: &Batch<'_>) -> bool {
-    batch.is_trusted() && batch.is_applicable()
+    batch.is_trusted() && batch.may_be_applied()
 }
 
 /// Whether the batch is non-empty and contains only NoOp records.

@@ -10,7 +10,7 @@ use crate::image::Image;
 use crate::log::{Batch, Log, LogFile, Record};
 use crate::model::TopicNames;
 use crate::record::{Frame, TopicRecord};
-use crate::render::formats::chunks::{CHUNK_BYTES, chunk_buffer, format_in_order};
+use crate::render::formats::chunks::{CHUNK_BYTES, chunk_buffer, format_chunks_in_parallel};
 use crate::render::records::transactions::Transactions;
 use crate::render::records::{RecordContent, RecordContext};
 use std::io::{self, Write};
@@ -120,7 +120,7 @@ fn tail<'l>(log: &'l Log, file: &LogFile) -> &'l [u8] {
 }
 
 /// A record's byte position and index in its batch, and the index of its transaction.
-type RecordSlot = ((usize, u32), Option<usize>);
+type PendingRecord = ((usize, u32), Option<usize>);
 
 struct Walk<'w, 'l, 'o> {
     names: TopicNames<'l>,
@@ -181,7 +181,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
         if is_batch_printed {
             self.printer.emit(|formatter, out| formatter.batch(batch, out))?;
         }
-        let mut pending: Vec<RecordSlot> = Vec::new();
+        let mut pending: Vec<PendingRecord> = Vec::new();
         let mut records = batch.records();
         while let (position, Some(record)) = (records.resume_point(), &records.next()) {
             match record {
@@ -199,7 +199,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
                 Err(fault) => {
                     self.print_records(batch, &pending, &mut is_batch_printed)?;
                     pending.clear();
-                    if batch.is_trusted() || (batch.is_applicable() && !batch.is_truncated()) {
+                    if batch.is_trusted() || (batch.may_be_applied() && !batch.is_truncated()) {
                         self.summary.defects.push(batch.record_error_defect(fault));
                     }
                     if is_batch_printed {
@@ -215,7 +215,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
     fn print_records(
         &mut self,
         batch: &Batch<'l>,
-        pending: &[RecordSlot],
+        pending: &[PendingRecord],
         is_batch_printed: &mut bool,
     ) -> io::Result<()> {
         let context = FormatContext { names: &self.names, transactions: self.transactions, filter: self.filter };
@@ -239,7 +239,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
         if pending.len() > PARALLEL_THRESHOLD && !batch.header.is_control() {
             let formatter = self.printer.formatter.clone_for_thread();
             let make = |rows| context.format(&*formatter, batch, pending, rows);
-            return format_in_order(0..pending.len(), &make, &mut |chunk, _| print(self.printer, chunk));
+            return format_chunks_in_parallel(0..pending.len(), &make, &mut |chunk, _| print(self.printer, chunk));
         }
         let mut next = 0;
         while next < pending.len() {
@@ -254,7 +254,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
     fn record_topic_name(&mut self, batch: &Batch<'l>, record: &Record<'l>) {
         let frame = Frame::parse(record.value.unwrap_or_default());
         if frame.is_ok_and(|frame| frame.api_key == TopicRecord::API_KEY)
-            && (batch.is_trusted() || batch.is_applicable())
+            && (batch.is_trusted() || batch.may_be_applied())
             && let Some(record) = RecordContent::decode(batch, record).record()
         {
             self.names.insert(record);
@@ -306,7 +306,7 @@ impl<'l> FormatContext<'_, 'l> {
         &self,
         formatter: &dyn RecordFormatter,
         batch: &Batch<'l>,
-        all: &[RecordSlot],
+        all: &[PendingRecord],
         rows: Range<usize>,
     ) -> (Chunk, usize) {
         let pending = &all[rows.clone()];
@@ -324,7 +324,7 @@ impl<'l> FormatContext<'_, 'l> {
             }
             let Some(Ok(record)) = &records.next() else { break };
             let content = RecordContent::decode(batch, record);
-            if batch.is_trusted() || batch.is_applicable() {
+            if batch.is_trusted() || batch.may_be_applied() {
                 let location = || Location::new(&batch.file.path, record.reference.position(), record.offset);
                 if let Some(defect) = content.defect(location) {
                     chunk.defects.push(defect);

@@ -17,7 +17,7 @@ use crate::tui::widgets::cursor::ListCursor;
 use crate::tui::widgets::grid::{Column, Grid, GridRow};
 use crate::tui::widgets::matcher::Matcher;
 use ratatui::text::Span;
-use reader::{AllTopicNames, RecordFilter, RecordPosition, RecordRow, RowChunk, describe, read};
+use reader::{AllTopicNames, RecordFilter, RecordPosition, RecordRow, RowChunk, describe, read_chunk};
 use std::collections::VecDeque;
 use std::sync::{Arc, OnceLock};
 
@@ -91,8 +91,8 @@ impl RecordsView {
             _ => return false,
         };
         let (filter, names) = (self.filter.clone(), self.names.clone());
-        self.task =
-            ctx.spawn(move |ctx, progress| read(&ctx.state, &names, from, forward, &filter, 2 * wanted, progress));
+        self.task = ctx
+            .spawn(move |ctx, progress| read_chunk(&ctx.state, &names, from, forward, &filter, 2 * wanted, progress));
         true
     }
 
@@ -200,7 +200,7 @@ impl View for RecordsView {
         usize::MAX
     }
 
-    fn placement(&self) -> Placement {
+    fn detail_placement(&self) -> Placement {
         Placement::Beside { min_width: 190, width_percent: 28 }
     }
 
@@ -254,7 +254,7 @@ impl View for RecordsView {
         }
         if self.task.is_none() && std::mem::take(&mut self.has_jumped) {
             // Show some context above the record.
-            self.list.show_before(height / 3);
+            self.list.reveal_lines_above(height / 3);
         }
         if has_grown && at_end {
             self.list.step(isize::MAX);

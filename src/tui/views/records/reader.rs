@@ -104,7 +104,7 @@ pub(super) struct RowChunk {
 }
 
 /// Reads until there are enough rows or the time slice ends. None if canceled.
-pub(super) fn read(
+pub(super) fn read_chunk(
     state: &Arc<State>,
     names: &OnceLock<AllTopicNames>,
     from: RecordPosition,
@@ -246,7 +246,7 @@ pub(super) fn describe(
     let listed = row.record_ref.and_then(|record_ref| {
         with_record(log, record_ref, names.map_or(&current, AllTopicNames::borrow_dependent), |record| {
             let is_read = !matches!(record.content, RecordContent::Data(Err(_)) | RecordContent::Control(Err(_)));
-            let status = match (record.batch.is_trusted() && is_read, record.batch.is_applicable()) {
+            let status = match (record.batch.is_trusted() && is_read, record.batch.may_be_applied()) {
                 (false, _) => Status::Error,
                 // Kafka would truncate it.
                 (true, false) => Status::Warning,

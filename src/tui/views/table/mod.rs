@@ -301,7 +301,7 @@ impl View for TableView {
         &mut self.list
     }
 
-    fn columns(&self) -> (Vec<String>, usize) {
+    fn sortable_columns(&self) -> (Vec<String>, usize) {
         let titles = self.grid.columns.iter().map(|column| column.title.clone());
         (titles.collect(), self.grid.sort_order.map_or(0, |(index, _)| index))
     }

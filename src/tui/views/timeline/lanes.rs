@@ -13,7 +13,7 @@
 use crate::base::ids::Timestamp;
 use crate::base::text::ShortUtc;
 use crate::history::{BrokerPhase, Interval, IntervalKind, LogPoint};
-use crate::tui::data::events::EventLog;
+use crate::tui::data::events::EventHistory;
 use crate::tui::theme;
 use crate::tui::widgets::canvas::Canvas;
 use foldhash::HashMap;
@@ -31,7 +31,7 @@ const DAY_MS: i64 = 86_400_000;
 
 /// The stretch of time on the screen, in milliseconds. Timestamps come from the log, so they may be anything.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Window {
+pub(super) struct TimeWindow {
     start: i64,
     /// At least 1.
     length: i64,
@@ -39,7 +39,7 @@ pub(super) struct Window {
     columns: usize,
 }
 
-impl Window {
+impl TimeWindow {
     /// The range, halved `zoom` times and placed around `center`, in a pane `width` wide.
     pub(super) fn new((first, last): (LogPoint, LogPoint), zoom: u32, center: i64, width: usize) -> Self {
         let full_length = last.millis_since(first).max(1);
@@ -80,7 +80,7 @@ impl Window {
 
 /// What one column of a lane shows. Where intervals share a column, the greater one wins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Cell {
+enum LaneCell {
     Absent,
     Up,
     Stopped,
@@ -88,7 +88,7 @@ enum Cell {
     Down,
 }
 
-impl Cell {
+impl LaneCell {
     fn glyph(self) -> (&'static str, Style) {
         match self {
             Self::Absent => (" ", theme::TEXT),
@@ -113,17 +113,17 @@ enum Lane {
 }
 
 /// Draws as many lanes as fit, dropping the least important. `cursor` is a time.
-pub(super) fn draw(log: &EventLog, window: Window, cursor: Option<i64>, canvas: &mut Canvas<'_>) {
+pub(super) fn draw(log: &EventHistory, window: TimeWindow, cursor: Option<i64>, canvas: &mut Canvas<'_>) {
     let visible: Vec<(&Interval, RangeInclusive<usize>)> = log
         .intervals
         .iter()
         .filter_map(|interval| Some((interval, window.columns(interval.start, interval.end)?)))
         .collect();
-    let mut unknown = vec![Cell::Absent; window.columns];
+    let mut unknown = vec![LaneCell::Absent; window.columns];
     visible
         .iter()
         .filter(|(interval, _)| interval.kind == IntervalKind::Unknown)
-        .for_each(|(_, columns)| raise_cells(&mut unknown, columns, Cell::Unknown));
+        .for_each(|(_, columns)| raise_cells(&mut unknown, columns, LaneCell::Unknown));
     // Each with the height from which it is shown.
     let extra = usize::from(cursor.is_some());
     let upper = [(Lane::Axis, 1), (Lane::Leader, 5 + extra)];
@@ -189,11 +189,11 @@ fn raise_cells<T: Copy + Ord>(cells: &mut [T], columns: &RangeInclusive<usize>, 
 
 /// At most `room` named lanes. If brokers must share, those that failed come first and alone, as far as possible.
 fn broker_lanes(
-    log: &EventLog,
+    log: &EventHistory,
     visible: &[(&Interval, RangeInclusive<usize>)],
     room: usize,
-    unknown: &[Cell],
-) -> Vec<(String, Vec<Cell>)> {
+    unknown: &[LaneCell],
+) -> Vec<(String, Vec<LaneCell>)> {
     if room == 0 {
         return Vec::new();
     }
@@ -224,9 +224,9 @@ fn broker_lanes(
             && let Some((_, cells)) = lane_of.get(&id).and_then(|lane| lanes.get_mut(*lane))
         {
             let cell = match state {
-                BrokerPhase::Up => Cell::Up,
-                BrokerPhase::ShuttingDown | BrokerPhase::Stopped | BrokerPhase::Starting => Cell::Stopped,
-                BrokerPhase::Down => Cell::Down,
+                BrokerPhase::Up => LaneCell::Up,
+                BrokerPhase::ShuttingDown | BrokerPhase::Stopped | BrokerPhase::Starting => LaneCell::Stopped,
+                BrokerPhase::Down => LaneCell::Down,
             };
             raise_cells(cells, columns, cell);
         }
@@ -234,7 +234,7 @@ fn broker_lanes(
     lanes
 }
 
-fn draw_cells(name: &str, cells: &[Cell], line: usize, canvas: &mut Canvas<'_>) {
+fn draw_cells(name: &str, cells: &[LaneCell], line: usize, canvas: &mut Canvas<'_>) {
     let mut writer = canvas.line(line);
     writer.write_cell(&format!(" {name}"), LABEL_WIDTH, theme::TEXT);
     for run in cells.chunk_by(|a, b| a == b) {
@@ -245,18 +245,18 @@ fn draw_cells(name: &str, cells: &[Cell], line: usize, canvas: &mut Canvas<'_>) 
 
 fn draw_leaders(
     visible: &[(&Interval, RangeInclusive<usize>)],
-    unknown: &[Cell],
+    unknown: &[LaneCell],
     line: usize,
     canvas: &mut Canvas<'_>,
 ) {
     let mut cells = unknown.to_vec();
     for (interval, columns) in visible {
         match interval.kind {
-            IntervalKind::Leader { .. } => raise_cells(&mut cells, columns, Cell::Up),
+            IntervalKind::Leader { .. } => raise_cells(&mut cells, columns, LaneCell::Up),
             IntervalKind::NoLeader
-                if !unknown.get(columns.clone()).is_some_and(|cells| cells.contains(&Cell::Unknown)) =>
+                if !unknown.get(columns.clone()).is_some_and(|cells| cells.contains(&LaneCell::Unknown)) =>
             {
-                raise_cells(&mut cells, columns, Cell::Down);
+                raise_cells(&mut cells, columns, LaneCell::Down);
             }
             _ => {}
         }
@@ -265,7 +265,7 @@ fn draw_leaders(
     for (interval, columns) in visible {
         let IntervalKind::Leader { id: Some(id), .. } = interval.kind else { continue };
         // The id is drawn on the line, and hides neither a gap nor the next leader.
-        let (id, first) = (id.to_string(), columns.clone().find(|column| cells.get(*column) == Some(&Cell::Up)));
+        let (id, first) = (id.to_string(), columns.clone().find(|column| cells.get(*column) == Some(&LaneCell::Up)));
         if let Some(first) = first.filter(|first| first + id.len() < *columns.end()) {
             let mut writer = canvas.line(line);
             writer.skip(LABEL_WIDTH + first);
@@ -275,7 +275,7 @@ fn draw_leaders(
 }
 
 /// A lane of bars. The scale is the square root, and any count gets a bar, so that one of thousands still shows.
-fn draw_counts(name: &str, counts: &[u64], style: Style, unknown: &[Cell], line: usize, canvas: &mut Canvas<'_>) {
+fn draw_counts(name: &str, counts: &[u64], style: Style, unknown: &[LaneCell], line: usize, canvas: &mut Canvas<'_>) {
     let max_count = counts.iter().copied().max().unwrap_or(0).max(4);
     let levels = counts.iter().map(|count| ((*count as f64 / max_count as f64).sqrt() * 8.0).ceil() as u64);
     let area = Rect {
@@ -287,7 +287,7 @@ fn draw_counts(name: &str, counts: &[u64], style: Style, unknown: &[Cell], line:
     canvas.line(line).write(&format!(" {name}"), theme::TEXT);
     Sparkline::default().data(levels).max(8).style(style).render(area.intersection(canvas.area), canvas.buffer);
     for (column, _) in
-        unknown.iter().zip(counts).enumerate().filter(|(_, (cell, count))| **cell == Cell::Unknown && **count == 0)
+        unknown.iter().zip(counts).enumerate().filter(|(_, (cell, count))| **cell == LaneCell::Unknown && **count == 0)
     {
         let mut writer = canvas.line(line);
         writer.skip(LABEL_WIDTH + column);
@@ -296,7 +296,7 @@ fn draw_counts(name: &str, counts: &[u64], style: Style, unknown: &[Cell], line:
 }
 
 /// Labels at round times, as many as fit.
-fn draw_axis(window: Window, line: usize, canvas: &mut Canvas<'_>) {
+fn draw_axis(window: TimeWindow, line: usize, canvas: &mut Canvas<'_>) {
     const STEPS: [i64; 18] =
         [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10_800, 21_600, 43_200, 86_400];
     let min_step = (window.length / window.columns as i64).saturating_mul(10);
@@ -337,14 +337,14 @@ mod tests {
         let point = |time| LogPoint { offset: Offset(0), time: Timestamp(time) };
         for (first, last) in [(0, 1000), (17, 1_000_003), (i64::MIN, i64::MAX), (0, i64::MAX)] {
             for zoom in [0, 3] {
-                let window = Window::new((point(first), point(last)), zoom, 500, 100);
+                let window = TimeWindow::new((point(first), point(last)), zoom, 500, 100);
                 assert!(
                     (0..84).all(|column| window.column(window.column_end_time(column)) == column as usize),
                     "{window:?}"
                 );
             }
         }
-        let backwards = Window::new((point(9), point(3)), 0, 0, 0);
+        let backwards = TimeWindow::new((point(9), point(3)), 0, 0, 0);
         assert_eq!((backwards.column(i64::MIN), backwards.column(i64::MAX)), (0, 0));
     }
 }

@@ -3,7 +3,7 @@
 mod lanes;
 mod panels;
 
-pub(super) use panels::{open_latest_events, open_mini_timeline};
+pub(super) use panels::{open_latest_events, open_timeline_strip};
 
 use super::records::{is_at_offset, record_at};
 use super::{CustomDetails, Response, Selection, Target, View, round_duration, split_args};
@@ -11,7 +11,7 @@ use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{ShortUtc, Thousands, counted, escape};
 use crate::render::{Page, Row, Tone};
 use crate::tui::data::context::Context;
-use crate::tui::data::events::{EventLog, EventRow};
+use crate::tui::data::events::{EventHistory, EventRow};
 use crate::tui::keys::Command;
 use crate::tui::layout::Placement;
 use crate::tui::theme::{self, Status};
@@ -19,7 +19,7 @@ use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
 use crate::tui::widgets::grid::{Column, Grid, GridRow};
 use crate::tui::widgets::matcher::Matcher;
-use lanes::{LABEL_WIDTH, NON_BROKER_LINES, Window};
+use lanes::{LABEL_WIDTH, NON_BROKER_LINES, TimeWindow};
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use std::collections::HashSet;
@@ -28,11 +28,11 @@ use std::sync::Arc;
 /// The narrowest window, in milliseconds.
 const MIN_WINDOW_MS: i64 = 2000;
 /// The most steps of an event that its details list.
-const MAX_STEPS: usize = 200;
+const MAX_DETAIL_ROWS: usize = 200;
 
 #[derive(Debug, Default)]
 struct TimelineView {
-    log: Option<Arc<EventLog>>,
+    log: Option<Arc<EventHistory>>,
     /// The indexes of the rows whose folding differs from the default: folded, or unfolded where a filter matches
     /// something inside.
     fold_toggled: HashSet<usize>,
@@ -94,12 +94,12 @@ impl TimelineView {
         moved.or_else(|| Some(self.row(self.list.cursor())?.start.time.0))
     }
 
-    fn window(&self) -> Option<Window> {
-        Some(Window::new(self.log.as_ref()?.range?, self.zoom, self.center_ms, self.width))
+    fn window(&self) -> Option<TimeWindow> {
+        Some(TimeWindow::new(self.log.as_ref()?.range?, self.zoom, self.center_ms, self.width))
     }
 
     /// Lists the rows that folding and the filter leave, and stays at the selected one or the last before it.
-    fn list_rows(&mut self) {
+    fn rebuild_listed_rows(&mut self) {
         let Some(log) = &self.log else { return };
         let selected = self.listed_rows.get(self.list.cursor()).map_or(usize::MAX, |(index, _)| *index);
         // How many rows before each index match, to tell at once whether a descendant does.
@@ -149,12 +149,12 @@ impl TimelineView {
             self.fold_toggled.insert(index);
         }
         let before = self.listed_rows.len();
-        self.list_rows();
-        self.list.show_after(self.listed_rows.len().saturating_sub(before), self.height);
+        self.rebuild_listed_rows();
+        self.list.reveal_lines_below(self.listed_rows.len().saturating_sub(before), self.height);
         Some(())
     }
 
-    fn cells(&self, line: usize, ctx: &Context) -> Option<GridRow> {
+    fn grid_row(&self, line: usize, ctx: &Context) -> Option<GridRow> {
         let (log, (index, is_unfolded), row) = (self.log.as_ref()?, *self.listed_rows.get(line)?, self.row(line)?);
         let time = row.unfolded_text.as_ref().map(|_| event_time(row.start.time, log.range.map(|(_, last)| last.time)));
         let (arrow, text) = match (&row.unfolded_text, is_unfolded) {
@@ -189,8 +189,9 @@ impl TimelineView {
         let mut page = Page::default();
         page.line(event.unfolded_text.as_ref()?, tone);
         let inside = log.rows.get(index + 1..event.subtree_end)?.iter().filter(|row| row.depth == event.depth + 1);
-        let (timed, effects): (Vec<_>, Vec<_>) =
-            inside.take(MAX_STEPS).partition(|row| row.unfolded_text.is_some() && end.millis_since(start) >= 1000);
+        let (timed, effects): (Vec<_>, Vec<_>) = inside
+            .take(MAX_DETAIL_ROWS)
+            .partition(|row| row.unfolded_text.is_some() && end.millis_since(start) >= 1000);
         effects.iter().for_each(|row| page.line(format!("• {}", row.folded_text), None));
         let steps = timed.iter().map(|row| Row::new(event_time(row.start.time, Some(start.time)), &row.folded_text));
         let until = if end.millis_since(start) < 1000 {
@@ -233,7 +234,7 @@ impl View for TimelineView {
         usize::MAX
     }
 
-    fn placement(&self) -> Placement {
+    fn detail_placement(&self) -> Placement {
         Placement::BelowIfTall
     }
 
@@ -290,7 +291,7 @@ impl View for TimelineView {
             (self.log, self.fold_toggled, self.details, self.listed_rows) =
                 (ctx.events.clone(), HashSet::new(), None, Vec::new());
             self.top_level_count = self.log.as_ref().map_or(0, |log| log.top_level().count());
-            self.list_rows();
+            self.rebuild_listed_rows();
         }
         if let Some(offset) = self.pending_offset.take_if(|_| self.log.is_some()) {
             self.select_last(|row| row.start.offset <= offset);
@@ -308,8 +309,10 @@ impl View for TimelineView {
         self.lanes_height = log.map_or(0, |log| room.min(NON_BROKER_LINES + log.brokers.len() + 1));
         self.list.set_header(self.lanes_height);
         self.list.fit(self.listed_rows.len(), height);
-        self.visible_rows =
-            (self.list.top()..).take(self.list.page_height(height)).map_while(|line| self.cells(line, ctx)).collect();
+        self.visible_rows = (self.list.top()..)
+            .take(self.list.page_height(height))
+            .map_while(|line| self.grid_row(line, ctx))
+            .collect();
         self.grid.widen_to_fit(&self.visible_rows);
         let index = self.listed_rows.get(self.list.cursor()).map(|(index, _)| *index);
         if index != self.details.as_ref().map(|(index, _)| *index) {
@@ -356,7 +359,7 @@ impl View for TimelineView {
     fn set_filter(&mut self, text: &str) {
         self.matcher = Matcher::new(text);
         self.fold_toggled.clear();
-        self.list_rows();
+        self.rebuild_listed_rows();
     }
 
     fn select_target(&mut self, target: &Target, _: &Context) {

@@ -1,6 +1,6 @@
 //! The latest events and the lanes as small panels, for the overview and for spare room. Both lead to the timeline.
 
-use super::lanes::{self, LABEL_WIDTH, NON_BROKER_LINES, Window};
+use super::lanes::{self, LABEL_WIDTH, NON_BROKER_LINES, TimeWindow};
 use super::{empty_message, event_time};
 use crate::model::Kind;
 use crate::tui::data::context::Context;
@@ -39,7 +39,7 @@ struct TimelineStrip {
     list: ListCursor,
 }
 
-pub(crate) fn open_mini_timeline(max_broker_lanes: usize) -> Box<dyn View> {
+pub(crate) fn open_timeline_strip(max_broker_lanes: usize) -> Box<dyn View> {
     Box::new(TimelineStrip { max_broker_lanes, ..TimelineStrip::default() })
 }
 
@@ -71,8 +71,8 @@ impl View for TimelineStrip {
 
     fn click(&mut self, (column, _): (usize, usize), _: bool, ctx: &Context) -> Response {
         let event = ctx.events.as_ref().and_then(|log| {
-            let time =
-                Window::new(log.range?, 0, 0, self.width).column_end_time(column.checked_sub(LABEL_WIDTH)? as isize);
+            let time = TimeWindow::new(log.range?, 0, 0, self.width)
+                .column_end_time(column.checked_sub(LABEL_WIDTH)? as isize);
             log.top_level().rfind(|event| event.start.time.0 <= time)
         });
         event.map_or(Response::Handled, |event| Response::Go(Target::TimelineEvent(event.start.offset)))
@@ -94,7 +94,7 @@ impl View for TimelineStrip {
         match ctx.events.as_ref().and_then(|log| Some((log, log.range?))) {
             Some((log, range)) => {
                 let cursor = ctx.log_position.time.filter(|_| !ctx.log_position.is_end).map(|time| time.0);
-                lanes::draw(log, Window::new(range, 0, 0, self.width), cursor, canvas);
+                lanes::draw(log, TimeWindow::new(range, 0, 0, self.width), cursor, canvas);
             }
             None => Grid::draw_empty(empty_message(ctx), canvas),
         }

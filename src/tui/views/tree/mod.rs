@@ -53,7 +53,7 @@ impl TreeView {
     }
 
     /// Has the rows listed again, and a node selected.
-    fn refresh(&mut self, node: Node) {
+    fn rebuild_and_select(&mut self, node: Node) {
         (self.pending_selection, self.task, self.seeks_match) = (Some(node), None, false);
     }
 
@@ -63,7 +63,7 @@ impl TreeView {
         let was_filtered = !query.filter.is_empty() && query.unfiltered_dirs.insert(node.clone());
         let shows_more = node.is_directory() && query.open_dirs.insert(node.clone()) || was_filtered;
         if shows_more {
-            self.refresh(node);
+            self.rebuild_and_select(node);
         }
         shows_more
     }
@@ -73,7 +73,7 @@ impl TreeView {
         let node = self.selected_node();
         let was_open = node != Node::Root && self.query.open_dirs.remove(&node);
         if was_open {
-            self.refresh(node);
+            self.rebuild_and_select(node);
         }
         was_open
     }
@@ -128,7 +128,7 @@ impl View for TreeView {
         self.listed.unfiltered_count
     }
 
-    fn placement(&self) -> Placement {
+    fn detail_placement(&self) -> Placement {
         Placement::Beside { min_width: 80, width_percent: 45 }
     }
 
@@ -231,7 +231,7 @@ impl View for TreeView {
             self.query.filter = Matcher::new(text);
             self.query.unfiltered_dirs.clear();
             // From where the prompt was opened, so that an erased letter undoes what it did.
-            self.refresh(self.pre_filter_node.clone().unwrap_or(Node::Root));
+            self.rebuild_and_select(self.pre_filter_node.clone().unwrap_or(Node::Root));
             self.seeks_match = true;
         }
     }
@@ -257,7 +257,7 @@ impl View for TreeView {
         if let Target::Node(node) = target {
             self.set_filter("");
             self.query.open_dirs.extend(ancestors(&ctx.tree(), node).skip(1));
-            self.refresh(node.clone());
+            self.rebuild_and_select(node.clone());
             if std::mem::take(&mut self.is_stale) {
                 (self.listed, self.list) = Default::default();
             }
@@ -265,7 +265,7 @@ impl View for TreeView {
     }
 
     fn reload(&mut self, _: &Context) {
-        self.refresh(self.selected_node());
+        self.rebuild_and_select(self.selected_node());
         self.is_stale = true;
     }
 

@@ -51,7 +51,7 @@ impl TreeQuery {
         progress: &TaskProgress,
     ) -> Option<TreeRows> {
         let mut rows = Vec::new();
-        self.add(tree, ("/".to_owned(), Node::Root), 0, self.filter.is_empty(), &mut rows);
+        self.add_subtree(tree, ("/".to_owned(), Node::Root), 0, self.filter.is_empty(), &mut rows);
         progress.check_canceled()?;
         let total = rows.len();
         let index = ancestors(tree, node).find_map(|node| rows.iter().position(|row| row.node == node)).unwrap_or(0);
@@ -67,7 +67,7 @@ impl TreeQuery {
     }
 
     /// Adds a node and what is open below it. Returns whether it is shown.
-    fn add(
+    fn add_subtree(
         &self,
         tree: &Tree<'_>,
         (name, node): (String, Node),
@@ -81,7 +81,7 @@ impl TreeQuery {
         let show_children = show_all || self.unfiltered_dirs.contains(&node);
         rows.push(TreeRow { depth, name, node, is_open, is_match, is_shown: show_all || is_match || depth == 0 });
         for child in children {
-            let is_shown = self.add(tree, (child.name, child.node), depth + 1, show_children, rows);
+            let is_shown = self.add_subtree(tree, (child.name, child.node), depth + 1, show_children, rows);
             rows[index].is_shown |= is_shown;
         }
         rows[index].is_shown

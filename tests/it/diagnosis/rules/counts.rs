@@ -27,7 +27,7 @@ fn assert_matches_counts(audit: &Audit, path: &Path) {
         let problem = audit.rule_problems.iter().find(|problem| problem.code.as_str() == rule);
         problem.and_then(|problem| problem.affected.as_ref()).map_or(0, |evidence| evidence.count)
     };
-    let counts = AvailabilityCounts::new(audit.effective_state().image());
+    let counts = AvailabilityCounts::new(audit.audited_state().image());
     let causes = audit.rule_problems.iter().flat_map(|problem| &problem.consequences);
     let caused: u64 = causes
         .filter(|consequence| consequence.kind.label() == "offline")
@@ -37,6 +37,6 @@ fn assert_matches_counts(audit: &Audit, path: &Path) {
     assert!((own..=own + caused).contains(&counts.offline), "{}: {own} + {caused}, {counts:?}", path.display());
     assert!(found("under-replicated-partition") <= counts.under_replicated, "{}", path.display());
     assert!(found("under-min-isr") <= counts.under_min_isr, "{}", path.display());
-    let not_live = count_leaders_not_live(audit.effective_state().image());
+    let not_live = count_leaders_not_live(audit.audited_state().image());
     assert_eq!(found("unavailable-partition"), not_live, "{}", path.display());
 }

@@ -162,7 +162,7 @@ fn changes_during_shutdown_are_applied() {
     ];
     let late = record("PartitionChangeRecord", 2).set("PartitionId", 0).set("TopicId", U).set("Leader", -1);
     let audit = audit_after(&[&third[..], &others_stop(910), &[(910, late)]].concat());
-    let image = audit.effective_state().image();
+    let image = audit.audited_state().image();
     assert_eq!(image.quorum().voter_ids(), [NodeId(10), NodeId(11)]);
     assert_eq!(image.features().level("group.version"), 1);
     let late = image.topics().by_name("late").unwrap();

@@ -15,7 +15,7 @@ use kraftlens::internal::base::problem::{Code, Defect, Defects, Severity, Startu
 use kraftlens::internal::evidence::Node;
 use kraftlens::internal::evidence::checks::check_every_record;
 use kraftlens::internal::log::{Log, LogOptions};
-use kraftlens::internal::predict::{Startup, StartupEvent};
+use kraftlens::internal::predict::{StartupEvent, StartupPrediction};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -46,7 +46,7 @@ fn report(path: &Path) -> Report {
     let node = Node::from_log(Arc::new(log));
     let mut problems = node.defects().clone();
     problems.extend(check_every_record(&node.log).without(&problems));
-    Report { problems, at_start: Startup::predict(&node).events, batches: node.log.batch_count() }
+    Report { problems, at_start: StartupPrediction::predict(&node).events, batches: node.log.batch_count() }
 }
 
 /// What was found, with byte and offset; -1 where there is none.

@@ -6,7 +6,7 @@ use crate::assessed::assess_path;
 use crate::support::{case, has_facts, samples};
 use kraftlens::internal::base::ids::{Epoch, Offset, Uuid};
 use kraftlens::internal::base::problem::{Code, Problem, Severity};
-use kraftlens::internal::evidence::checks::check_snapshot;
+use kraftlens::internal::evidence::checks::check_snapshot_content;
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::writer::SnapshotWriter;
 use kraftlens::internal::log::{BaseSnapshot, Log, LogOptions};
@@ -50,7 +50,7 @@ fn real_snapshots_match_their_logs() {
             let (earliest, newest) = (open(BaseSnapshot::Earliest), open(BaseSnapshot::Newest));
             assert_eq!(newest.first_applied_offset(), *end, "{node}");
             compared += usize::from(earliest.first_applied_offset() < *end);
-            let problems = check_snapshot(&State::read(earliest), &State::read(newest));
+            let problems = check_snapshot_content(&State::read(earliest), &State::read(newest));
             assert!(problems.is_empty(), "{node}: {problems:?}");
         }
         assert!(compared > 0 && compared + unproven == ends.len(), "{node}: {compared} of {ends:?}");

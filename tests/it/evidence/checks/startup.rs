@@ -75,7 +75,7 @@ impl Node {
     fn log_end(&self) -> i64 {
         let options = LogOptions { trust: TrustMode::AsKafka, ..LogOptions::default() };
         let log = Log::open(&self.path(""), &options).unwrap();
-        log.end().unwrap().0
+        log.end_offset().unwrap().0
     }
 }
 

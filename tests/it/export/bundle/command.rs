@@ -4,7 +4,7 @@ use super::{decompress, pack, unpack};
 use crate::cli::{arg, command, kraftlens, only_cluster};
 use crate::support::builder::{cluster, write};
 use crate::support::{case, copy_dir, walk};
-use kraftlens::internal::export::bundle::{BundleOptions, Contents, write_bundle};
+use kraftlens::internal::export::bundle::{BundleContents, BundleOptions, write_bundle};
 use kraftlens::internal::log::writer::{BatchWriter, segment_name};
 use kraftlens::{Epoch, LogOptions, Offset, Timestamp};
 use std::fs;
@@ -113,7 +113,8 @@ fn failed_stream_has_no_gzip_trailer() {
     let data = node(temp.path());
     fs::write(data.join("server.properties"), "node.id=1\n").unwrap();
     let options = BundleOptions { reveal: false, name: "b".into(), time: Timestamp(0), log: LogOptions::default() };
-    let (contents, mut out) = (Contents::find(std::slice::from_ref(&data), &[], &options.log).unwrap(), Vec::new());
+    let (contents, mut out) =
+        (BundleContents::find(std::slice::from_ref(&data), &[], &options.log).unwrap(), Vec::new());
     fs::remove_file(data.join("server.properties")).unwrap();
     assert!(write_bundle(&contents, &options, &mut out, &()).is_err());
     assert!(std::io::copy(&mut flate2::read::GzDecoder::new(&out[..]), &mut std::io::sink()).is_err());

@@ -4,7 +4,7 @@ mod command;
 mod masking;
 mod same_answers;
 
-use kraftlens::internal::export::bundle::{BundleOptions, Contents, write_bundle};
+use kraftlens::internal::export::bundle::{BundleContents, BundleOptions, write_bundle};
 use kraftlens::{LogOptions, Timestamp};
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
@@ -12,7 +12,8 @@ use std::path::{Path, PathBuf};
 /// Packs a path into `out`, with the top directory `b`.
 fn pack(path: &Path, out: &Path, reveal: bool) -> PathBuf {
     let options = BundleOptions { reveal, name: "b".into(), time: Timestamp(0), log: LogOptions::default() };
-    let contents = Contents::find(&[path.to_owned()], &[], &options.log).unwrap_or_else(|error| panic!("{error}"));
+    let contents =
+        BundleContents::find(&[path.to_owned()], &[], &options.log).unwrap_or_else(|error| panic!("{error}"));
     write_bundle(&contents, &options, &mut std::fs::File::create(out).unwrap(), &()).unwrap();
     out.to_owned()
 }

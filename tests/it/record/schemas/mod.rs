@@ -10,7 +10,7 @@ use crate::support::{self, Golden};
 use kraftlens::internal::base::problem::Code;
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::{Log, LogOptions};
-use kraftlens::internal::query::tree::{Secrets, ShellTree, Tree, read_as_shell};
+use kraftlens::internal::query::tree::{KafkaShellTree, Secrets, Tree, read_as_kafka_shell};
 use kraftlens::internal::record::schema::{DefaultValue, Field, Record, Schemas, Struct, SuppliedSchemas, Type};
 use kraftlens::internal::record::{dynamic, json};
 use std::collections::BTreeSet;
@@ -88,7 +88,7 @@ fn field_json(field: &Field) -> String {
 /// The built-in schemas as files, each with one more field.
 fn supplied(more: impl Fn(&Record) -> String) -> Arc<Schemas> {
     let dir = tempfile::tempdir().unwrap();
-    for record in Schemas::builtin().all_metadata() {
+    for record in Schemas::builtin().all_builtin_metadata() {
         let path = dir.path().join(format!("{}.json", record.name()));
         fs::write(path, schema_file(record, &more(record))).unwrap();
     }
@@ -114,8 +114,8 @@ fn open(path: &Path, schemas: &Arc<Schemas>) -> Arc<Log> {
 fn builtin_schemas_as_files_add_nothing() {
     let schemas = supplied(|_| String::new());
     assert_eq!(schemas.supplied().len(), 29);
-    for record in Schemas::builtin().all_metadata() {
-        assert_eq!(schemas.added_versions(record), [], "{}", record.name());
+    for record in Schemas::builtin().all_builtin_metadata() {
+        assert_eq!(schemas.added_or_overridden_versions(record), [], "{}", record.name());
         for version in record.versions.lowest()..=record.versions.highest() {
             assert!(schemas.uses_builtin_layout(record.key, version));
         }
@@ -148,7 +148,7 @@ fn samples_decode_identically_with_schema_files() {
 #[test]
 fn samples_match_kafka_tree_with_supplied_schemas() {
     let schemas = supplied(one_more_tag);
-    for record in Schemas::builtin().all_metadata() {
+    for record in Schemas::builtin().all_builtin_metadata() {
         for version in record.versions.lowest()..=record.versions.highest() {
             assert!(!schemas.uses_builtin_layout(record.key, version));
         }
@@ -157,7 +157,7 @@ fn samples_match_kafka_tree_with_supplied_schemas() {
         let state = State::read(open(&golden.sample, &schemas));
         let mut ours = BTreeSet::new();
         Tree::new(&state, Secrets::Revealed)
-            .kafka_lines(&mut |line| {
+            .for_each_kafka_line(&mut |line| {
                 ours.insert(line.to_string());
                 Ok::<_, Infallible>(())
             })
@@ -470,7 +470,7 @@ fn assume_compatible_applies_unknown_version_without_leftover() {
     let supplied = fixture.state(true, false);
     assert_eq!(codes(&supplied), []);
     assert_eq!(brokers(&supplied), [(3, false, true)]);
-    let rack = supplied.image().records().broker(supplied.image().cluster().brokers()[&3].registration);
+    let rack = supplied.image().records().broker_record(supplied.image().cluster().brokers()[&3].registration);
     assert_eq!(rack.unwrap().rack.unwrap().to_str(), "r");
     let out = fixture.with_schemas(&["records", "--type", "0"]).out;
     assert!(out.contains("zone=z1"), "{out}");
@@ -593,7 +593,7 @@ fn shell_does_not_treat_patched_record_as_draft() {
 }
 
 fn in_shell(fixture: &Fixture, schemas: bool, path: &str) -> Option<String> {
-    let state = read_as_shell(Arc::clone(fixture.state(schemas, false).image().log()));
-    let tree = ShellTree::new(Tree::new(&state, Secrets::Masked));
+    let state = read_as_kafka_shell(Arc::clone(fixture.state(schemas, false).image().log()));
+    let tree = KafkaShellTree::new(Tree::new(&state, Secrets::Masked));
     tree.find(&[], path).first().map(|place| tree.text(&place.node))
 }

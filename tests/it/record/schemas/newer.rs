@@ -21,7 +21,7 @@ const CHANGE_4: &[u8] = &[
 /// The schemas of the next release but one: as those that are built in, with one more version of changes.
 fn future_schemas() -> Vec<(String, String)> {
     let change = |text: String| text.replace("\"validVersions\": \"0-3\"", "\"validVersions\": \"0-4\"");
-    let all = Schemas::builtin().all_metadata().iter();
+    let all = Schemas::builtin().all_builtin_metadata().iter();
     all.map(|record| (format!("{}.json", record.name()), change(schema_file(record, "")))).collect()
 }
 
