@@ -1,7 +1,7 @@
 //! `--follow`: polls a log until the user interrupts or stdout is closed.
 
 use super::args::global::GlobalArgs;
-use super::outcome::{Failure, usage};
+use super::exit_status::{Failure, usage};
 use super::signal::set_flag_on_signal;
 use crate::image::{LiveState, LiveUpdate};
 use crate::log::{BaseSnapshot, LogOptions, Moment};

@@ -1,7 +1,7 @@
 //! Runs a command inside this process, for fuzzing.
 
 use super::output::console::Console;
-use super::{Cli, command, first_path, is_text_format, outcome, run_with_warnings};
+use super::{Cli, command, exit_status, first_path, is_text_format, run_with_warnings};
 use clap::{ArgMatches, FromArgMatches as _};
 
 /// A command line that is parsed once and run many times.
@@ -30,7 +30,7 @@ impl InProcessCommand {
             .resolve_at(first_path(&self.0))
             .and_then(|()| run_with_warnings(cli, is_text_format(&self.0), &mut console));
         global.print_notes(console.err);
-        outcome::finish(answer, self.0.subcommand_name().unwrap_or_default(), global.strict, console.err);
+        exit_status::finish(answer, self.0.subcommand_name().unwrap_or_default(), global.strict, console.err);
         Ok([out, err])
     }
 }

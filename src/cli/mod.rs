@@ -5,11 +5,11 @@
 
 pub(crate) mod args;
 pub mod commands;
+mod exit_status;
 mod follow;
 mod in_process;
 #[cfg(test)]
 mod json_schemas;
-mod outcome;
 pub(crate) mod output;
 mod signal;
 mod usage_hints;
@@ -18,11 +18,11 @@ use crate::base::error::{Error, ErrorKind};
 use crate::base::text::{Utc, escape_sentence};
 use crate::log::Moment;
 use args::global::GlobalArgs;
-use args::when::{AtArg, MomentSpec};
+use args::moment::{AtArg, MomentSpec};
 use clap::error::{ContextKind, ErrorKind as ClapErrorKind};
 use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _, Parser};
 use commands::Command;
-use outcome::{CommandResult, Failure, Outcome};
+use exit_status::{CommandResult, Failure, Outcome};
 use output::console::Console;
 use output::messages::WarningWriter;
 use output::pager::Pager;
@@ -81,7 +81,7 @@ pub fn main() -> ExitCode {
     let terminal = stdout.is_terminal();
     // A pipe that holds whole chunks saves up to a third of the time. This fails harmlessly if stdout is no pipe.
     #[cfg(target_os = "linux")]
-    let _ = rustix::pipe::fcntl_setpipe_size(&stdout, 2 * crate::render::formats::chunks::CHUNK_BYTES);
+    let _ = rustix::pipe::fcntl_setpipe_size(&stdout, 2 * crate::render::formats::parallel::CHUNK_BYTES);
     // Neither stream is locked: the browser's threads and the panic hook write to them too.
     let mut out = BufWriter::with_capacity(1 << 16, stdout);
     let mut console = Console::new(&mut out, &mut stderr, terminal);
@@ -107,11 +107,11 @@ fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u
     let is_paged = console.is_terminal && !global.no_pager && has_finite_output(&matches);
     let mut pager = Pager::new(&mut *console.out, is_paged);
     global.is_output_discarded.store(global.quiet, Ordering::Relaxed);
-    let ignores_broken_pipe = outcome::has_verdict(name) && has_finite_output(&matches) || name == "apply";
+    let ignores_broken_pipe = exit_status::has_verdict(name) && has_finite_output(&matches) || name == "apply";
     let mut out = DiscardingWriter { out: &mut pager, is_discarded: &global.is_output_discarded, ignores_broken_pipe };
     let mut paged = Console { out: &mut out, err: &mut *console.err, ..*console };
     let answer = match resolved {
-        Ok(()) if is_at_misplaced => Err(outcome::usage("--at goes after the command")),
+        Ok(()) if is_at_misplaced => Err(exit_status::usage("--at goes after the command")),
         Ok(()) => run_with_warnings(cli, is_text_format(&matches), &mut paged),
         Err(error) => Err(error),
     };
@@ -120,7 +120,7 @@ fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u
     let is_usage_error = |error: &Error| error.is_not_found() || matches!(error.kind(), ErrorKind::Usage(_));
     let is_misplaced = matches!(&answer, Err(Failure::Error(error)) if is_usage_error(error));
     global.print_notes(console.err);
-    let status = outcome::finish(answer, name, global.strict, console.err);
+    let status = exit_status::finish(answer, name, global.strict, console.err);
     if is_misplaced {
         print_usage_hint(&tokens, console);
     }
@@ -157,25 +157,25 @@ fn handle_parse_error(mut error: clap::Error, name: &str, tokens: &[String], con
         ClapErrorKind::DisplayVersion => error.render().to_string(),
         ClapErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
             let _ = console.err.write_all(commands::help::program_help().as_bytes());
-            return outcome::EXIT_ERROR;
+            return exit_status::EXIT_ERROR;
         }
         ClapErrorKind::UnknownArgument if tokens.iter().any(|token| token.starts_with("--bootstrap-")) => {
             let _ = writeln!(console.err, "kraftlens: it reads files, and does not connect to a cluster");
             let _ = writeln!(console.err, "hint: give a node's log directory, as in `kraftlens info /var/lib/kafka`");
-            return outcome::EXIT_ERROR;
+            return exit_status::EXIT_ERROR;
         }
         _ => {
             // clap suggests passing an unknown option as a value, after `--`. Nobody has a file called --json.
             if error.get(ContextKind::InvalidArg).is_some_and(|arg| arg.to_string().starts_with("--")) {
                 error.remove(ContextKind::Suggested);
             }
-            outcome::print_clap_error(&error, name, console.err);
+            exit_status::print_clap_error(&error, name, console.err);
             print_usage_hint(tokens, console);
-            return outcome::EXIT_ERROR;
+            return exit_status::EXIT_ERROR;
         }
     };
     let written = console.out.write_all(answer.as_bytes()).and_then(|()| console.out.flush());
-    outcome::finish(written.map(|()| Outcome::default()).map_err(Failure::Write), "help", false, console.err)
+    exit_status::finish(written.map(|()| Outcome::default()).map_err(Failure::Write), "help", false, console.err)
 }
 
 /// Whether the output is finite, so that it can be paged.
@@ -232,7 +232,7 @@ fn shell_clap_command() -> clap::Command {
 fn dispatch(cli: Cli, console: &mut Console<'_>) -> CommandResult {
     match (cli.command, cli.browse.path.first()) {
         (Some(_), Some(path)) => {
-            Err(outcome::usage(format!("PATH goes after the command, but {} comes before it", path.display())))
+            Err(exit_status::usage(format!("PATH goes after the command, but {} comes before it", path.display())))
         }
         (Some(command), None) => command.run(&cli.global, console),
         (None, Some(_)) => commands::browse::run(cli.browse, &cli.global, console),

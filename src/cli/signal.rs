@@ -41,7 +41,7 @@ fn report_truncated_input() {
     crate::tui::stop_drawing();
     crate::tui::restore_terminal();
     write_stderr(TRUNCATED_MESSAGE);
-    signal_hook::low_level::exit(i32::from(super::outcome::EXIT_ERROR));
+    signal_hook::low_level::exit(i32::from(super::exit_status::EXIT_ERROR));
 }
 
 /// Parks other threads that hit the same fault. Rust's own handler has restored the default action, so a second fault

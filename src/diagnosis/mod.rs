@@ -2,30 +2,31 @@
 //!
 //! `info`, `audit`, `verify`, `compare` and the browser all call [`diagnose`], and only select from its result.
 
-mod advice;
 pub mod audit;
 mod backup;
+mod causal_links;
 mod cause;
-mod files;
+mod cross_node;
+mod defect_fixes;
 mod filter;
-mod links;
-mod log_dirs;
-mod quorum;
-pub(crate) mod rules;
+mod headline;
 #[cfg(test)]
-mod schema;
+mod json_schema;
+mod log_dirs;
+mod metadata_files;
+mod ranking;
+pub(crate) mod rules;
 mod situation;
-mod voter_addresses;
 
 pub use backup::BackupStatus;
 pub use cause::{Cause, Scope};
+pub(crate) use cross_node::format_voters;
 pub(crate) use filter::{CauseFilter, to_baseline};
-pub(crate) use quorum::format_voters;
 pub use situation::Situation;
 
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Code, Problems, Severity};
-use crate::base::text::{Thousands, counted, join_and};
+use crate::base::text::join_and;
 use crate::evidence::checks::{check_snapshot_content, total_size};
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::image::{Progress, State};
@@ -82,8 +83,10 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
     let (mut causes, mut disk_reports) = (Vec::new(), Vec::new());
     for (index, (report, mut dir_problems)) in log_dirs::check_log_dirs(cluster).into_iter().enumerate() {
         let node = &cluster.nodes[index];
-        let own = (index != cluster.best_node_index).then(|| files::reopen_from_earliest(&node.log).map(State::read));
-        let file_problems = files::check_files(node, own.as_ref().map_or(replayed.as_ref(), Option::as_ref), options);
+        let own = (index != cluster.best_node_index)
+            .then(|| metadata_files::reopen_from_earliest(&node.log).map(State::read));
+        let file_problems =
+            metadata_files::check_files(node, own.as_ref().map_or(replayed.as_ref(), Option::as_ref), options);
         if index == cluster.best_node_index {
             audit.read_problems = file_problems.clone();
             audit.read_problems.extend(dir_problems.clone());
@@ -99,13 +102,13 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
         let node = audit::is_node_rule(problem.code).then_some(cluster.best_node_index);
         Cause::new(problem, if node.is_some() { Scope::Node } else { Scope::State }, node)
     }));
-    let misaddressed = voter_addresses::check_voter_addresses(cluster, &causes);
+    let misaddressed = cross_node::voter_addresses::check_voter_addresses(cluster, &causes);
     causes.extend(misaddressed);
     let mut causes = cause::merge_across_nodes(cause::group_by_cause(causes));
-    causes.splice(0..0, quorum::check_quorum(&election));
-    causes.iter_mut().for_each(|cause| adjust_severity(cause, cluster, &situation));
-    let mut causes = links::link_causes(causes);
-    causes.sort_by_key(|cause| (Reverse(urgency(cause)), rank_within_urgency(cause)));
+    causes.splice(0..0, cross_node::check_quorum(&election));
+    causes.iter_mut().for_each(|cause| ranking::adjust_severity(cause, cluster, &situation));
+    let mut causes = causal_links::link_causes(causes);
+    causes.sort_by_key(|cause| (Reverse(ranking::urgency(cause)), ranking::rank_within_urgency(cause)));
     let mut evidence_gaps = find_evidence_gaps(cluster, &audit, &causes);
     if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
         evidence_gaps.push("the records that Kafka does not load, which `verify` reads".to_owned());
@@ -137,12 +140,12 @@ fn audit_longest_replay(
     progress: &dyn Progress,
 ) -> Option<(Audit, Option<State>)> {
     let mut replayed = None;
-    if let Some(earliest) = files::reopen_from_earliest(&node.log) {
+    if let Some(earliest) = metadata_files::reopen_from_earliest(&node.log) {
         let audit = audit::audit_with_progress(&earliest, audit_options, progress)?;
         let state = replayed.insert(audit.state.clone());
         let has_same_end = state.image().provenance().offset == node.state().image().provenance().offset;
         let agrees = || check_snapshot_content(state, node.state()).max_severity() <= Some(Severity::Info);
-        if has_same_end && !files::has_damaged_records(state.defects()) && agrees() {
+        if has_same_end && !metadata_files::has_damaged_records(state.defects()) && agrees() {
             return Some((audit, replayed));
         }
     }
@@ -159,7 +162,7 @@ fn node_causes(
 ) -> Vec<Cause> {
     let mut sorted_dir_problems = dir_problems.stored().to_vec();
     sorted_dir_problems.sort_by_key(|problem| Reverse(problem.severity));
-    let file_causes = files::rank_by_startup_effect(file_problems, election, node)
+    let file_causes = metadata_files::rank_by_startup_effect(file_problems, election, node)
         .into_iter()
         .map(|p| Cause::new(p, Scope::Files, [node]));
     let mut causes = cause::group_by_cause(
@@ -173,44 +176,6 @@ fn node_causes(
         }
     }
     causes
-}
-
-/// Sets the severity of the problems that matter more or less depending on what else is here.
-fn adjust_severity(cause: &mut Cause, cluster: &Cluster, situation: &Situation) {
-    let has_others = cluster.nodes.len() > 1;
-    match cause.problem.code {
-        // A removed controller that is not started harms no other node.
-        Code::REMOVED_CONTROLLER if has_others => cause.problem.severity = Severity::Info,
-        // On a running broker this is normal for a minute after each deletion. But whoever stopped or collected the
-        // nodes within that minute may be trying to undo it, and the next start ends that chance.
-        Code::DeletedTopicData if has_others || !matches!(situation, Situation::Running { closed: false, .. }) => {
-            cause.problem.severity = Severity::Warning;
-        }
-        _ => {}
-    }
-}
-
-/// Nothing in the state can be fixed without a leader, so even a warning about that stands among the errors.
-fn urgency(cause: &Cause) -> Severity {
-    if cause.needs_action() && audit::means_no_leader(cause.problem.code) {
-        Severity::Error
-    } else {
-        cause.problem.severity
-    }
-}
-
-/// The order among problems of one urgency.
-fn rank_within_urgency(cause: &Cause) -> u8 {
-    match cause.scope {
-        // These may cause any other problem.
-        _ if matches!(cause.problem.code, Code::BadArchive | Code::PartlyAppliedPlan) => 0,
-        _ if cause.loses_records() => 2,
-        Scope::Quorum => 1,
-        Scope::Files | Scope::Node if cause.problem.effect.is_some() => 3,
-        Scope::Files | Scope::Node => 4,
-        _ if audit::means_no_leader(cause.problem.code) => 5,
-        Scope::State => 6,
-    }
 }
 
 /// The codes of the checks that compare or classify values which a bundle masks.
@@ -274,52 +239,6 @@ impl Diagnosis {
     /// The number of partitions without a leader, not counting those of a shutdown.
     pub fn offline_count(&self) -> u64 {
         self.audited_state.image().topics().partition_counts().offline as u64
-    }
-
-    /// The first line of an answer: the worst problem, or the situation.
-    pub(crate) fn headline(&self, cluster: &Cluster) -> String {
-        let situation = self.situation.describe();
-        let Some(first) = self.problems().next() else {
-            return match self.situation {
-                _ if self.has_code(Code::ZookeeperDirectory) => {
-                    "This is the log directory of a broker in ZooKeeper mode: its topics are in ZooKeeper.".to_owned()
-                }
-                Situation::NeverStarted | Situation::AwaitingLeader | Situation::BootstrapFileOnly => situation,
-                _ => format!("{situation} {}", self.caveat().unwrap_or_else(|| "No problem found.".to_owned())),
-            };
-        };
-        let problem = first.describe(cluster, self.offline_count());
-        match self.situation {
-            Situation::Stopped { .. } if first.scope == Scope::State => format!("{situation} {problem}"),
-            _ => problem,
-        }
-    }
-
-    /// What is worth saying instead of "No problem found", although no action is needed.
-    pub fn caveat(&self) -> Option<String> {
-        let mut events = self.startups.iter().flat_map(|startup| &startup.events);
-        let all_down = self.audited_state.image().cluster().brokers().values().all(|broker| broker.fenced);
-        match events.find(|event| matches!(event.code, Code::DraftVersion | Code::UnsupportedLevel)) {
-            Some(event) if event.code == Code::DraftVersion => {
-                Some("Only a development build can start on this log: controllers up to Kafka 4.4 stop.".to_owned())
-            }
-            Some(_) => {
-                Some("Kafka 4.x cannot start on this log until a snapshot covers its old metadata.version.".to_owned())
-            }
-            None if self.has_code(Code::DeletedTopicData) => {
-                Some("The messages of a deleted topic are still in -delete directories, for a minute.".to_owned())
-            }
-            None if self.offline_count() == 0 => self.has_code(Code::MIGRATION_DUAL_WRITE).then(|| {
-                "The metadata was copied from ZooKeeper; the migration can be finished or rolled back.".to_owned()
-            }),
-            None if all_down && matches!(self.situation, Situation::Stopped { .. }) => {
-                Some("These files do not show the state before that.".to_owned())
-            }
-            None => Some(format!(
-                "{} waiting for a broker.",
-                counted(Thousands(self.offline_count()), "partition was", "partitions were")
-            )),
-        }
     }
 }
 

@@ -1,7 +1,7 @@
 //! A diff as people and scripts get it: with risks and totals, and without the artifacts of damage.
 
-use super::damage::RecordLosses;
 use super::describe::Describer;
+use super::record_losses::RecordLosses;
 use super::risk::RiskAssessor;
 use super::summary::{SummaryBuilder, SummaryRow};
 use super::{Action, AssessedDifference, Difference, RiskCode, RiskLevel, Selection, for_each_difference};

@@ -4,9 +4,9 @@
 
 mod comparison;
 mod cross_cluster;
-mod damage;
 mod describe;
-mod pairs;
+mod matching;
+mod record_losses;
 mod risk;
 mod selection;
 mod state_lines;
@@ -14,8 +14,8 @@ mod summary;
 
 pub use comparison::{Comparison, Totals};
 pub(crate) use cross_cluster::are_different_clusters;
-pub(crate) use damage::damage_defects;
 pub(crate) use describe::{describe_change, describe_setting, format_ids, format_setting};
+pub(crate) use record_losses::damage_defects;
 pub use risk::{AssessedDifference, Risk, RiskCode, RiskLevel};
 pub use selection::{Selection, SelectionTerm};
 pub use state_lines::write_state_lines;
@@ -25,7 +25,7 @@ use crate::base::text::named;
 use crate::image::{self, Image, State};
 use crate::model::{self, FieldChange, Id, Kind, Object, ObjectData, Value, for_each_change};
 use crate::source::RecordRef;
-use pairs::{ImagePair, ObjectPair};
+use matching::{ImagePair, ObjectPair};
 use rayon::prelude::*;
 
 named! {

@@ -1,6 +1,6 @@
 //! A state as sorted lines, one fact each, for version control.
 
-use super::pairs::is_unset_kraft_version;
+use super::matching::is_unset_kraft_version;
 use super::{Action, Difference, Selection};
 use crate::base::text::escape;
 use crate::image::Image;

@@ -3,34 +3,34 @@
 //! This is the first stage of a diagnosis. It states facts and gives no advice. The result depends only on the files
 //! that are found, not on whether they arrive as one directory, as several paths or in an archive.
 
+mod bundle_manifest;
 pub mod checks;
 mod cluster;
 mod collect;
+mod copy_identity;
 mod damaged_header;
 mod fork;
 mod grouping;
-mod incomplete;
+mod incomplete_state;
 pub mod log_dirs;
-mod manifest;
-mod names;
 mod node;
+mod node_names;
 mod overlap;
-mod snapshots;
-mod subject;
+mod snapshot_mismatch;
 
+pub(crate) use bundle_manifest::{Manifest, sha256};
 pub use cluster::{Cluster, CommitProof};
 pub(crate) use cluster::{LogLineage, Voters};
 pub use collect::{Evidence, collect};
+pub(crate) use copy_identity::CopyIdentity;
 pub(crate) use fork::Fork;
 pub use fork::ForkKind;
 pub use grouping::ClusterRelation;
 pub(crate) use grouping::IdCollision;
-pub(crate) use incomplete::IncompleteState;
-pub(crate) use manifest::{Manifest, sha256};
-pub(crate) use names::short_path;
+pub(crate) use incomplete_state::IncompleteState;
 pub(crate) use node::{LogEnd, normalize_cluster_id, state_changing_records};
 pub use node::{Node, NodeIndex};
+pub(crate) use node_names::short_path;
 pub(crate) use overlap::first_difference;
 pub use overlap::overlap;
-pub use snapshots::compare_snapshots;
-pub(crate) use subject::CopyIdentity;
+pub use snapshot_mismatch::compare_snapshots;

@@ -1,7 +1,7 @@
 //! Files for other people and other tools.
 
 pub mod bundle;
-mod file;
+mod output_file;
 pub(crate) mod tables;
 
-pub use file::{OutputFile, OutputOptions};
+pub use output_file::{OutputFile, OutputOptions};

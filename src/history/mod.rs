@@ -10,23 +10,25 @@ mod cluster;
 mod cluster_event;
 mod describe;
 mod fold;
+mod last_healthy;
 mod log_events;
 mod object;
 mod object_event;
 mod recorder;
 
-pub(crate) use cluster::{BrokerPhase, Interval, ProblemOnset};
+pub(crate) use cluster::{BrokerPhase, Interval};
 pub use cluster::{ClusterHistory, HistoryOptions, IntervalKind};
 pub(crate) use cluster_event::{
     BrokerChange, ClusterEvent, ClusterEventKind, ControllerChange, Elapsed, LogPoint, PartitionEffects, ReleaseChange,
     TopicChange,
 };
+pub(crate) use last_healthy::ProblemOnset;
+pub use last_healthy::find_last_healthy;
 pub use object::ObjectHistory;
 pub(crate) use object::record_type_name;
 pub use object_event::ObjectEvent;
 pub(crate) use object_event::ObjectEventKind;
 pub(crate) use recorder::HistoryRecorder;
-pub use recorder::find_last_healthy;
 
 use crate::base::ids::{Offset, Timestamp};
 use crate::log::Moment;

@@ -4,6 +4,7 @@
 //! Facts only. None of these tables reads a log, and none is needed to read one: records are decoded
 //! by the version that each carries.
 
+pub(crate) mod admin_commands;
 pub mod codes;
 pub mod configs;
 pub mod decommission;
@@ -11,4 +12,3 @@ pub mod features;
 pub mod levels;
 pub mod releases;
 pub(crate) mod secrets;
-pub(crate) mod tools;

@@ -3,8 +3,8 @@
 //! The caller polls; nothing here waits or watches. Even an idle metadata log grows twice a second, so notifications
 //! would save no work, and network and container file systems do not deliver them.
 
+use super::batch::decompression_limits::DecompressionLimits;
 use super::batch::header::HEADER_SIZE;
-use super::batch::limits::DecompressionLimits;
 use super::batch::scan::{ScannedFile, scannable_length};
 use super::checks::continuity::check_continuity;
 use super::directory::listing::DirListing;

@@ -10,10 +10,10 @@ mod checks;
 mod directory;
 mod file;
 mod follow;
-mod locate;
+mod kafka_recovery;
 mod moment;
 mod open;
-mod recovery;
+mod record_at_location;
 mod reencoded;
 mod salvage;
 pub mod writer;
@@ -23,15 +23,15 @@ mod tests;
 
 pub(crate) use available_offsets::OffsetRange;
 pub use batch::codec::decompress;
+pub(crate) use batch::entry::{Batch, BatchEntry, Origin};
 pub use batch::header::{BatchHeader, Codec};
 pub(crate) use batch::header::{HEADER_SIZE, LOG_OVERHEAD, MASKED_ATTRIBUTE, TimestampType};
 pub(crate) use batch::records::{Record, RecordError, RecordErrorKind, Records};
 pub(crate) use batch::scan::{ScannedFile, Tail, control_type};
-pub(crate) use batch::table::{Batch, BatchEntry, Origin};
-pub(crate) use directory::content::{FileContent, may_be_log_file};
 pub(crate) use directory::discovery::{
     BUNDLE_MANIFEST, BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, DiscoveredDirs, LOG_DIR_FILES, discover,
 };
+pub(crate) use directory::file_type::{FileContent, may_be_log_file};
 pub use directory::listing::IgnoredFile;
 pub(crate) use directory::server_properties::{STATIC_VOTERS_KEY, SUPPLIED_CONFIG_FILE};
 pub use directory::server_properties::{ServerProperties, parse_voter_ids};
@@ -43,10 +43,10 @@ pub(crate) use file::{BACKUP_DIR_PREFIX, MASKED_MARKER_FILE, METADATA_DIR, file_
 pub use file::{FileKind, LogFile};
 pub use follow::Divergence;
 pub(crate) use follow::{Follower, LogUpdate};
+pub use kafka_recovery::simulate_dir_recovery;
 pub use moment::Moment;
 pub(crate) use open::scan_file;
-pub use recovery::simulate_dir_recovery;
-pub(crate) use salvage::trust::Truncation;
+pub(crate) use salvage::truncation::Truncation;
 pub use salvage::trust::TrustMode;
 
 use crate::base::error::Result;
@@ -111,7 +111,7 @@ impl LogOptions {
         let options = ArchiveOptions {
             mmap: self.mmap,
             decompression_budget: self.decompression_budget,
-            classifier: directory::content::decide_retention,
+            classifier: directory::file_type::decide_retention,
         };
         let resolve = |path| Storage::for_path(path, &self.archives, options);
         let Some(overlay) = &self.overlay else { return resolve(path) };
@@ -170,7 +170,7 @@ pub struct Log {
     /// Explains how damage affected the choice of snapshot.
     snapshot_note: Option<String>,
     reencoded: Arc<reencoded::ReencodedValues>,
-    record_cache: Arc<locate::RecordLookupCache>,
+    record_cache: Arc<record_at_location::RecordLookupCache>,
     unreadable_dirs: Vec<PathBuf>,
     defects: Defects,
     side_files: SideFiles,

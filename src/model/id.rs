@@ -2,8 +2,8 @@
 
 use super::{Kind, SideFile};
 use crate::base::ids::{Epoch, Uuid};
-use crate::base::text::{Append as _, path};
-use crate::image::{Image, KRAFT_VERSION, METADATA_VERSION, QuotaEntity, Resource, names};
+use crate::base::text::{Append as _, tree_path};
+use crate::image::{Image, KRAFT_VERSION, METADATA_VERSION, QuotaEntity, Resource, entity_names};
 use crate::kafka::codes::{ConfigResourceType, ScramMechanism};
 use itertools::Itertools;
 use std::sync::Arc;
@@ -165,7 +165,7 @@ impl Id {
     pub fn path(&self, topic: Option<&str>) -> String {
         let mut path = String::from("/");
         self.visit_path(topic, &mut |name| {
-            path::push(&mut path, name);
+            tree_path::push(&mut path, name);
             true
         });
         path
@@ -203,9 +203,11 @@ impl Id {
                 None => visit_all(&["image", "topics", "byId"]) && visit(&id.to_string()),
             },
             Self::Partition(id, number) => Self::Topic(*id).visit_path(topic, visit) && visit(&number.to_string()),
-            Self::Config(resource, key) => visit_all(&["image", "configs", &names::resource_name(resource), key]),
+            Self::Config(resource, key) => {
+                visit_all(&["image", "configs", &entity_names::resource_name(resource), key])
+            }
             Self::StaticConfig(broker, key) => visit_all(&["static-configs", &broker.to_string(), key]),
-            Self::Quota(entity, key) => visit_all(&["image", "clientQuotas", &names::entity_name(entity), key]),
+            Self::Quota(entity, key) => visit_all(&["image", "clientQuotas", &entity_names::entity_name(entity), key]),
             Self::ProducerIds => visit_all(&["image", "producerIds", "nextProducerId"]),
             Self::Acl(id) => visit_all(&["image", "acls", "byId", &id.to_string()]),
             Self::Scram(mechanism, user) => visit_all(&["image", "scram", &mechanism_name(*mechanism), user]),

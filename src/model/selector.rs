@@ -4,7 +4,7 @@
 use super::subject::AclPattern;
 use super::{Id, Kind, Object, RecordSubject, TopicNames, entity_name, find_data_in_image, ids, ids_in_image};
 use crate::base::ids::Uuid;
-use crate::base::text::path::{Component, split};
+use crate::base::text::tree_path::{Component, split};
 use crate::base::text::{GlobPattern, distance_if_similar};
 use crate::image::{Image, KRAFT_VERSION, METADATA_VERSION, State};
 use crate::kafka::codes::{AclPatternType, AclResourceType, ConfigResourceType};

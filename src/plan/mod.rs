@@ -5,8 +5,8 @@
 //! save what is on the disks, the plan is not to start.
 
 mod describe;
+mod node_repair;
 mod planner;
-mod repair;
 pub mod restore;
 mod simulation;
 pub(crate) mod upgrade;

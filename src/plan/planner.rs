@@ -1,7 +1,7 @@
 //! Builds a plan in fixed phases: stop, back up, repair files and identities, start the voters that may lead, wait,
 //! start the rest, run admin commands.
 
-use super::repair::{fall_back_to_snapshot, repair_node};
+use super::node_repair::{fall_back_to_snapshot, repair_node};
 use super::{Action, Condition, FileEdit, Plan, Safety, Simulation, Step};
 use crate::base::ids::{NodeId, Offset};
 use crate::base::problem::{Code, Fix, Severity};
@@ -10,7 +10,7 @@ use crate::diagnosis::audit::means_no_leader;
 use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
 use crate::evidence::{Cluster, ForkKind, Node, NodeIndex, Voters};
 use crate::image::State;
-use crate::kafka::tools::AdminCommand;
+use crate::kafka::admin_commands::AdminCommand;
 use crate::log::Log;
 use crate::model::analysis::admin_endpoints;
 use crate::predict::{Election, Loss, ReplicaFate};

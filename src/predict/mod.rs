@@ -2,16 +2,16 @@
 //!
 //! The predictions are tested against real nodes (`tests/cases/starts.jsonl`). They contain no advice.
 
-mod election;
-mod loss;
+mod data_loss;
 pub mod outage;
+mod quorum_election;
 mod read_loop;
 mod reapplied_records;
 pub mod replicas;
 mod startup;
 pub mod upgrade;
 
-pub use election::Election;
-pub(crate) use loss::lost_objects;
-pub use loss::{Loss, ReplicaFate, ReplicaLoss};
+pub(crate) use data_loss::lost_objects;
+pub use data_loss::{Loss, ReplicaFate, ReplicaLoss};
+pub use quorum_election::Election;
 pub use startup::{StartupEvent, StartupPrediction};

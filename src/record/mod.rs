@@ -17,13 +17,13 @@ pub mod json;
 mod owned;
 mod reencode;
 pub mod schema;
-mod structs;
+mod struct_macro;
 mod tags;
 mod value;
 
 pub use control::{ControlRecord, control_type, read_control, read_control_with};
 pub(crate) use control::{ControlRecordError, ParsedControlRecord};
-pub use dynamic::lenient::decode_as_kafka;
+pub use dynamic::kafka_compat::decode_as_kafka;
 pub(crate) use encode::EncodeError;
 pub use encode::{RecordBuilder, control_key, encode, put_frame, record};
 pub use frame::Frame;

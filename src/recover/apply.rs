@@ -7,7 +7,7 @@
 #![allow(clippy::disallowed_methods, reason = "this changes the real disk, so it has to see the real disk")]
 
 use super::disk::{META_PROPERTIES, combine_checksums, entry_checksums, listing_checksum, summarize, unreadable};
-use super::notes::{Reason, Refusal};
+use super::refusal::{Reason, Refusal};
 use super::{DiskPlan, RecoveryPlan};
 use crate::base::bytes::crc32c;
 use crate::evidence::log_dirs::LogDir;

@@ -1,6 +1,6 @@
 //! The log directories as a repair finds them: their partitions, and a checksum that shows later changes.
 
-use super::notes::{NoteCode, Notes, Reason, Refusal};
+use super::{NoteCode, Notes, Reason, Refusal};
 use crate::base::bytes::crc32c;
 use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::evidence::log_dirs::{

@@ -6,27 +6,30 @@
 
 #[cfg(feature = "cli")]
 pub mod apply;
-mod copies;
 mod disk;
+mod features;
 mod nodes;
 mod notes;
 mod plan_file;
-mod replicas;
+mod refusal;
+mod replica_placement;
 mod snapshot;
+mod source_selection;
 mod topics;
 mod verify;
 
-pub use notes::{Note, NoteCode, NoteItem, NoteSection, Reason, Refusal};
+pub use notes::{Note, NoteCode, NoteItem, NoteSection};
 pub use plan_file::{DiskPlan, RecoveryPlan};
+pub use refusal::{Reason, Refusal};
 
 use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use crate::diagnosis::{DiagnoseOptions, Scope};
 use crate::evidence::Evidence;
 use crate::plan::{Safety, assess};
-use copies::MetadataCopies;
 use nodes::Nodes;
 use notes::Notes;
 use serde::Serialize;
+use source_selection::MetadataCopies;
 use std::path::PathBuf;
 
 /// What only the operator knows.
@@ -153,7 +156,7 @@ pub fn recover(evidence: &Evidence, backups: &Evidence, options: &RecoverOptions
     let disks = disk::read_disks(evidence)?;
     let dirs = disk::index_partitions(&disks, &mut notes)?;
     let copies = MetadataCopies::choose(evidence, backups, &dirs, options)?;
-    let features = snapshot::feature_levels(&copies, options, &mut notes)?;
+    let features = features::feature_levels(&copies, options, &mut notes)?;
     let snapshot_id = copies.new_snapshot_id()?;
     let mut nodes = Nodes::new(&disks, &copies, features.level.level, snapshot_id, options, &mut notes)?;
     let topics = topics::reconcile_with_disks(&copies, &dirs, &mut nodes, options, &mut notes)?;

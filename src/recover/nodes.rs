@@ -1,10 +1,10 @@
 //! Who is in the repaired cluster: brokers, voters and their disks. Nothing may be missing without the operator's word.
 
 use super::RecoverOptions;
-use super::copies::MetadataCopies;
 use super::disk::{Disk, META_PROPERTIES, Replica, combine_checksums, entry_checksums};
-use super::notes::{NoteCode, Notes, Reason, Refusal};
 use super::plan_file::{DiskPlan, EPOCH_CHECKPOINT_FILE, OFFSET_CHECKPOINT_FILES, RecoveryPlan};
+use super::source_selection::MetadataCopies;
+use super::{NoteCode, Notes, Reason, Refusal};
 use crate::base::bytes::crc32c;
 use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
 use crate::base::text::join_and;

@@ -1,4 +1,4 @@
-//! What a repair announces, and why it refuses.
+//! What a repair announces: what it cannot keep, and what it has to guess.
 
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -122,53 +122,4 @@ impl Notes {
     pub(super) fn finish(self) -> Vec<Note> {
         self.0.into_iter().map(|(code, items)| code.note(items)).collect()
     }
-}
-
-/// Why a repair is not planned or not applied.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Reason {
-    /// A file cannot be read.
-    Unreadable,
-    /// The secrets in the metadata are masked.
-    Masked,
-    /// It has records or features on which the repair is not proven.
-    Unsupported,
-    /// A node or a disk is neither given nor declared lost.
-    Incomplete,
-    /// The files contradict each other.
-    Inconsistent,
-    /// Only the operator can decide, with an option.
-    NeedsOption,
-    /// An option matches nothing.
-    UnusedOption,
-    /// The repaired cluster would not start.
-    WouldNotStart,
-    /// The plan file is damaged, or is something else.
-    BadPlan,
-    /// Another process has locked a log directory.
-    KafkaRunning,
-    /// The directories are not as the plan found them.
-    DiskMismatch,
-    /// Kafka has started on the new files.
-    AlreadyStarted,
-    /// A file cannot be written or moved.
-    WriteFailed,
-}
-
-impl Reason {
-    pub(super) fn refuse(self, message: impl Display, hint: impl Display) -> Refusal {
-        Refusal { reason: self, message: message.to_string(), hint: hint.to_string() }
-    }
-}
-
-/// A repair that is not made. Its texts are not escaped for a terminal.
-#[derive(Debug, thiserror::Error)]
-#[error("{message}")]
-pub struct Refusal {
-    /// The kind of obstacle.
-    pub reason: Reason,
-    /// What is wrong.
-    pub message: String,
-    /// What to do next.
-    pub hint: String,
 }

@@ -3,7 +3,7 @@
 //! It has no paths, only the names of entries in a log directory, and only such names as Kafka gives.
 
 use super::disk::META_PROPERTIES;
-use super::notes::{Reason, Refusal};
+use super::refusal::{Reason, Refusal};
 use crate::base::bytes::crc32c;
 use crate::base::ids::{Epoch, Offset};
 use crate::evidence::log_dirs::DirName;

@@ -1,11 +1,11 @@
 //! Decides which topics the repaired cluster has, and with which configs.
 
 use super::RecoverOptions;
-use super::copies::MetadataCopies;
 use super::disk::{PartitionDirs, Replica, TopicDirs};
 use super::nodes::Nodes;
-use super::notes::{NoteCode, Notes, Reason, Refusal};
-use super::replicas::{Assignment, ReplicaPlacer};
+use super::replica_placement::{Assignment, ReplicaPlacer};
+use super::source_selection::MetadataCopies;
+use super::{NoteCode, Notes, Reason, Refusal};
 use crate::base::ids::{Epoch, Uuid};
 use crate::base::text::{Thousands, counted};
 use crate::evidence::log_dirs::DirSuffix;

@@ -1,6 +1,6 @@
 //! Reads the new snapshot back and diagnoses it, before anybody can apply it.
 
-use super::notes::{NoteCode, Notes, Reason, Refusal};
+use super::{NoteCode, Notes, Reason, Refusal};
 use super::{RecoveryPlan, RepairedCluster};
 use crate::base::problem::{Code, Severity};
 use crate::diagnosis::{DiagnoseOptions, Scope, diagnose};

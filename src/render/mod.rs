@@ -13,11 +13,11 @@ pub(crate) use pages::change::{
 };
 pub use pages::details::details;
 pub(crate) use pages::details::stopped_cluster_note;
+pub(crate) use pages::info::{cluster_label, describe_collisions, evidence_gaps_row, roles};
 pub(crate) use pages::nodes::describe_agreement;
 pub(crate) use pages::plan::{fix_rows, loss_rows, step_rows};
 pub(crate) use pages::preflight::preflight;
 pub(crate) use pages::problem::{evidence_rows, partition_filter_for};
-pub(crate) use pages::summary::{cluster_label, describe_collisions, evidence_gaps_row, roles};
 pub(crate) use wrap::wrap_text;
 
 use crate::base::problem::Severity;

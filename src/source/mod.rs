@@ -9,8 +9,8 @@
 
 mod archive;
 mod budget;
-mod files;
 mod growing;
+mod storage;
 
 mod pipe;
 
@@ -18,8 +18,8 @@ pub(crate) use archive::{
     Archive, ArchiveOptions, BUNDLE_COMMENT, FilePermissions, OVER_LIMIT_REASON, RetainDecision, TOPIC_DATA_REASON,
 };
 pub(crate) use budget::{BudgetLease, MemoryBudget};
-pub(crate) use files::{ArchiveCache, DirEntry, EntryKind, FileReader, Overlay, Storage};
 pub(crate) use growing::GrowingFile;
+pub(crate) use storage::{ArchiveCache, DirEntry, EntryKind, FileReader, Overlay, Storage};
 
 use crate::base::ids::Position;
 use std::fs::File;

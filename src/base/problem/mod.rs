@@ -3,7 +3,7 @@
 
 mod code;
 mod diagnosed;
-mod help;
+mod explanations;
 mod list;
 
 pub use code::Code;

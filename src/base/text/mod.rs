@@ -10,12 +10,12 @@ mod escape;
 mod glob;
 pub(crate) mod java;
 mod named;
-pub(crate) mod path;
 mod quoted;
 mod sentence;
 mod shell;
 mod similarity;
 mod time;
+pub(crate) mod tree_path;
 mod width;
 
 pub(crate) use amount::{ByteSize, HumanDuration, Thousands, counted, humanize_config_value, join_and};

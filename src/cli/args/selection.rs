@@ -1,6 +1,6 @@
 //! `--only` and `--ignore`.
 
-use crate::cli::outcome::{Failure, usage};
+use crate::cli::exit_status::{Failure, usage};
 use crate::diff::{Selection, SelectionTerm};
 use crate::image::Image;
 use crate::model::{Selector, TopicNames, suggest_selectors};

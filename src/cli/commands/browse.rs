@@ -2,8 +2,8 @@
 
 use super::check;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::node_config::read_all_server_properties;
-use crate::cli::outcome::{CommandResult, Failure, Outcome};
+use crate::cli::args::server_properties::read_all_server_properties;
+use crate::cli::exit_status::{CommandResult, Failure, Outcome};
 use crate::cli::output::console::Console;
 use crate::source::STDIN;
 use crate::tui;

@@ -3,7 +3,7 @@
 use crate::base::ids::Timestamp;
 use crate::base::text::{ByteSize, HumanDuration, Thousands, Utc, counted};
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::outcome::{CommandResult, Outcome};
+use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::{Console, Tone};
 use crate::history::activity::{
     Flapping, LeaderElection, LogActivity, LogSpan, NodeProcess, RecordType, SnapshotInfo, TimeBucket, WritePause,

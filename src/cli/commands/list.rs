@@ -3,9 +3,9 @@
 use crate::base::problem::Code;
 use crate::base::text::{Escaped, Thousands, escape_sentence, join_and};
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::node_config::read_all_server_properties;
-use crate::cli::args::when::AtArg;
-use crate::cli::outcome::{CommandResult, Failure, Outcome, usage};
+use crate::cli::args::moment::AtArg;
+use crate::cli::args::server_properties::read_all_server_properties;
+use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage};
 use crate::cli::output::console::{Console, Tone};
 use crate::cli::output::table::{RowBuffer, TableWriter};
 use crate::diagnosis::audit::{Acls, AuditOptions, audit};

@@ -16,8 +16,8 @@ pub(crate) mod tree;
 pub(crate) mod whatif;
 
 use super::args::global::GlobalArgs;
-use super::args::when::MomentSpec;
-use super::outcome::CommandResult;
+use super::args::moment::MomentSpec;
+use super::exit_status::CommandResult;
 use super::output::console::Console;
 use help::{completions, explain};
 

@@ -2,9 +2,9 @@
 
 use crate::base::error::Result;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::node_config::{Voters, parse_voters, read_all_server_properties};
-use crate::cli::args::when::AtArg;
-use crate::cli::outcome::{CommandResult, Outcome, usage};
+use crate::cli::args::moment::AtArg;
+use crate::cli::args::server_properties::{Voters, parse_voters, read_all_server_properties};
+use crate::cli::exit_status::{CommandResult, Outcome, usage};
 use crate::cli::output::console::Console;
 use crate::evidence::CopyIdentity;
 use crate::image::Image;

@@ -1,9 +1,9 @@
 //! `whatif`: what a cluster would be without some of its parts.
 
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::node_config::read_server_properties;
-use crate::cli::args::when::AtArg;
-use crate::cli::outcome::{CommandResult, Outcome, usage};
+use crate::cli::args::moment::AtArg;
+use crate::cli::args::server_properties::read_server_properties;
+use crate::cli::exit_status::{CommandResult, Outcome, usage};
 use crate::cli::output::console::Console;
 use crate::diagnosis::{PointInTime, audit};
 use crate::evidence::CopyIdentity;

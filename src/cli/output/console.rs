@@ -3,7 +3,7 @@
 use crate::base::text::Escaped;
 use crate::render::Page;
 pub(crate) use crate::render::Tone;
-pub(crate) use crate::render::formats::paint::Paint;
+pub(crate) use crate::render::formats::color::Paint;
 use std::io::{self, Write};
 
 /// When colors are used.

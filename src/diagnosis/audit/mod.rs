@@ -6,7 +6,7 @@
 mod baseline;
 mod explanation;
 mod options;
-mod scan;
+mod partition_scan;
 mod server_log;
 
 pub use super::rules::RULES;
@@ -191,7 +191,7 @@ fn run_rules(
     options: &AuditOptions,
 ) -> (Vec<Problem>, u64) {
     let mut context = options.new_context(state, last_time);
-    let scan = scan::scan(&context, options);
+    let scan = partition_scan::scan(&context, options);
     context.placements = scan.placements;
     context.down_broker_impact = scan.down_impact;
     context.shared_address_impact = scan.shared_address_impact;
@@ -223,7 +223,7 @@ fn run_rules(
     }
     let rank = |code| RULES.iter().position(|rule| rule.code() == code);
     rule_problems.sort_by_key(|problem| rank(problem.code));
-    (super::links::link_rule_problems(rule_problems, state.defects()), accepted)
+    (super::causal_links::link_rule_problems(rule_problems, state.defects()), accepted)
 }
 
 /// Downgrades a problem about an absent object to info, because the object may be in the missing records.

@@ -1,7 +1,7 @@
 //! Reads a log directory's identity and partition directories from disk, without consulting the metadata.
 
 use super::dir_name::{DirName, DirSuffix};
-use super::summary::PartitionSummary;
+use super::partition_summary::PartitionSummary;
 use crate::base::error::{Error, Result};
 use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::log::{

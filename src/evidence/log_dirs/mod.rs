@@ -2,15 +2,15 @@
 //!
 //! A diagnosis reads only names, sizes and small files. A [`PartitionSummary`] also reads the last few batches.
 
+mod deleted_topics;
 mod dir_name;
 mod log_dir;
-mod reference_state;
-mod summary;
+mod partition_summary;
 
+pub(crate) use deleted_topics::StateWithDeletedTopics;
 pub(crate) use dir_name::{DirName, DirSuffix, METADATA_TOPIC};
 pub(crate) use log_dir::{LogDir, MetaPropertiesError, PartitionDir, TopicIdFile, parse_offset_checkpoint};
-pub(crate) use reference_state::StateWithDeletedTopics;
-pub use summary::PartitionSummary;
+pub use partition_summary::PartitionSummary;
 
 use crate::base::ids::{NodeId, Uuid};
 use crate::image::Image;

@@ -5,8 +5,8 @@
 
 mod archive;
 mod contents;
-mod mask;
-mod small_files;
+mod mask_log;
+mod mask_side_files;
 
 pub use contents::BundleContents;
 
@@ -25,8 +25,8 @@ use crate::record::schema::Schemas;
 use crate::source::{SourceBuffers, Storage};
 use archive::ArchiveWriter;
 use contents::PartKind;
+use mask_side_files::PLACEHOLDER;
 use rayon::prelude::*;
-use small_files::PLACEHOLDER;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
@@ -104,7 +104,7 @@ pub fn write_bundle(
 
 /// A `server.properties` as a masked bundle has it.
 pub(crate) fn masked_config(config: &ServerProperties) -> ServerProperties {
-    let text = small_files::mask_server_properties(config.keys().filter_map(|key| Some((key, config.get(key)?))));
+    let text = mask_side_files::mask_server_properties(config.keys().filter_map(|key| Some((key, config.get(key)?))));
     config.with_content(&String::from_utf8_lossy(&text))
 }
 
@@ -206,7 +206,7 @@ impl Packer<'_> {
                 return Ok(self.archive.add_unreadable(name)?);
             }
             Ok(LoadedFile::Other(bytes)) if reveal => bytes,
-            Ok(LoadedFile::Other(bytes)) => small_files::mask_small_file(path, &bytes),
+            Ok(LoadedFile::Other(bytes)) => mask_side_files::mask_small_file(path, &bytes),
             Ok(LoadedFile::Log(FileContent::DataTopicLog, _)) => return Ok(()),
             Ok(LoadedFile::Log(content, file)) => {
                 self.advance(file.size as usize)?;
@@ -228,7 +228,7 @@ impl Packer<'_> {
         }
         Ok(match content {
             FileContent::Other(_) | FileContent::Archive(_) => vec![MASK_BYTE; file.size as usize],
-            _ => mask::mask_log(file, self.options.log.schemas.as_deref().unwrap_or(Schemas::builtin())),
+            _ => mask_log::mask_log(file, self.options.log.schemas.as_deref().unwrap_or(Schemas::builtin())),
         })
     }
 
@@ -242,7 +242,7 @@ impl Packer<'_> {
         let bytes = if self.options.reveal && (config.node_id().is_some() || !self.files.is_link(path)) {
             self.files.head(path, u64::MAX).map_err(|error| Error::io(error, path))?.0
         } else {
-            small_files::mask_server_properties(config.keys().filter_map(|key| Some((key, config.get(key)?))))
+            mask_side_files::mask_server_properties(config.keys().filter_map(|key| Some((key, config.get(key)?))))
         };
         Ok(self.archive.add_file(name, self.files.permissions(path), &bytes)?)
     }

@@ -41,13 +41,6 @@ impl ClusterHistory {
     }
 }
 
-/// Reads the longest history of the directory of `log` and returns `ClusterHistory::last_healthy_offset`. Also `None` if it
-/// is canceled, or the files can no longer be read.
-pub fn find_last_healthy(log: &Log, progress: &dyn Progress) -> Option<Offset> {
-    let log = Arc::new(log.reopen(log.cutoff_offset(), BaseSnapshot::EarliestWithDeletedFiles).ok()?);
-    ClusterHistory::replay(&log, &HistoryOptions::default(), progress)?.last_healthy_offset(&log)
-}
-
 /// An [`Observer`] that records the history of a cluster. [`ClusterHistory::replay`] is the short way to use it.
 #[derive(Debug)]
 pub(crate) struct HistoryRecorder {

@@ -6,7 +6,7 @@ use crate::base::ids::Uuid;
 use crate::base::problem::Code;
 use crate::image::change::Change;
 use crate::image::conflict::Conflict;
-use crate::image::records::RecordResolver;
+use crate::image::record_resolver::RecordResolver;
 use crate::kafka::decommission;
 use crate::record::{Array, BrokerRegistrationChangeRecord, RegisterBrokerRecord, RegisterControllerRecord};
 use crate::source::RecordRef;

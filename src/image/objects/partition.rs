@@ -6,7 +6,7 @@ use super::broker_lists::{self, BrokerFilter, BrokerList};
 use crate::base::ids::{Epoch, NodeId, Uuid};
 use crate::base::problem::Code;
 use crate::image::conflict::Conflict;
-use crate::image::records::RecordResolver;
+use crate::image::record_resolver::RecordResolver;
 use crate::record::{self, Array, Field, MetadataRecord, PartitionChangeRecord, PartitionRecord};
 use crate::source::RecordRef;
 

@@ -1,7 +1,7 @@
 //! The static configs in a broker's registration (KIP-1326, a draft), by key.
 
 use super::cluster::Broker;
-use crate::image::records::RecordResolver;
+use crate::image::record_resolver::RecordResolver;
 use crate::record::Text;
 use std::borrow::Cow;
 use std::collections::BTreeMap;

@@ -7,7 +7,7 @@ use crate::base::problem::Code;
 use crate::base::text::{Quoted, counted, java_cmp};
 use crate::image::change::Change;
 use crate::image::conflict::Conflict;
-use crate::image::records::RecordResolver;
+use crate::image::record_resolver::RecordResolver;
 use crate::kafka::codes::MirrorState;
 use crate::record::{
     self, ClearElrRecord, MirrorTopicStateChangeRecord, PartitionChangeRecord, RemoveTopicRecord, TopicRecord,

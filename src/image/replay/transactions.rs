@@ -11,7 +11,7 @@ use crate::image::objects::partition::Partition;
 use crate::image::objects::partition_counts::PartitionCounts;
 use crate::image::objects::topics::DeferredChange;
 use crate::image::objects::transaction::{Transaction, TransactionEnd};
-use crate::image::records::RecordResolver;
+use crate::image::record_resolver::RecordResolver;
 use crate::image::{Image, Provenance};
 use crate::log::Log;
 use crate::record::{ControlRecord, MetadataRecord, MetadataRecord as R};

@@ -3,15 +3,17 @@
 //!
 //! When in doubt, it hides the value: a leak cannot be undone, but a wrongly hidden value only takes a flag to reveal.
 
+mod config_keys;
 mod fields;
-mod names;
+mod name_heuristics;
 mod values;
 
 pub(crate) use fields::{field_value, should_mask_field, should_redact_field};
 
 use super::codes::ConfigResourceType;
-use super::configs::{self, Scope, Type};
+use super::configs;
 use crate::record::schema::{self, Schemas, Struct};
+use config_keys::is_secret_key;
 use std::collections::HashSet;
 use std::sync::OnceLock;
 
@@ -55,15 +57,6 @@ pub(crate) fn is_secret_static_config(key: &str, value: &str) -> bool {
     is_secret_config(ConfigResourceType::BROKER, key, value)
 }
 
-fn is_secret_key(resource: ConfigResourceType, key: &str) -> bool {
-    is_password(key)
-        || is_prefixed_password(key)
-        || match resource {
-            ConfigResourceType::CLUSTER_MIRROR => !configs::is_public_mirror_key(key),
-            _ => configs::definition(resource, key).is_none() && (names::is_sensitive(key) || names::ends_in_key(key)),
-        }
-}
-
 /// Whether a field is secret wherever it appears, by the names of the record schema and of the field.
 /// Values of configs depend on their key: see [`is_secret_config`].
 // Kafka: RecordRedactor.
@@ -101,7 +94,7 @@ pub(crate) fn is_secret_supplied_field(record: &str, field: &str, key: Option<&s
     let is_secret_record = matches!(record, "ConfigRecord" | "UserScramCredentialRecord" | "BrokerStaticConfig");
     let lower = field.to_lowercase();
     is_secret_record
-        || names::is_sensitive(field)
+        || name_heuristics::is_sensitive(field)
         || (lower.ends_with("key") && lower != "key")
         || (lower.contains("value") && key.is_some_and(|key| is_secret_key(ConfigResourceType::BROKER, key)))
         || text.is_some_and(values::has_secret)
@@ -134,29 +127,10 @@ pub(crate) fn is_builtin_field(record: &str, field: &str) -> bool {
     fields.contains(&(record, field))
 }
 
-fn is_password(key: &str) -> bool {
-    configs::config(Scope::Broker, key).is_some_and(|c| c.kind == Type::Password)
-}
-
-/// Returns the suffix after each dot. Listener and provider names can contain dots, so the prefix may end at any of
-/// them.
-fn suffixes_after_dots(rest: &str) -> impl Iterator<Item = &str> {
-    rest.match_indices('.').filter_map(|(index, dot)| rest.get(index + dot.len()..))
-}
-
-fn is_prefixed_password(key: &str) -> bool {
-    if let Some(rest) = key.strip_prefix("listener.name.") {
-        return suffixes_after_dots(rest).any(is_password);
-    }
-    match key.strip_prefix("config.providers.") {
-        Some(rest) => suffixes_after_dots(rest).filter_map(|tail| tail.strip_prefix("param.")).any(is_password),
-        None => false,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use configs::Type;
 
     const BROKER: ConfigResourceType = ConfigResourceType::BROKER;
     const TOPIC: ConfigResourceType = ConfigResourceType::TOPIC;

@@ -1,6 +1,6 @@
 //! Detects secrets under harmless-looking keys: passwords in URLs and options, and keys in headers.
 
-use super::names;
+use super::name_heuristics;
 
 /// Well-known prefixes of keys and tokens: PEM, JSON web tokens, and keys of cloud and code hosting providers.
 const SECRET_PREFIXES: [&str; 6] = ["-----BEGIN ", "eyJ", "AKIA", "ASIA", "ghp_", "glpat-"];
@@ -55,7 +55,9 @@ fn has_sensitive_pair(value: &str) -> bool {
         };
         is_assignment
             && !after.trim().is_empty()
-            && (names::is_sensitive(name) || names::ends_in_key(name) || name.eq_ignore_ascii_case("authorization"))
+            && (name_heuristics::is_sensitive(name)
+                || name_heuristics::ends_in_key(name)
+                || name.eq_ignore_ascii_case("authorization"))
     })
 }
 

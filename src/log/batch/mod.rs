@@ -4,9 +4,9 @@
 
 pub(crate) mod chunked_list;
 pub(crate) mod codec;
+pub(crate) mod decompression_limits;
+pub(crate) mod entry;
 pub(crate) mod header;
-pub(crate) mod limits;
 mod lz4;
 pub(crate) mod records;
 pub(crate) mod scan;
-pub(crate) mod table;

@@ -1,12 +1,12 @@
 //! Splits a file into batches and a tail by following the batch lengths, and checks the CRCs.
 
+use super::decompression_limits::DecompressionLimits;
+use super::entry::{BatchEntry, slice};
 use super::header::{
     BatchHeader, Codec, HEADER_SIZE, MIN_BATCH_SIZE, MIN_BATCH_SIZE_V2, has_valid_crc, parse_offset_size_magic,
     total_length,
 };
-use super::limits::DecompressionLimits;
 use super::records::{RecordParser, Records};
-use super::table::{BatchEntry, slice};
 use crate::base::bytes::Cursor;
 use crate::base::error::Location;
 use crate::base::ids::{Offset, Position, Timestamp};

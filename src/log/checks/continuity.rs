@@ -6,8 +6,8 @@
 use crate::base::ids::{Epoch, Offset, Position};
 use crate::base::problem::{Code, DataLoss, Defect, Defects, Severity, StartupEffect};
 
+use crate::log::batch::entry::BatchEntry;
 use crate::log::batch::scan::{ScannedFile, Tail};
-use crate::log::batch::table::BatchEntry;
 use crate::log::salvage::tail::tail_defect;
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};

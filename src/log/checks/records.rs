@@ -2,8 +2,8 @@
 
 use crate::base::error::Location;
 use crate::base::problem::{Code, DataLoss, Defect, Defects};
+use crate::log::batch::entry::BatchEntry;
 use crate::log::batch::header::HEADER_SIZE;
-use crate::log::batch::table::BatchEntry;
 use crate::log::{Batch, Log, Record, RecordError, RecordErrorKind};
 
 impl Log {

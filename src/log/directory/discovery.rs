@@ -1,6 +1,6 @@
 //! Finds metadata directories, log directories and what belongs to them, on disk and in archives alike.
 
-use super::content::{FileContent, sniff_content};
+use super::file_type::{FileContent, sniff_content};
 use super::listing::DirListing;
 use super::side_files::is_data_partition;
 use crate::base::error::{Error, Result};

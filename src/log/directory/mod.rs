@@ -2,8 +2,8 @@
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
-pub(crate) mod content;
 pub(crate) mod discovery;
+pub(crate) mod file_type;
 pub(crate) mod listing;
 pub(crate) mod server_properties;
 pub(crate) mod side_files;

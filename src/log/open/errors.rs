@@ -3,8 +3,8 @@
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::text::shell_quote;
 use crate::log::IgnoredFile;
-use crate::log::directory::content::{BZIP2, FileContent, XZ, ZIP, sniff_content};
 use crate::log::directory::discovery::contains_metadata;
+use crate::log::directory::file_type::{BZIP2, FileContent, XZ, ZIP, sniff_content};
 use crate::log::file::METADATA_DIR;
 use crate::source::{Archive, Storage, TOPIC_DATA_REASON};
 use std::path::{Path, PathBuf};

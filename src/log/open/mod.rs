@@ -1,14 +1,14 @@
 //! Opens a path as a [`Log`]: finds the directory or file that is meant, reads the segments, selects the snapshot, and
 //! runs the checks.
 
-mod deleted;
+mod deleted_files;
 mod errors;
 pub(super) mod loader;
 mod snapshot_selection;
 
 use super::checks::{file_names, missing_end};
-use super::directory::content::{FileContent, may_be_log_file, sniff_content};
 use super::directory::discovery::{DiscoveredDirs, discover};
+use super::directory::file_type::{FileContent, may_be_log_file, sniff_content};
 use super::directory::listing::DirListing;
 use super::directory::side_files::{MetaProperties, SideFiles};
 use super::salvage::trust;
@@ -140,7 +140,7 @@ fn try_open_dir(storage: &Storage, path: &Path, dir: &Path, options: &LogOptions
         }
     }
     loader.log.truncation = trust::mark_applicable_in_log(&mut segments, first_invalid, options.trust);
-    deleted::prepend_deleted_files(&mut loader, &mut listing, &mut segments);
+    deleted_files::prepend_deleted_files(&mut loader, &mut listing, &mut segments);
     let snapshot = snapshot_selection::select_snapshot(&mut loader, &listing.snapshots, &segments)?;
     if segments.is_empty() && snapshot.is_none() && listing.has_log_files() {
         return Err(errors::no_usable_files_error(

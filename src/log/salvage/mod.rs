@@ -5,4 +5,5 @@
 mod resync;
 mod span_crc;
 pub(crate) mod tail;
+pub(crate) mod truncation;
 pub(crate) mod trust;

@@ -6,10 +6,10 @@ use crate::base::error::Location;
 use crate::base::ids::{Epoch, Offset, Position};
 use crate::base::problem::{Code, DataLoss, Defect, SalvageableBatch, Severity};
 use crate::base::text::counted;
+use crate::log::batch::decompression_limits::DecompressionLimits;
+use crate::log::batch::entry::{BatchEntry, slice};
 use crate::log::batch::header::{BatchHeader, total_length};
-use crate::log::batch::limits::DecompressionLimits;
 use crate::log::batch::scan::{ScannedFile, Tail, uncompressed_records};
-use crate::log::batch::table::{BatchEntry, slice};
 use std::sync::Arc;
 
 /// How many salvageable batches of a file are stored, so that hostile input cannot fill the memory.

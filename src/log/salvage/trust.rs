@@ -1,12 +1,12 @@
 //! Decides which batches are applied: by default those reached through lengths and with a valid CRC; optionally
 //! everything readable, or only what Kafka would keep.
 
+use super::truncation::{Truncation, find_first_damage};
 use crate::base::error::Location;
-use crate::base::ids::Position;
 use crate::base::problem::Code;
 use crate::log::Log;
+use crate::log::batch::entry::BatchEntry;
 use crate::log::batch::scan::{ScannedFile, Tail};
-use crate::log::batch::table::BatchEntry;
 
 /// Which parts of a damaged log are applied. The same defects are reported in every mode.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -20,26 +20,6 @@ pub enum TrustMode {
     /// What Kafka keeps at startup: it truncates the log at the first bad batch and deletes all later segments.
     // Kafka: LogLoader, LogSegment.recover, KafkaRaftLog.createLog.
     AsKafka,
-}
-
-/// Where Kafka would truncate the log.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Truncation {
-    /// The first byte removed, and its offset if known.
-    pub location: Location,
-    /// The number of later segments deleted.
-    pub deleted_segments: usize,
-}
-
-impl Truncation {
-    /// Completes "truncates ...": empty, or such as " and deletes 2 later segments".
-    pub(crate) fn describe_deletions(&self) -> String {
-        match self.deleted_segments {
-            0 => String::new(),
-            1 => " and deletes the later segment".to_owned(),
-            n => format!(" and deletes {n} later segments"),
-        }
-    }
 }
 
 /// Marks the batches of a file that may be applied. `has_stopped` means that Kafka does not get this far; the result
@@ -75,28 +55,6 @@ pub(crate) fn mark_applicable_in_log(
     }
     let (kept, location) = find_first_damage(segments).into_iter().chain(invalid).min_by_key(|(kept, _)| *kept)?;
     Some(Truncation { location, deleted_segments: segments.len().saturating_sub(kept) })
-}
-
-/// The first batch with a bad CRC or the first tail, and the number of segments up to and including its own.
-fn find_first_damage(segments: &[ScannedFile]) -> Option<(usize, Location)> {
-    let mut next_offset = None;
-    for (count, file) in (1..).zip(segments) {
-        for entry in file.entries.iter().filter(|entry| !entry.has_flag(BatchEntry::SALVAGED)) {
-            if !entry.has_flag(BatchEntry::VALID_CRC) {
-                return Some((
-                    count,
-                    Location::new(&file.path, entry.position, next_offset.unwrap_or(entry.base_offset)),
-                ));
-            }
-            next_offset = Some(entry.next_offset());
-        }
-        if file.tail != Tail::None {
-            // Before the first batch, only the file name gives the offset.
-            let offset = next_offset.or(file.kind.base_offset().filter(|_| file.tail_start == Position(0)));
-            return Some((count, Location { offset, ..file.location().with_position(file.tail_start) }));
-        }
-    }
-    None
 }
 
 impl Log {

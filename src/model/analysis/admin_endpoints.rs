@@ -2,7 +2,7 @@
 
 use crate::base::ids::NodeId;
 use crate::image::Image;
-use crate::kafka::tools::Endpoints;
+use crate::kafka::admin_commands::Endpoints;
 use crate::source::RecordRef;
 
 /// The first listener of a broker, preferably one that is up, and of each voter.

@@ -9,11 +9,11 @@ macro_rules! extract {
     };
 }
 
-mod brokers;
 mod configs;
 pub(super) mod diff;
 mod features;
 mod files;
+mod nodes;
 pub(super) mod origin;
 pub(super) mod problems;
 mod quorum;
@@ -335,8 +335,8 @@ impl Kind {
         let own = match self {
             Self::Provenance => quorum::PROVENANCE,
             Self::Feature => features::FEATURE,
-            Self::Broker => brokers::BROKER,
-            Self::Controller => brokers::CONTROLLER,
+            Self::Broker => nodes::BROKER,
+            Self::Controller => nodes::CONTROLLER,
             Self::Topic => topics::TOPIC,
             Self::Partition => topics::PARTITION,
             Self::Config => configs::CONFIG,

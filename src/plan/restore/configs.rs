@@ -4,10 +4,10 @@ use super::RestorePhase::{Configs, Quotas};
 use super::{Difference, FILE_PLACEHOLDER, RestoreCommand, RestorePhase, RestorePlanner, RestoreStep};
 use crate::base::text::JavaDouble;
 use crate::image::{QuotaEntity, Resource};
+use crate::kafka::admin_commands::{AdminCommand, ConfigChange};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{Scope, config as defined};
 use crate::kafka::secrets::is_masked_value;
-use crate::kafka::tools::{AdminCommand, ConfigChange};
 use crate::model::Value;
 use std::collections::BTreeMap;
 

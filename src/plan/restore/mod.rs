@@ -12,7 +12,7 @@ mod topics;
 use crate::base::text::{escape, named, shell_quote};
 use crate::diff::{Action, Difference};
 use crate::image::{Image, State};
-use crate::kafka::tools::{AdminCommand, Endpoints};
+use crate::kafka::admin_commands::{AdminCommand, Endpoints};
 use crate::model::{Id, Value};
 use RestorePhase::Unrestorable;
 use configs::{ConfigEdits, ConfigEntity};

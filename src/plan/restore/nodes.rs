@@ -5,8 +5,8 @@ use super::{Difference, RestorePlanner, RestoreStep, describe_former_values, for
 use crate::base::ids::NodeId;
 use crate::diff::Action;
 use crate::image::{KRAFT_VERSION, Voter};
+use crate::kafka::admin_commands::{AdminCommand, UpgradeType};
 use crate::kafka::levels::{CONTROLLER_UNREGISTRATION, METADATA_VERSION, MetadataVersionText, downgrade_blocker};
-use crate::kafka::tools::{AdminCommand, UpgradeType};
 use crate::model::Value;
 
 impl RestorePlanner<'_> {

@@ -4,8 +4,8 @@ use super::RestorePhase::{AddAcls, Credentials, RemoveAcls, Unrestorable};
 use super::{Difference, RestorePlanner, RestoreStep};
 use crate::diff::Action;
 use crate::image::Image;
+use crate::kafka::admin_commands::{AclBinding, AdminCommand, ConfigChange};
 use crate::kafka::codes::{AclOperation, AclPatternType, AclPermissionType, AclResourceType, ScramMechanism};
-use crate::kafka::tools::{AclBinding, AdminCommand, ConfigChange};
 use crate::record::MetadataRecord;
 use crate::source::RecordRef;
 

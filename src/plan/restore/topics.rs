@@ -6,7 +6,7 @@ use crate::base::ids::Uuid;
 use crate::base::text::counted;
 use crate::diff::{Action, format_ids};
 use crate::image::{Image, Topic};
-use crate::kafka::tools::{AdminCommand, TopicLayout};
+use crate::kafka::admin_commands::{AdminCommand, TopicLayout};
 use crate::model::Id;
 use std::collections::{BTreeMap, BTreeSet};
 

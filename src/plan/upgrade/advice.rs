@@ -5,9 +5,9 @@ use crate::base::ids::NodeId;
 use crate::base::problem::{Command, Fix};
 use crate::base::text::counted;
 use crate::image::{BrokerList, Image};
+use crate::kafka::admin_commands::{AdminCommand, Endpoints};
 use crate::kafka::features::{self, KRAFT_VERSION};
 use crate::kafka::levels::{CONTROLLER_REGISTRATION, METADATA_VERSION, MetadataVersionText};
-use crate::kafka::tools::{AdminCommand, Endpoints};
 use crate::predict::upgrade::{
     BlockingNode, ClusterFeatures, DowngradeLoss, FeatureChange, FeatureVerdict, Refusal, Request, Retirement,
     RetirementKind, RetirementOutcome, UpgradeType, format_nodes,

@@ -3,9 +3,9 @@
 //! Follows broker startup: `LogManager.loadLog` with the stray rule of `BrokerMetadataPublisher`, then
 //! `recoverAbandonedFutureLogs`, then `ReplicaManager`, which creates missing replicas.
 
-mod recovery;
+mod missing_replica;
 
-pub use recovery::{ElectionRisk, ReplicaRecovery};
+pub use missing_replica::{ElectionRisk, ReplicaRecovery};
 
 use crate::base::ids::Uuid;
 use crate::base::text::named;
@@ -13,7 +13,7 @@ use crate::evidence::Node;
 use crate::evidence::log_dirs::{DirSuffix, LogDir, METADATA_TOPIC, PartitionDir, TopicIdFile, registered_dirs};
 use crate::image::{Image, PartitionView};
 use crate::log::EMPTY_FILE_MESSAGE;
-use recovery::BrokerRestart;
+use missing_replica::BrokerRestart;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::PathBuf;
 

@@ -1,6 +1,6 @@
 //! The nodes that block a request, with what identifies them to an operator.
 
-use super::cluster::{ClusterFeatures, RangeSource};
+use super::cluster_features::{ClusterFeatures, RangeSource};
 use super::decide::{FeatureVerdict, KafkaVariant, Refusal};
 use super::node::BlockingNode;
 use crate::image::Image;

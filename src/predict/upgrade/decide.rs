@@ -1,12 +1,12 @@
 //! Decides whether Kafka accepts a feature update.
 
-use super::cluster::{ClusterFeatures, FIRST_KRAFT_UPGRADE_RELEASE};
+use super::cluster_features::{ClusterFeatures, FIRST_KRAFT_UPGRADE_RELEASE};
 use super::node::{BlockingNode, range};
 use super::request::FeatureChange;
 use crate::base::text::named;
+use crate::kafka::admin_commands::UpgradeType;
 use crate::kafka::features::{self, KRAFT_VERSION};
 use crate::kafka::levels::{self, METADATA_VERSION, MIN_LEVEL_FOR_4X};
-use crate::kafka::tools::UpgradeType;
 
 use serde::Serialize;
 

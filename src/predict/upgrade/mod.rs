@@ -8,28 +8,28 @@
 //! Models both stock and patched Kafka. Only the latter ignores the registrations of decommissioned controllers.
 
 mod blocker;
-mod cluster;
-mod configs;
+mod capabilities;
+mod cluster_features;
 mod decide;
-mod loss;
 mod node;
 mod notes;
 mod request;
-mod retire;
+mod retirement;
+mod static_configs;
 #[cfg(test)]
 pub(crate) mod tests;
 
-pub use crate::kafka::tools::UpgradeType;
+pub use crate::kafka::admin_commands::UpgradeType;
 pub(crate) use blocker::{Blocker, BlockerCause, NodeStatus, find_blockers};
-pub(crate) use cluster::FIRST_KRAFT_UPGRADE_RELEASE;
-pub use cluster::{ClusterFeatures, ClusterOverrides, RangeSource, VoterSource};
-pub(crate) use configs::{ConfigProblem, StaticConfigCheck};
+pub(crate) use capabilities::{DowngradeLoss, find_losses, gained_capabilities};
+pub(crate) use cluster_features::FIRST_KRAFT_UPGRADE_RELEASE;
+pub use cluster_features::{ClusterFeatures, ClusterOverrides, RangeSource, VoterSource};
 pub(crate) use decide::Condition;
 pub use decide::{FeatureVerdict, KafkaVariant, Refusal, decide_feature_updates};
-pub(crate) use loss::{DowngradeLoss, find_losses, gained_capabilities};
 pub use node::BlockingNode;
 pub(crate) use node::{RegisteredNode, format_nodes, release_ranges};
 pub(crate) use notes::{Note, collect_notes};
 pub(crate) use request::RetirementKind;
 pub use request::{FeatureChange, Request};
-pub(crate) use retire::{Retirement, RetirementOutcome};
+pub(crate) use retirement::{Retirement, RetirementOutcome};
+pub(crate) use static_configs::{ConfigProblem, StaticConfigCheck};

@@ -1,15 +1,15 @@
 //! Notes for the operator that do not affect the decision.
 
-use super::cluster::ClusterFeatures;
+use super::cluster_features::ClusterFeatures;
 use super::decide::{FeatureVerdict, KafkaVariant, decide_feature_updates};
 use super::node::range;
 use super::request::Request;
 use crate::base::text::Thousands;
 use crate::image::{Image, Resource};
+use crate::kafka::admin_commands::UpgradeType;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::features::{self, ELR_VERSION};
 use crate::kafka::levels::{self, METADATA_VERSION, MetadataVersionText};
-use crate::kafka::tools::UpgradeType;
 use crate::model::analysis::MIN_ISR;
 use serde::Serialize;
 

@@ -1,10 +1,10 @@
 //! A feature update request: target levels and upgrade types.
 
 use crate::base::text::named;
+use crate::kafka::admin_commands::UpgradeType;
 use crate::kafka::features::{FEATURES, feature};
 use crate::kafka::levels::{self, Level, METADATA_VERSION};
 use crate::kafka::releases::Release;
-use crate::kafka::tools::UpgradeType;
 use serde::Serialize;
 
 named! {

@@ -1,6 +1,6 @@
 //! Hand-built clusters for each rule of the decision. The tests of remedies share the helpers.
 
-use super::cluster::{ActiveController, Leader, StaticVoters};
+use super::cluster_features::{ActiveController, Leader, StaticVoters};
 use super::node::SupportedRanges;
 use super::*;
 use crate::base::ids::Epoch;

@@ -3,9 +3,9 @@
 //! A row is a 4-byte index and values are read on demand, so a table of two million partitions is cheap to create.
 
 mod filter;
-mod order;
 mod rows;
 mod select;
+mod value_order;
 
 pub use filter::Filter;
 pub(crate) use filter::FilterError;

@@ -1,6 +1,6 @@
 //! Maps table rows to objects.
 
-use super::order;
+use super::value_order;
 use crate::base::ids::Uuid;
 use crate::image::{Partition, State, Topic};
 use crate::model::{DerivedState, Field, Id, Kind, Object, ObjectData, Value};
@@ -92,7 +92,7 @@ impl<'a> Table<'a> {
 
     /// A value normalized for comparing, counting and searching: secrets as displayed, and subfields as text.
     pub(crate) fn value(&self, field: &Field, object: &Object<'a>) -> Value {
-        order::to_comparable(field.value(object, Some(&self.derived)), self.reveal_secrets)
+        value_order::to_comparable(field.value(object, Some(&self.derived)), self.reveal_secrets)
     }
 }
 

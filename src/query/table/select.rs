@@ -1,8 +1,8 @@
 //! Parallel filtering, sorting and counting of table rows.
 
 use super::filter::Filter;
-use super::order::{OrderedValue, value_order};
 use super::rows::{RowIndex, Table};
+use super::value_order::{OrderedValue, value_order};
 use crate::model::{Field, FieldType, Object, Value};
 use itertools::Itertools;
 use rayon::prelude::*;

@@ -1,6 +1,6 @@
 //! Kafka's tree with one line per node, for comparison with Kafka itself.
 
-use super::{Node, Tree, names};
+use super::{Node, Tree, entity_names};
 use crate::base::text::{Append as _, java_cmp};
 use crate::kafka::codes::ScramMechanism;
 use crate::record::json::add_string;
@@ -69,7 +69,7 @@ impl Tree<'_> {
         let listed = quotas.iter().map(|(entity, _)| {
             let found =
                 Some(entity.without_defaults()).filter(|plain| !plain.is_empty() && quotas.get(plain).is_some());
-            (names::entity_name_as_kafka_prints_it(entity), found.map(Node::QuotaEntity))
+            (entity_names::entity_name_as_kafka_prints_it(entity), found.map(Node::QuotaEntity))
         });
         listed.sorted_by(|a, b| java_cmp(&a.0, &b.0)).collect()
     }

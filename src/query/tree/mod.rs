@@ -13,8 +13,8 @@ mod node;
 mod offline_reason;
 
 pub use crate::base::text::GlobPattern;
-pub(crate) use crate::base::text::path::push as push_component;
-pub use crate::base::text::path::{Component, quote, split};
+pub(crate) use crate::base::text::tree_path::push as push_component;
+pub use crate::base::text::tree_path::{Component, quote, split};
 pub(crate) use annotation::{Annotation, StatusMark, level_name};
 pub(crate) use completion::{Completions, split_partial_path};
 pub use kafka_shell::{KafkaShellTree, read_as_kafka_shell};
@@ -23,7 +23,7 @@ pub use node::{Node, TopicsBy};
 
 use crate::base::ids::Uuid;
 use crate::base::text::{decimal_sort_key, java_cmp};
-use crate::image::{KRAFT_VERSION, METADATA_VERSION, Partition, State, Topic, names};
+use crate::image::{KRAFT_VERSION, METADATA_VERSION, Partition, State, Topic, entity_names};
 use crate::model::{
     DerivedState, Fields, Id, Kind, NamedValue, Object, find_data, ids, mechanism_name, static_config_ids,
 };
@@ -221,8 +221,8 @@ impl<'a> Tree<'a> {
             Node::Partition(_, _, id) | Node::BrokerStaticConfigs(id) | Node::DecommissionedController(id) => {
                 id.to_string()
             }
-            Node::ConfigResource(resource) => names::resource_name(resource),
-            Node::QuotaEntity(entity) => names::entity_name(entity),
+            Node::ConfigResource(resource) => entity_names::resource_name(resource),
+            Node::QuotaEntity(entity) => entity_names::entity_name(entity),
             Node::ScramMechanism(mechanism) => mechanism_name(*mechanism),
             Node::Object(Id::File(n)) => log.files().get(*n).map_or_else(String::new, |file| file_name(&file.path)),
             Node::Object(Id::IgnoredFile(n)) => {

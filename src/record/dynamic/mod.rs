@@ -3,7 +3,7 @@
 //! Decoding walks the record once to validate it and find its end. Values are then read in place on each access, so
 //! memory use never depends on counts in the input.
 
-pub(crate) mod lenient;
+pub(crate) mod kafka_compat;
 mod reader;
 pub(crate) mod unknown_tags;
 

@@ -3,7 +3,7 @@
 
 use crate::base::bytes::{Cursor, CursorResult};
 use crate::base::ids::Uuid;
-use crate::record::structs::record_structs;
+use crate::record::struct_macro::record_structs;
 use crate::record::tags::{TagReader, UnknownTags};
 use crate::record::value::{self, Array, Decode, Field, SpanSink, Text};
 

@@ -8,13 +8,13 @@
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
-mod load;
 mod parse;
 mod supplied;
+mod validate;
 
-pub use load::{SchemaFile, load};
 pub(crate) use supplied::SkippedFile;
 pub use supplied::SuppliedSchemas;
+pub use validate::{SchemaFile, load};
 
 use crate::base::ids::Uuid;
 use std::fmt;

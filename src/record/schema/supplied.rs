@@ -1,6 +1,6 @@
 //! User-supplied schemas from files or a Kafka jar, and what they add to the built-in ones.
 
-use super::load::MAX_SCHEMA_BYTES;
+use super::validate::MAX_SCHEMA_BYTES;
 use super::{Record, SchemaFile, Schemas, load};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::source::{ArchiveCache, ArchiveOptions, RetainDecision, Storage};

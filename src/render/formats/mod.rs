@@ -1,8 +1,8 @@
 //! Writers for streams: JSON, CSV, colored text, and the formats of `records`.
 
-pub(crate) mod chunks;
+pub(crate) mod color;
 pub(crate) mod csv;
 pub(crate) mod json;
-pub(crate) mod paint;
+pub(crate) mod parallel;
 pub(crate) mod records;
 pub(crate) mod rows;

@@ -2,11 +2,11 @@
 
 pub(crate) mod change;
 pub(crate) mod details;
-pub(crate) mod inventory;
+pub(crate) mod info;
+pub(crate) mod info_verbose;
 pub(crate) mod nodes;
 pub(crate) mod plan;
 pub(crate) mod preflight;
 pub(crate) mod problem;
 pub(crate) mod recovery;
-pub(crate) mod summary;
 pub(crate) mod whatif;

@@ -16,7 +16,7 @@ use crate::record::{
     ControlRecord, Frame, MetadataRecord, ParseError, ParsedControlRecord, ParsedRecord, Text, dynamic,
 };
 use crate::render::Tone;
-use crate::render::formats::paint::Paint;
+use crate::render::formats::color::Paint;
 use itertools::Itertools;
 use std::fmt::{self, Display};
 

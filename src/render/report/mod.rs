@@ -2,11 +2,11 @@
 //!
 //! It only lays out an [`Assessment`] and a history. `maud` escapes all text, and the page needs no other file.
 
-mod inputs;
+mod input_files;
 mod markup;
 mod timeline;
 
-use super::pages::summary::fact_rows;
+use super::pages::info::fact_rows;
 use super::{Page, Row, loss_rows, step_rows};
 use crate::base::ids::Offset;
 use crate::base::problem::Severity;
@@ -173,7 +173,7 @@ impl ClusterReport<'_> {
             html! { ul {
                 @for gap in caveats.iter().chain(&unknown_configs).chain(&self.describe_unknowns()) { li { (text(gap)) } }
             } },
-            inputs::to_html(cluster, &self.server_properties, report),
+            input_files::to_html(cluster, &self.server_properties, report),
         ];
         html! { article #{ "c" (number) } {
             header {

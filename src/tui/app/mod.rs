@@ -1,9 +1,9 @@
 //! What is on the screen, and what each action does to it. Nothing here knows a terminal.
 
 pub(crate) mod browser;
-pub(crate) mod execute;
-pub(crate) mod prompt;
+pub(crate) mod prompt_commands;
 pub(crate) mod search;
+pub(crate) mod text_input;
 pub(crate) mod tree_paths;
 
 use super::data::context::{Context, LoadedState, Settings};

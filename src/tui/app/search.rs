@@ -3,7 +3,7 @@
 //! Topics are matched by name, and a number after one leads to a partition: `ord 3`. All else is matched
 //! by its path, which says what it is. `offset 163`, or the number alone, leads to that record of the log.
 
-use super::execute::COMMANDS_WITH_ARGUMENT;
+use super::prompt_commands::COMMANDS_WITH_ARGUMENT;
 use crate::base::ids::{Offset, Uuid};
 use crate::base::text::escape;
 use crate::image::Progress as _;

@@ -1,9 +1,9 @@
 //! The current state, and what the views share.
 
+use super::diagnosis::DiagnosisSummary;
 use super::events::EventHistory;
-use super::health::DiagnosisSummary;
 use super::inputs::{Inputs, ReadOptions};
-use super::moment::{LogPosition, MarkedState};
+use super::log_position::{LogPosition, MarkedState};
 use crate::base::error::Error;
 use crate::base::ids::Timestamp;
 use crate::image::{State, TimelinePoint};

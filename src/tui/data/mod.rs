@@ -1,8 +1,8 @@
 //! What the views show: the current state, its diagnosis and history, and travel to other moments.
 
 pub(crate) mod context;
+pub(crate) mod diagnosis;
 pub(crate) mod events;
-pub(crate) mod health;
 pub(crate) mod inputs;
-pub(crate) mod moment;
+pub(crate) mod log_position;
 pub(crate) mod time_travel;

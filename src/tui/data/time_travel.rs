@@ -2,7 +2,7 @@
 
 use super::context::LoadedState;
 use super::inputs::SharedTimeline;
-use super::moment::{LogPosition, MarkedState};
+use super::log_position::{LogPosition, MarkedState};
 use crate::base::error::{Error, ErrorKind};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{TimeSpec, escape, resolve_time};

@@ -8,7 +8,7 @@
 use crate::base::ids::Offset;
 use crate::base::text::{Thousands, counted};
 use crate::tui::app::browser::Browser;
-use crate::tui::data::moment::describe_change;
+use crate::tui::data::log_position::describe_change;
 use crate::tui::theme;
 use crate::tui::widgets::canvas::LineWriter;
 use ratatui::buffer::Buffer;

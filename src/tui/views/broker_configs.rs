@@ -8,7 +8,7 @@
 
 use super::View;
 use super::controllers::describe_event_time;
-use super::listing::{ListRow, ListView, Listing};
+use super::list_view::{ListRow, ListView, Listing};
 use crate::base::text::{counted, join_and};
 use crate::image::Resource;
 use crate::kafka::codes::ConfigResourceType;

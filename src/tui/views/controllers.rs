@@ -1,6 +1,6 @@
 //! Present and former controllers: their role, since when, and which upgrades their registration blocks.
 
-use super::listing::{ListRow, ListView, Listing};
+use super::list_view::{ListRow, ListView, Listing};
 use super::timeline::event_time;
 use super::{Target, View};
 use crate::base::text::Thousands;

@@ -1,6 +1,6 @@
 //! The nodes' copies of the metadata, and how far each is behind the newest. Enter opens one.
 
-use super::listing::{ListRow, ListView, Listing};
+use super::list_view::{ListRow, ListView, Listing};
 use super::{Target, View, bar};
 use crate::base::text::{HumanDuration, ShortUtc, Thousands, counted};
 use crate::render::{self, Page};

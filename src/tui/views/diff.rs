@@ -1,6 +1,6 @@
 //! What changed between two states, in the lines of `kraftlens diff`. The details have the fields and the risks.
 
-use super::listing::{ListRow, ListView, Listing};
+use super::list_view::{ListRow, ListView, Listing};
 use super::timeline::event_time;
 use super::{View, split_args};
 use crate::base::ids::Offset;
@@ -9,7 +9,7 @@ use crate::diff::{Comparison, RiskLevel, Selection, SummaryRow, damage_defects};
 use crate::image::{Progress as _, State, StepSize, Timeline};
 use crate::render::{self, Page, Tone, action_mark, field_rows};
 use crate::tui::data::context::Context;
-use crate::tui::data::moment::{LogPosition, MarkedState};
+use crate::tui::data::log_position::{LogPosition, MarkedState};
 use crate::tui::keys::Command;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;

@@ -9,7 +9,7 @@
 
 use super::View;
 use super::broker_configs::{ConfigLayerRenderer, setting_node};
-use super::listing::{ListRow, ListView, Listing};
+use super::list_view::{ListRow, ListView, Listing};
 use crate::base::text::join_and;
 use crate::image::Resource;
 use crate::kafka::codes::ConfigResourceType;

@@ -2,7 +2,7 @@
 //! who is in the way and what to do.
 
 use super::View;
-use super::listing::{ListRow, ListView, Listing};
+use super::list_view::{ListRow, ListView, Listing};
 use crate::image::Progress as _;
 use crate::kafka::levels;
 use crate::plan::upgrade::{VariantVerdict, preflight};

@@ -1,6 +1,6 @@
 //! The views and their registry.
 //!
-//! A view fills one panel: a type with [`View`], or a [`listing::ListView`] of rows. A line in [`VIEWS`] makes a screen
+//! A view fills one panel: a type with [`View`], or a [`list_view::ListView`] of rows. A line in [`VIEWS`] makes a screen
 //! of one or more views; from it follow the number key, the name at `:`, the tab and the line in the help. Views know
 //! nothing of each other; they say with a [`Response`] where a key leads.
 
@@ -10,9 +10,9 @@ mod copies;
 pub(super) mod diff;
 pub(super) mod effective_configs;
 mod features;
-mod listing;
+pub(super) mod find_results;
+mod list_view;
 pub(super) mod overview;
-pub(super) mod paths;
 mod problems;
 pub(super) mod records;
 pub(super) mod table;

@@ -1,6 +1,6 @@
 //! The first screen: the verdict, and panels that each lead to a view with more.
 
-use super::listing::{ListRow, ListView, Listing};
+use super::list_view::{ListRow, ListView, Listing};
 use super::{Target, View, ViewId, bar, controllers, problems, round_duration, timeline};
 use crate::base::problem::Severity;
 use crate::base::text::{ByteSize, Quoted, Thousands, counted};

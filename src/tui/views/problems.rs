@@ -1,7 +1,7 @@
 //! The problems, a line each. The details have their consequences, fixes and objects.
 
 use super::View;
-use super::listing::{ListRow, ListView, Listing};
+use super::list_view::{ListRow, ListView, Listing};
 use crate::base::problem::Severity;
 use crate::base::text::counted;
 use crate::tui::data::context::Context;

@@ -60,7 +60,7 @@ fn only_kafka_tools_builds_admin_command_lines() {
         command.is_match(&code.join("\n"))
     };
     let files = walk(&src).into_iter().filter(|path| path.extension().is_some_and(|extension| extension == "rs"));
-    assert_eq!(files.filter(builds).collect::<Vec<_>>(), [src.join("kafka/tools.rs")]);
+    assert_eq!(files.filter(builds).collect::<Vec<_>>(), [src.join("kafka/admin_commands.rs")]);
 }
 
 #[test]

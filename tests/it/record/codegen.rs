@@ -52,7 +52,7 @@ fn check(file: &str, text: &str) {
 fn metadata(records: &[Arc<Record>]) -> String {
     let mut out = file_header("Metadata records");
     out.push_str("use crate::base::bytes::{Cursor, CursorResult};\nuse crate::base::ids::Uuid;\nuse crate::record::schema::Schemas;\n");
-    out.push_str("use crate::record::structs::record_structs;\n");
+    out.push_str("use crate::record::struct_macro::record_structs;\n");
     out.push_str(
         "use crate::record::tags::{TagReader, UnknownTags};\nuse crate::record::value::{self, Array, Decode, Field, SpanSink, Text};\n",
     );
@@ -65,7 +65,7 @@ fn metadata(records: &[Arc<Record>]) -> String {
 fn control(records: &[Arc<Record>]) -> String {
     let mut out = file_header("Control records");
     out.push_str("use crate::base::bytes::{Cursor, CursorResult};\nuse crate::base::ids::Uuid;\n");
-    out.push_str("use crate::record::structs::record_structs;\n");
+    out.push_str("use crate::record::struct_macro::record_structs;\n");
     out.push_str(
         "use crate::record::tags::{TagReader, UnknownTags};\nuse crate::record::value::{self, Array, Decode, Field, SpanSink, Text};\n\n",
     );

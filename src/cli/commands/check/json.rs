@@ -3,7 +3,7 @@
 use super::CheckReport;
 use crate::base::ids::{NodeId, Offset, Uuid};
 use crate::base::problem::{Problem, Severity};
-use crate::cli::outcome::Failure;
+use crate::cli::exit_status::Failure;
 use crate::cli::output::console::Console;
 use crate::diagnosis::{BackupStatus, Cause, Situation};
 use crate::evidence::{CopyIdentity, Fork, IdCollision, LogLineage, NodeIndex};

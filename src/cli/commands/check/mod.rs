@@ -10,7 +10,7 @@ pub(crate) use args::{AuditArgs, CompareArgs, InfoArgs, VerifyArgs};
 use crate::base::error::Error;
 use crate::cli::args::fail_on::FailOn;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::outcome::{CommandResult, Failure, Outcome, interrupted_error, print_error, usage};
+use crate::cli::exit_status::{CommandResult, Failure, Outcome, interrupted_error, print_error, usage};
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::TerminalProgress;
 use crate::diagnosis::{Cause, CauseFilter, DiagnoseOptions, Scope, diagnose};
@@ -87,7 +87,7 @@ pub(crate) fn assess_paths(
     options: &DiagnoseOptions,
     global: &GlobalArgs,
 ) -> Result<AssessedClusters, Failure> {
-    let configs = crate::cli::args::node_config::read_all_server_properties(server_properties)?;
+    let configs = crate::cli::args::server_properties::read_all_server_properties(server_properties)?;
     let Evidence { clusters, collisions, mut unreadable, ignored } = collect_evidence(paths, &configs, global)?;
     if clusters.is_empty() && unreadable.len() == 1 {
         return Err(unreadable.remove(0).into());
@@ -116,7 +116,7 @@ fn collect_evidence(paths: &[PathBuf], configs: &[ServerProperties], global: &Gl
     let path = match paths {
         _ if global.at.is_none() => return Ok(collect(paths, configs, &global.log_options())),
         [path] => path.clone(),
-        _ => crate::cli::args::choose_copy::choose_copy(paths, global)?,
+        _ => crate::cli::args::open_input::choose_copy(paths, global)?,
     };
     Ok(Evidence::from_log(global.open_log(&path)?, configs.first().cloned()))
 }

@@ -5,7 +5,7 @@ use crate::cli::args::global::GlobalArgs;
 use crate::cli::commands::shell::complete::{self, Candidates};
 use crate::cli::commands::shell::tokens::{TREE_PATH_COMMANDS, operands};
 use crate::cli::commands::tree::entries::WorkingDir;
-use crate::cli::outcome::{CommandResult, Outcome};
+use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
 use crate::diagnosis::audit::all_codes;
 use crate::query::tree::Tree;

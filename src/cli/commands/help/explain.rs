@@ -2,7 +2,7 @@
 
 use crate::base::problem::{Code, Command};
 use crate::base::text::{Thousands, distance_if_similar, shell_quote};
-use crate::cli::outcome::{CommandResult, Failure, Outcome, usage};
+use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage};
 use crate::cli::output::console::{Console, Tone};
 use crate::diagnosis::audit::{Explanation, KnownMessage, all_codes, find_known_messages, rule};
 use crate::render::formats::json;

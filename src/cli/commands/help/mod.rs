@@ -4,7 +4,7 @@ pub(crate) mod completions;
 pub(crate) mod explain;
 
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::outcome::{CommandResult, Outcome, usage};
+use crate::cli::exit_status::{CommandResult, Outcome, usage};
 use crate::cli::output::console::Console;
 use crate::model::SELECTOR_HELP;
 use clap::{Args, Command};

@@ -4,8 +4,8 @@ use super::rows::{DocumentFooter, EventRow, IntervalRow, begin_rows, event_rows}
 use super::{DayHeadings, HistoryArgs};
 use crate::base::text::{ShortUtc, shell_quote};
 use crate::cli::args::global::GlobalArgs;
+use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::follow::FollowSession;
-use crate::cli::outcome::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
 use crate::history::{
     BrokerPhase, ClusterEvent, ClusterHistory, HistoryBounds, HistoryOptions, HistoryRecorder, Interval, IntervalKind,

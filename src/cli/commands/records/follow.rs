@@ -1,8 +1,8 @@
 //! `--follow`: prints records as they are appended.
 
 use crate::base::problem::Defects;
+use crate::cli::exit_status::Failure;
 use crate::cli::follow::FollowSession;
-use crate::cli::outcome::Failure;
 use crate::image::{LiveUpdate, NoObserver};
 use crate::log::Log;
 use crate::render::formats::records::filter::RecordFilter;

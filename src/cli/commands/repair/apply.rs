@@ -1,7 +1,7 @@
 //! `apply`: carries out one node's part of a recovery plan, or takes it back.
 
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::outcome::{CommandResult, Outcome, usage};
+use crate::cli::exit_status::{CommandResult, Outcome, usage};
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::spinner;
 use crate::recover::RecoveryPlan;

@@ -3,9 +3,9 @@
 use crate::base::ids::Uuid;
 use crate::base::text::shell_quote;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::node_config::read_all_server_properties;
+use crate::cli::args::server_properties::read_all_server_properties;
 use crate::cli::commands::share::check_outside;
-use crate::cli::outcome::{CommandResult, Failure, Outcome, usage};
+use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage};
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::spinner;
 use crate::evidence::collect;

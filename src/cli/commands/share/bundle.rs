@@ -3,8 +3,8 @@
 use crate::base::ids::Timestamp;
 use crate::base::text::{ByteSize, Escaped, Thousands, counted, join_and};
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::node_config::read_all_server_properties;
-use crate::cli::outcome::{CommandResult, Failure, Outcome, usage};
+use crate::cli::args::server_properties::read_all_server_properties;
+use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage};
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::TerminalProgress;
 use crate::export::bundle::{BundleContents, BundleError, BundleOptions, BundleSummary, write_bundle};

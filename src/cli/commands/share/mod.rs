@@ -5,7 +5,7 @@ pub(crate) mod export;
 pub(crate) mod report;
 
 use super::check::AssessedClusters;
-use crate::cli::outcome::{Failure, usage};
+use crate::cli::exit_status::{Failure, usage};
 use crate::source::Storage;
 use std::path::Path;
 

@@ -3,9 +3,9 @@
 use super::check_outside_inputs;
 use crate::base::text::Escaped;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::when::BoundsArgs;
+use crate::cli::args::moment::BoundsArgs;
 use crate::cli::commands::check::assess_paths;
-use crate::cli::outcome::{CommandResult, Failure, Outcome, interrupted_error, print_error};
+use crate::cli::exit_status::{CommandResult, Failure, Outcome, interrupted_error, print_error};
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::TerminalProgress;
 use crate::diagnosis::DiagnoseOptions;

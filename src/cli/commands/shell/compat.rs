@@ -6,7 +6,7 @@
 use super::complete::{self, Candidates, CompletionTarget};
 use super::{Interpreter, LineResult, LineStatus, tokens};
 use crate::base::text::escape;
-use crate::cli::outcome::{Failure, usage};
+use crate::cli::exit_status::{Failure, usage};
 use crate::cli::output::console::Console;
 use crate::cli::output::listing::{ListingEntry, NameFormat, write_listing};
 use crate::query::tree::{KafkaShellTree, ShellEntry, ShellNode};

@@ -7,8 +7,8 @@ mod prompt;
 pub(crate) mod tokens;
 
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::when::AtArg;
-use crate::cli::outcome::{CommandResult, Failure, Outcome, report_damage, usage};
+use crate::cli::args::moment::AtArg;
+use crate::cli::exit_status::{CommandResult, Failure, Outcome, report_damage, usage};
 use crate::cli::output::console::{Console, Paint};
 use crate::image::State;
 use crate::query::tree::{KafkaShellTree, Tree, read_as_kafka_shell};

@@ -6,7 +6,7 @@ use crate::base::text::Escaped;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::commands::Command;
 use crate::cli::commands::tree::entries::WorkingDir;
-use crate::cli::outcome::{Failure, print_clap_error, usage};
+use crate::cli::exit_status::{Failure, print_clap_error, usage};
 use crate::cli::output::console::Console;
 use crate::cli::{self, Cli};
 use crate::image::State;

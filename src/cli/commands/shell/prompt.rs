@@ -1,7 +1,7 @@
 //! The prompt: line editing, completion and history.
 
 use super::{Interpreter, LineResult, LineStatus};
-use crate::cli::outcome::Failure;
+use crate::cli::exit_status::Failure;
 use crate::cli::output::console::Console;
 use crate::cli::signal::set_flag_on_signal;
 use etcetera::BaseStrategy as _;

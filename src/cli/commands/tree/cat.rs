@@ -2,7 +2,7 @@
 
 use super::entries::{EntryArgs, NodeJson, WorkingDir, node_writer, note};
 use crate::base::text::escape;
-use crate::cli::outcome::Failure;
+use crate::cli::exit_status::Failure;
 use crate::cli::output::console::{Console, Tone};
 use crate::model::{DerivedState, Id};
 use crate::query::tree::Node;

@@ -1,7 +1,7 @@
 //! `find`: the paths of nodes.
 
 use super::entries::{ListingArgs, NodeJson, WorkingDir, node_writer, walk};
-use crate::cli::outcome::Failure;
+use crate::cli::exit_status::Failure;
 use crate::cli::output::console::Console;
 use crate::render::formats::rows::RowFormat;
 

@@ -1,7 +1,7 @@
 //! `ls`: the names in a directory of nodes.
 
 use super::entries::{ListingArgs, NodeJson, WorkingDir, node_writer, note};
-use crate::cli::outcome::Failure;
+use crate::cli::exit_status::Failure;
 use crate::cli::output::console::Console;
 use crate::cli::output::listing::{ListingEntry, write_listing};
 use crate::query::tree::{Node, push_component, quote};

@@ -8,7 +8,7 @@ mod print;
 mod suggest;
 
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::outcome::{CommandResult, Failure, Outcome};
+use crate::cli::exit_status::{CommandResult, Failure, Outcome};
 use crate::cli::output::console::Console;
 use crate::query::tree::Tree;
 use entries::{EntryArgs, ListingArgs, WorkingDir};

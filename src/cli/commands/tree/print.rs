@@ -3,14 +3,14 @@
 use super::entries::{self, EntryArgs, NodeJson, WorkingDir};
 use crate::base::text::{Append as _, Escaped, escape};
 use crate::cli::args::selection::SelectionArgs;
-use crate::cli::outcome::{Failure, usage};
+use crate::cli::exit_status::{Failure, usage};
 use crate::cli::output::console::{Console, Paint, Tone};
 use crate::diff::{damage_defects, write_state_lines};
 use crate::image::Topic;
 use crate::log::TrustMode;
 use crate::model::{DerivedState, Field, Id, Kind, Object, ObjectData, ValueFormat, ValueWriter};
 use crate::query::tree::{Child, Node, TopicsBy, Tree, partitions_in_text_order, quote, topic_field_names};
-use crate::render::formats::chunks::{CHUNK_BYTES, format_chunks_in_parallel};
+use crate::render::formats::parallel::{CHUNK_BYTES, format_chunks_in_parallel};
 use crate::render::formats::rows::RowFormat;
 use clap::{Args, ValueEnum};
 use std::io::{self, Write};

@@ -2,7 +2,7 @@
 
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::text::shell_quote;
-use crate::cli::outcome::print_error;
+use crate::cli::exit_status::print_error;
 use crate::query::tree::{Component, Node, Tree, push_component};
 use std::io::Write;
 

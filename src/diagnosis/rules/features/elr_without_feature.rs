@@ -1,6 +1,6 @@
 use crate::diagnosis::rules::framework::*;
+use crate::kafka::admin_commands::UpgradeType;
 use crate::kafka::levels::ELR;
-use crate::kafka::tools::UpgradeType;
 
 pub(crate) const RULE: Rule = rule!("elr-without-feature", Severity::Warning, CHECK, {
     title: "Eligible leader replicas while the feature is off",

@@ -9,10 +9,10 @@ use crate::base::problem::{Command, Defect};
 use crate::base::text::Utc;
 use crate::history::activity::LogActivity;
 use crate::image::{Broker, Image, Partition, State, Topic};
+use crate::kafka::admin_commands::AdminCommand;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::features::ELR_VERSION;
 use crate::kafka::secrets::{REDACTED, is_secret_config, is_secret_static_config};
-use crate::kafka::tools::AdminCommand;
 use crate::log::{Log, QuorumState, ServerProperties};
 use crate::model::Id;
 use crate::model::analysis::{

@@ -2,9 +2,9 @@
 
 use super::{Context, Violations};
 use crate::base::ids::NodeId;
+use crate::kafka::admin_commands::{AdminCommand, ConfigChange};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::levels::CONTROLLER_UNREGISTRATION;
-use crate::kafka::tools::{AdminCommand, ConfigChange};
 use crate::model::Id;
 
 /// The condition for removing a node.

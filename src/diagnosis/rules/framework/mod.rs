@@ -7,7 +7,7 @@ mod brokers;
 mod context;
 mod decommissions;
 pub(crate) mod fixes;
-mod partition;
+mod partition_context;
 mod placement;
 mod rule;
 mod violations;
@@ -21,7 +21,7 @@ pub(crate) use fixes::{
     IF_NODE_GONE, RESTORE_DISK_FIX, add_remove_voter_fixes, can_unregister_controllers, delete_config,
     retire_controller, unregister_broker,
 };
-pub(crate) use partition::{MissingReplicaCause, PartitionContext};
+pub(crate) use partition_context::{MissingReplicaCause, PartitionContext};
 pub(crate) use placement::{BrokerPlacement, BrokerPlacements, PartitionImpact, PartitionName};
 pub(crate) use rule::{Check, CollectedChanges, Rule, rule};
 pub(crate) use violations::{AcceptedObjects, Summary, Violations};
@@ -31,12 +31,12 @@ pub(crate) use crate::base::problem::{Code, ConsequenceKind, Fix, RuleCode, Seve
 pub(crate) use crate::base::text::{ByteSize, HumanDuration, Thousands, Utc, counted, join_and};
 pub(crate) use crate::history::activity::{LeaderElection, NodeRole, Shutdown, stopped_voter_majority};
 pub(crate) use crate::image::{Broker, BrokerState, Change, Partition, Resource, Topic};
+pub(crate) use crate::kafka::admin_commands::{AdminCommand, ConfigChange};
 pub(crate) use crate::kafka::codes::{
     AclOperation, AclPermissionType, AclResourceType, ConfigResourceType, ZkMigrationState,
 };
 pub(crate) use crate::kafka::features::{ELR_VERSION, KRAFT_VERSION};
 pub(crate) use crate::kafka::levels::{self, CONTROLLER_UNREGISTRATION, METADATA_VERSION, MetadataVersionText};
-pub(crate) use crate::kafka::tools::{AdminCommand, ConfigChange};
 pub(crate) use crate::model::Id;
 pub(crate) use crate::model::analysis::{ConfigSource, ReplicaSet};
 pub(crate) use crate::record::MetadataRecord;

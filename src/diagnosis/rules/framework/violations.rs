@@ -4,7 +4,7 @@ use super::{PartitionImpact, Rule};
 use crate::base::problem::{AffectedObject, AffectedObjects, Consequence, ConsequenceKind, Fix, Problem, Severity};
 use crate::base::text::{Thousands, join_and};
 use crate::image::{Image, record_location};
-use crate::kafka::tools::AdminCommand;
+use crate::kafka::admin_commands::AdminCommand;
 use crate::model::analysis::admin_endpoints;
 use crate::model::{Id, Kind};
 use crate::source::RecordRef;
@@ -152,7 +152,7 @@ impl<'a> Violations<'a> {
     pub(crate) fn add_file(&mut self, path: &Path, record: Option<RecordRef>, detail: String) {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let mut node = "/files".to_owned();
-        crate::base::text::path::push(&mut node, &name);
+        crate::base::text::tree_path::push(&mut node, &name);
         self.add_by_name_and_path(|| ((format!("file {name}"), node), record, detail));
     }
 

@@ -2,9 +2,9 @@
 
 pub(crate) mod at_min_isr;
 pub(crate) mod decreasing_epoch;
-mod events;
 pub(crate) mod invalid_partition;
 pub(crate) mod offline_partition;
+mod partition_event;
 pub(crate) mod recovering_partition;
 pub(crate) mod unavailable_partition;
 pub(crate) mod unclean_election;

@@ -1,4 +1,4 @@
-use super::events::{MAX_EVENTS, PartitionEvent, report_partition_events};
+use super::partition_event::{MAX_EVENTS, PartitionEvent, report_partition_events};
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("unclean-election", Severity::Warning, CHECK, {

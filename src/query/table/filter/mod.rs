@@ -24,8 +24,8 @@ mod tests;
 
 pub(crate) use error::FilterError;
 
-use super::order::value_order;
 use super::rows::Table;
+use super::value_order::value_order;
 use crate::base::text::GlobPattern;
 use crate::model::{Field, Kind, Object, Value, ValueFormat};
 use std::cmp::Ordering;

@@ -3,8 +3,8 @@
 use super::formatter::{LineCache, RecordFormatter, describe_divergence};
 use crate::base::text::{Rfc3339, escape};
 use crate::log::Divergence;
+use crate::render::formats::color::Paint;
 use crate::render::formats::csv::add_csv_row;
-use crate::render::formats::paint::Paint;
 use crate::render::records::{RecordContext, RecordLine, record_type_label};
 
 pub(crate) const HEADER: &str = "offset,epoch,time,applied,type,object,value";

@@ -4,7 +4,7 @@ pub(crate) mod csv;
 pub(crate) mod dump_log;
 pub(crate) mod filter;
 pub(crate) mod formatter;
+mod hex_dump;
 pub(crate) mod jsonl;
-mod raw;
 pub(crate) mod text;
 pub(crate) mod walk;

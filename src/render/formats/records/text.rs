@@ -1,14 +1,14 @@
 //! `--format text`: one human-readable line per batch and per record.
 
 use super::formatter::{LineCache, RecordFormatter, describe_divergence};
-use super::raw;
+use super::hex_dump;
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Code, Defect, Severity};
 use crate::base::text::{Append as _, ByteSize, Escaped, Rfc3339, Thousands};
 use crate::log::{Batch, Divergence, LogFile, RecordError, TimestampType};
 use crate::record::{MetadataRecord, ParsedRecord};
 use crate::render::Tone;
-use crate::render::formats::paint::Paint;
+use crate::render::formats::color::Paint;
 use crate::render::records::{RecordContent, RecordContext, RecordLine};
 use std::fmt;
 
@@ -135,7 +135,7 @@ impl RecordFormatter for TextFormatter {
         self.flush_noops(out);
         out.add(&line).add("\n");
         if self.shows_raw_bytes {
-            raw::write_batch_header(batch, self.paint, out);
+            hex_dump::write_batch_header(batch, self.paint, out);
         }
     }
 
@@ -151,7 +151,7 @@ impl RecordFormatter for TextFormatter {
         let line = RecordLine { context, reveal: self.reveal, paint: self.paint, value_only: false };
         out.push_str(&format!("{mark} {offset:>width$}  {line}\n", width = last.len()));
         if self.shows_raw_bytes {
-            raw::write_record(context, self.reveal, self.paint, out);
+            hex_dump::write_record(context, self.reveal, self.paint, out);
         }
     }
 

@@ -10,7 +10,7 @@ use crate::image::Image;
 use crate::log::{Batch, Log, LogFile, Record};
 use crate::model::TopicNames;
 use crate::record::{Frame, TopicRecord};
-use crate::render::formats::chunks::{CHUNK_BYTES, chunk_buffer, format_chunks_in_parallel};
+use crate::render::formats::parallel::{CHUNK_BYTES, chunk_buffer, format_chunks_in_parallel};
 use crate::render::records::transactions::Transactions;
 use crate::render::records::{RecordContent, RecordContext};
 use std::io::{self, Write};

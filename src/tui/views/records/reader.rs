@@ -6,7 +6,7 @@ use crate::log::{Batch, Log, Record};
 use crate::model::TopicNames;
 use crate::query::tree::Secrets;
 use crate::record::{Frame, MetadataRecord, TopicRecord};
-use crate::render::formats::paint::Paint;
+use crate::render::formats::color::Paint;
 use crate::render::records::{RecordContent, RecordContext, RecordLine, record_type_label, with_record};
 use crate::source::RecordRef;
 use crate::tui::task::TaskProgress;

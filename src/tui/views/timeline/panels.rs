@@ -6,7 +6,7 @@ use crate::model::Kind;
 use crate::tui::data::context::Context;
 use crate::tui::keys::Command;
 use crate::tui::theme;
-use crate::tui::views::listing::{ListRow, ListView, Listing};
+use crate::tui::views::list_view::{ListRow, ListView, Listing};
 use crate::tui::views::{Response, Selection, Target, View, round_duration};
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;

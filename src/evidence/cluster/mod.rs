@@ -1,8 +1,7 @@
 //! The nodes of one cluster: which of their logs agree, which is the one to keep, and who votes.
-//!
-//! The high watermark is not stored on disk. Two things are certain: a snapshot contains only committed records, and
-//! records of the newest epoch that a majority of the voters has are committed (Raft, as `KafkaRaftClient` implements
-//! it). Anything else is only a possibility.
+
+mod best_copy;
+mod commit_point;
 
 use super::damaged_header::find_damaged_header;
 use super::fork::{Fork, find_fork};
@@ -218,57 +217,6 @@ impl Cluster {
     fn fork_offsets(&self, history: &LogLineage) -> impl Iterator<Item = Offset> {
         let newest = history.nodes[0];
         self.forks.iter().filter(move |fork| fork.nodes.contains(&newest)).map(|fork| fork.offset)
-    }
-
-    /// The offset below which a history is known to be committed.
-    fn find_commit_point(&self, history: &LogLineage) -> Option<(Offset, CommitProof)> {
-        let newest = &self.nodes[history.nodes[0]];
-        let snapshots = history.nodes.iter().filter_map(|&node| self.nodes[node].snapshot_end());
-        let mut proofs: Vec<_> = snapshots.map(|end| (end, CommitProof::Snapshot)).collect();
-        // Damage may hide a change of the voters.
-        let is_current =
-            |node: &&NodeIndex| !self.is_damaged(**node) && self.nodes[**node].log_end().0 == newest.log_end().0;
-        let voters = Voters::from_node(history.nodes.iter().find(is_current).map_or(newest, |&node| &self.nodes[node]));
-        let mut ends: BTreeMap<Option<NodeId>, Offset> = BTreeMap::new();
-        for (index, node) in self.nodes.iter().enumerate().filter(|(_, node)| voters.contains(node)) {
-            let mut end = node.contiguous_end();
-            if !history.nodes.contains(&index) {
-                end = end.min(self.fork_offsets(history).min().unwrap_or(Offset(0)));
-            }
-            ends.entry(node.id()).and_modify(|known| *known = end.max(*known)).or_insert(end);
-        }
-        let mut ends: Vec<Offset> = ends.into_values().collect();
-        ends.sort_by_key(|end| Reverse(*end));
-        if ends.len() == voters.ids.len() && ends.len() > 1 {
-            proofs.extend(ends.last().map(|end| (*end, CommitProof::AllVoters)));
-        }
-        let is_of_last_epoch = |end: &&Offset| {
-            newest.log.batch_at_offset(end.plus(-1)).is_some_and(|batch| batch.header.epoch == newest.log_end().0)
-        };
-        proofs
-            .extend(ends.get(voters.majority() - 1).filter(is_of_last_epoch).map(|end| (*end, CommitProof::Majority)));
-        proofs.into_iter().filter(|(end, _)| *end > Offset(0)).max_by_key(|(end, _)| *end)
-    }
-
-    fn choose_best(&self) -> NodeIndex {
-        let priority = |history: &&LogLineage| {
-            let is_rejected = self.forks.iter().any(|fork| fork.rejected == Some(history.nodes[0]));
-            let has_intact = history.nodes.iter().any(|&node| !self.is_damaged(node));
-            // A majority of the voters has records that another history lacks.
-            let is_committed = history.commit_proof == Some(CommitProof::Majority)
-                && self.fork_offsets(history).max().is_some_and(|fork| history.committed_below > fork);
-            (has_intact, !is_rejected, if is_committed { history.nodes.len() } else { 0 })
-        };
-        // Of equal ones `max_by_key` takes the last, and the newest come first.
-        let history = self.histories.iter().rev().max_by_key(priority).unwrap_or(&self.histories[0]);
-        let voters = Voters::from_node(&self.nodes[history.nodes[0]]);
-        let rank = |&index: &NodeIndex| {
-            let node = &self.nodes[index];
-            let start = node.batches().next().map_or(node.log_end().1, |batch| batch.header.base_offset);
-            let extent = (node.has_records(), !self.is_damaged(index), node.log_end());
-            (extent, Reverse(node.damage_error_and_warning_counts()), Reverse(start), voters.contains(node))
-        };
-        history.nodes.iter().rev().copied().max_by_key(rank).unwrap_or(0)
     }
 }
 

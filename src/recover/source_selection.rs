@@ -1,8 +1,8 @@
 //! Chooses the copy of the metadata to start from, and finds what that copy lacks.
 
 use super::disk::PartitionDirs;
-use super::notes::{NoteCode, Notes, Reason, Refusal};
 use super::topics::TopicDefinition;
+use super::{NoteCode, Notes, Reason, Refusal};
 use super::{RecoverOptions, SourceCopy};
 use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::base::problem::{Code, Defect, Severity};

@@ -2,8 +2,8 @@
 //! memory.
 
 use super::codec::{DecompressError, decompress};
+use super::entry::BatchEntry;
 use super::header::BatchHeader;
-use super::table::BatchEntry;
 use crate::base::problem::Code;
 use crate::log::LogOptions;
 use crate::source::{BudgetLease, Storage};

@@ -8,7 +8,7 @@ use crate::query::tree::Tree;
 use crate::tui::data::time_travel::Destination;
 use crate::tui::keys::Command;
 use crate::tui::views::table::TableView;
-use crate::tui::views::{Target, View, ViewId, diff, paths};
+use crate::tui::views::{Target, View, ViewId, diff, find_results};
 use std::path::PathBuf;
 
 /// The commands that take an argument.
@@ -97,7 +97,7 @@ impl Browser {
             let (title, path) = (format!("{command} {path}"), path.to_owned());
             let hint = |reason| reason + "; to search by name, type only the name after `:`";
             let find = move |tree: &Tree<'_>| tree_paths::find(tree, &base, &path).map_err(hint);
-            return self.open_view(paths::open(&title, command == "find", find));
+            return self.open_view(find_results::open(&title, command == "find", find));
         }
         let node = match tree_paths::find(&self.ctx.tree(), &base, path) {
             Ok(mut nodes) => nodes.swap_remove(0),

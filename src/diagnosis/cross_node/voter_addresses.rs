@@ -1,8 +1,8 @@
 //! Compares the ports at which each node looks for the controllers with those on which they listen.
 
-use super::{Cause, Scope};
 use crate::base::error::Location;
 use crate::base::problem::{Code, Fix, Problem, Severity};
+use crate::diagnosis::{Cause, Scope};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 
@@ -14,7 +14,7 @@ type Endpoint = (i32, String, u16);
 /// Finds nodes whose `server.properties` has the host of a controller with another port. Other hosts prove nothing:
 /// they may be aliases or proxies. Files in which `known` has found a mistake are skipped.
 // Checked with Kafka 4.4.0: a broker with wrong ports for all voters never catches up. With one it can start.
-pub(super) fn check_voter_addresses(cluster: &Cluster, known: &[Cause]) -> Vec<Cause> {
+pub(in crate::diagnosis) fn check_voter_addresses(cluster: &Cluster, known: &[Cause]) -> Vec<Cause> {
     let is_reported = |node| known.iter().any(|c| c.problem.code == Code::SERVER_PROPERTIES && c.nodes.contains(&node));
     let check = |node: NodeIndex| {
         let file = cluster.nodes[node].config.as_ref().filter(|_| !is_reported(node))?;

@@ -1,14 +1,14 @@
 //! Checks each node's static configs against the release that it is going to run.
 
-use super::cluster::ClusterFeatures;
+use super::cluster_features::ClusterFeatures;
 use super::node::{BlockingNode, RegisteredNode};
 use super::request::{FeatureChange, Request};
 use crate::image::Image;
+use crate::kafka::admin_commands::UpgradeType;
 use crate::kafka::configs::{self, Scope};
 use crate::kafka::levels;
 use crate::kafka::releases::Release;
 use crate::kafka::secrets::{REDACTED, is_secret_static_config};
-use crate::kafka::tools::UpgradeType;
 use crate::log::ServerProperties;
 use crate::model::analysis::BrokerConfigs;
 use serde::Serialize;

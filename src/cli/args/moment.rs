@@ -3,7 +3,7 @@
 use super::global::GlobalArgs;
 use crate::base::ids::Offset;
 use crate::base::text::{TimeSpec, Utc};
-use crate::cli::outcome::{Failure, interrupted_error, usage};
+use crate::cli::exit_status::{Failure, interrupted_error, usage};
 use crate::cli::output::progress::TerminalProgress;
 use crate::history::{ClusterEvent, ClusterHistory, HistoryBounds, HistoryOptions, ProblemOnset};
 use crate::log::{BaseSnapshot, Moment};

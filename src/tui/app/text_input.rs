@@ -1,6 +1,6 @@
 //! What keys do while something is typed: a filter, or a line at `:`.
 
-use super::execute::Outcome;
+use super::prompt_commands::Outcome;
 use super::{Content, Effect, Mode, Model};
 use crate::tui::keys::Command;
 use tui_input::{Input, InputRequest};

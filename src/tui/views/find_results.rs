@@ -1,6 +1,6 @@
 //! The nodes that `find`, or a pattern, leads to.
 
-use super::listing::{ListRow, ListView, Listing};
+use super::list_view::{ListRow, ListView, Listing};
 use super::{Target, View};
 use crate::base::text::Thousands;
 use crate::query::tree::{Node, Tree};

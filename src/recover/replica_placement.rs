@@ -1,9 +1,9 @@
 //! Puts each partition's replicas where its data is, and makes those with the newest data its leader and ISR.
 
-use super::copies::{EPOCH_MARGIN, MetadataCopies};
 use super::disk::{Replica, TopicDirs};
 use super::nodes::Nodes;
 use super::notes::{NoteCode, Notes};
+use super::source_selection::{EPOCH_MARGIN, MetadataCopies};
 use super::topics::{CONSUMER_OFFSETS_TOPIC, TopicDefinition, highest_logged_epoch};
 use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::evidence::log_dirs::DirSuffix;

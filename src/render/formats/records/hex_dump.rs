@@ -3,7 +3,7 @@
 use crate::base::text::{Append, Escaped, Hex};
 use crate::log::Batch;
 use crate::render::Tone;
-use crate::render::formats::paint::Paint;
+use crate::render::formats::color::Paint;
 use crate::render::records::RecordContext;
 use crate::render::records::byte_fields::{ByteField, header_fields, record_fields};
 use crate::render::records::redaction::REDACTED;

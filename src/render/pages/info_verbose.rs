@@ -1,6 +1,6 @@
 //! What `info -v` adds: each node's files, and what the state holds.
 
-use super::summary::bootstrap_level;
+use super::info::bootstrap_level;
 use crate::base::ids::Timestamp;
 use crate::base::problem::Code;
 use crate::base::text::{ByteSize, Thousands, Utc, counted, join_and};

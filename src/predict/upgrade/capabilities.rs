@@ -1,6 +1,6 @@
 //! What a feature upgrade adds and a downgrade removes.
 
-use super::cluster::ClusterFeatures;
+use super::cluster_features::ClusterFeatures;
 use super::request::{FeatureChange, Request};
 use crate::image::Image;
 use crate::kafka::features::ELR_VERSION;

@@ -1,6 +1,6 @@
 //! Requests to decommission or unregister a controller.
 
-use super::cluster::{ClusterFeatures, VoterSource};
+use super::cluster_features::{ClusterFeatures, VoterSource};
 use super::request::RetirementKind;
 use crate::kafka::levels::{CONTROLLER_REGISTRATION, CONTROLLER_UNREGISTRATION, MetadataVersionText};
 use serde::Serialize;

@@ -3,9 +3,9 @@
 //! Only names, lengths, checksums and epochs matter here. Record contents are checked later.
 // Kafka: LogLoader, LogSegment.recover, LeaderEpochFileCache, KafkaRaftLog.createLog.
 
-use super::batch::limits::DecompressionLimits;
+use super::batch::decompression_limits::DecompressionLimits;
+use super::batch::entry::BatchEntry;
 use super::batch::scan::ScannedFile;
-use super::batch::table::BatchEntry;
 use super::directory::side_files::{LeaderEpochs, SideFileError};
 use super::file::{FileKind, file_name, parse_log_file_offset, parse_snapshot_id, segment_name};
 use super::{Log, LogOptions};

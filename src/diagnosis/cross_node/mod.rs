@@ -1,6 +1,8 @@
 //! The problems between the nodes of a cluster. Every check runs, whatever the others find.
 
-use super::files::at_risk_detail;
+pub(super) mod voter_addresses;
+
+use super::metadata_files::at_risk_detail;
 use super::{Cause, Scope};
 use crate::base::error::Location;
 use crate::base::ids::{NodeId, Offset};

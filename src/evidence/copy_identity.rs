@@ -1,6 +1,6 @@
 //! What an answer is about: the same in the JSON of every command.
 
-use super::incomplete::IncompleteState;
+use super::incomplete_state::IncompleteState;
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::image::State;
 use serde::Serialize;

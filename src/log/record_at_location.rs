@@ -1,8 +1,8 @@
 //! Resolves a defect's location to a batch and a record.
 
 use super::Log;
+use super::batch::entry::Batch;
 use super::batch::records::{Record, Records};
-use super::batch::table::Batch;
 use crate::base::error::Location;
 use crate::base::ids::Offset;
 use crate::source::RecordRef;

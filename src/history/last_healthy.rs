@@ -1,0 +1,78 @@
+//! When the problems at the end of the log began, and so which offset `--at last-healthy` means.
+
+use super::cluster::{BrokerPhase, ClusterHistory, HistoryOptions, Interval, IntervalKind};
+use crate::base::ids::Offset;
+use crate::image::Progress;
+use crate::log::{BaseSnapshot, Log};
+use std::sync::Arc;
+
+/// The answer to "when did the problems at the end of the log begin".
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ProblemOnset<'a> {
+    /// No broker is down, and no partition is offline or out of sync.
+    NoProblem,
+    /// They began with this interval.
+    StartedWith(&'a Interval),
+    /// They began before the log does, like this one, or the cluster never ran.
+    BeforeLog(&'a Interval),
+}
+
+/// Reads the longest history of the directory of `log` and returns `ClusterHistory::last_healthy_offset`. Also `None` if it
+/// is canceled, or the files can no longer be read.
+pub fn find_last_healthy(log: &Log, progress: &dyn Progress) -> Option<Offset> {
+    let log = Arc::new(log.reopen(log.cutoff_offset(), BaseSnapshot::EarliestWithDeletedFiles).ok()?);
+    ClusterHistory::replay(&log, &HistoryOptions::default(), progress)?.last_healthy_offset(&log)
+}
+
+impl ClusterHistory {
+    /// Finds the beginning of the problems that last until the end of the log: brokers that are not up and offline
+    /// partitions, or else replicas out of sync. A problem that overlaps one of these belongs to the same incident. One
+    /// that is older than the log is ignored if there are others.
+    pub(crate) fn problem_onset(&self) -> ProblemOnset<'_> {
+        let started_in_log = || self.intervals.iter().filter(|interval| !interval.began_before_log);
+        for is_problem in [Interval::is_outage, Interval::is_out_of_sync] {
+            let Some(mut first) = started_in_log().find(|interval| interval.is_ongoing && is_problem(interval)) else {
+                continue;
+            };
+            for earlier in started_in_log().rev().filter(|interval| is_problem(interval)) {
+                if earlier.start.offset <= first.start.offset && first.start.offset <= earlier.end.offset {
+                    first = earlier;
+                }
+            }
+            let was_up = |other: &Interval| {
+                matches!(other.kind, IntervalKind::Broker { state: BrokerPhase::Up, .. })
+                    && (other.began_before_log || other.start.offset < first.start.offset)
+            };
+            let onset =
+                if self.intervals.iter().any(was_up) { ProblemOnset::StartedWith } else { ProblemOnset::BeforeLog };
+            return onset(first);
+        }
+        let mut ongoing = self.intervals.iter().filter(|interval| interval.is_ongoing);
+        let preexisting = ongoing.find(|interval| interval.is_outage() || interval.is_out_of_sync());
+        preexisting.map_or(ProblemOnset::NoProblem, ProblemOnset::BeforeLog)
+    }
+
+    /// The last offset before the [`Self::problem_onset`], or the end of `log` if there is no problem.
+    pub(crate) fn last_healthy_offset(&self, log: &Log) -> Option<Offset> {
+        match self.problem_onset() {
+            ProblemOnset::NoProblem => log.cutoff_offset().or(log.end_offset().map(|end| end.plus(-1))),
+            ProblemOnset::StartedWith(first) => Some(first.start.offset.plus(-1)),
+            ProblemOnset::BeforeLog(_) => None,
+        }
+    }
+}
+
+impl Interval {
+    /// Whether a broker was not up, or a partition was offline.
+    fn is_outage(&self) -> bool {
+        match self.kind {
+            IntervalKind::Broker { state, .. } => state != BrokerPhase::Up,
+            IntervalKind::Offline { .. } => true,
+            _ => false,
+        }
+    }
+
+    fn is_out_of_sync(&self) -> bool {
+        matches!(self.kind, IntervalKind::OutOfSync { .. })
+    }
+}
