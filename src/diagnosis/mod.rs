@@ -78,7 +78,7 @@ pub struct Diagnosis {
 /// The rules about the state run once, on the copy to keep: in the others it may be out of date.
 pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Progress) -> Option<Diagnosis> {
     let best = cluster.best_node();
-    let (mut audit, replayed) = audit_longest_replay(best, &audit_options_for(best, options), progress)?;
+    let (mut audit, replayed) = audit_full_replay(best, &audit_options_for(best, options), progress)?;
     let election = Election::new(cluster);
     let (mut causes, mut disk_reports) = (Vec::new(), Vec::new());
     for (index, (report, mut dir_problems)) in log_dirs::check_log_dirs(cluster).into_iter().enumerate() {
@@ -134,14 +134,10 @@ fn audit_options_for(node: &Node, options: &DiagnoseOptions) -> AuditOptions {
 
 /// Runs the rules on a node's state. They see as much of its history as is there, unless the newest snapshot contradicts
 /// it. Also returns the state from that longer replay, if there was one.
-fn audit_longest_replay(
-    node: &Node,
-    audit_options: &AuditOptions,
-    progress: &dyn Progress,
-) -> Option<(Audit, Option<State>)> {
+fn audit_full_replay(node: &Node, options: &AuditOptions, progress: &dyn Progress) -> Option<(Audit, Option<State>)> {
     let mut replayed = None;
     if let Some(earliest) = metadata_files::reopen_from_earliest(&node.log) {
-        let audit = audit::audit_with_progress(&earliest, audit_options, progress)?;
+        let audit = audit::audit_with_progress(&earliest, options, progress)?;
         let state = replayed.insert(audit.state.clone());
         let has_same_end = state.image().provenance().offset == node.state().image().provenance().offset;
         let agrees = || check_snapshot_content(state, node.state()).max_severity() <= Some(Severity::Info);
@@ -149,7 +145,7 @@ fn audit_longest_replay(
             return Some((audit, replayed));
         }
     }
-    let audit = audit::audit_with_progress(&node.log, audit_options, progress)?;
+    let audit = audit::audit_with_progress(&node.log, options, progress)?;
     node.cache_state(&audit.state);
     Some((audit, replayed))
 }
@@ -179,15 +175,14 @@ fn node_causes(
 }
 
 /// The codes of the checks that compare or classify values which a bundle masks.
-const CHECKS_SKIPPED_WHEN_MASKED: [&str; 4] =
+const SKIPPED_WHEN_MASKED: [&str; 4] =
     ["reported-secret", "shadowed-static-config", "static-config-drift", "snapshots-disagree"];
 
 fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cause]) -> Vec<String> {
     let image = audit.audited_state().image();
     let mut phrases = Vec::new();
     if cluster.nodes.iter().any(|node| node.log.is_masked()) {
-        phrases
-            .push(format!("the masked values, for which {} were not checked", join_and(&CHECKS_SKIPPED_WHEN_MASKED)));
+        phrases.push(format!("the masked values, for which {} were not checked", join_and(&SKIPPED_WHEN_MASKED)));
     }
     if cluster.best_node().log.cutoff_offset().is_some() {
         phrases.push("the other nodes and the partition directories at that time".to_owned());

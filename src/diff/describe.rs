@@ -120,8 +120,8 @@ impl Describer<'_> {
         }
     }
 
-    /// Each thing that happened to a partition, with its worst risk. Without `is_in_both_states`, as for a partition of a new
-    /// topic, only the high risks.
+    /// Each thing that happened to a partition, with its worst risk. Without `is_in_both_states`, as for a partition of
+    /// a new topic, only the high risks.
     pub(super) fn describe_partition(
         self,
         AssessedDifference { difference, risks }: &AssessedDifference,

@@ -3,8 +3,7 @@
 use crate::base::ids::Uuid;
 use crate::image::{Image, KRAFT_VERSION, Topic};
 use crate::model::{Id, Kind, Object, ObjectData, diff_fields, find_data_in_image, ids_in_image};
-use crate::record::Frame;
-use crate::record::MetadataRecord;
+use crate::record::{Frame, MetadataRecord};
 use itertools::merge_join_by;
 use rayon::prelude::*;
 use std::collections::{BTreeSet, HashMap, HashSet};
@@ -196,9 +195,7 @@ impl<'a> ImagePair<'a> {
             before.reachable_by_name().chain(after.reachable_by_name()).map(|(name, _)| name).collect();
         let pairs = names.into_iter().filter(|name| !handled.contains(name));
         let pairs = pairs.map(|name| (before.by_name(name), after.by_name(name)));
-        pairs
-            .filter(|(old, new)| old.map(|t| t.id()) != new.map(|t| t.id()))
-            .filter_map(ObjectPair::from_topics)
-            .collect()
+        let replaced = pairs.filter(|(old, new)| old.map(|t| t.id()) != new.map(|t| t.id()));
+        replaced.filter_map(ObjectPair::from_topics).collect()
     }
 }

@@ -58,7 +58,7 @@ impl FromStr for SelectionTerm {
 }
 
 /// Whether `name` is the field `parent`, or one of its parts.
-fn is_field_or_subfield(name: &str, parent: &str) -> bool {
+fn is_within_field(name: &str, parent: &str) -> bool {
     name.strip_prefix(parent).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '#']))
 }
 
@@ -80,7 +80,7 @@ impl SelectionTerm {
             Self::Objects(selector) => selector.can_match(kind),
             Self::Field(name) => kind
                 .compared_fields()
-                .any(|field| name == field.name || (field.has_subfields() && is_field_or_subfield(name, field.name))),
+                .any(|field| name == field.name || (field.has_subfields() && is_within_field(name, field.name))),
         }
     }
 
@@ -97,7 +97,7 @@ impl SelectionTerm {
     /// Whether the term covers a field of an object. `covers_object` is the result of `covers`.
     fn covers_field(&self, kind: Kind, field: &FieldChange, covers_object: bool) -> bool {
         match self {
-            Self::Field(name) => is_field_or_subfield(&field.name, name),
+            Self::Field(name) => is_within_field(&field.name, name),
             // The controller decides the rest.
             Self::AdminSettings if kind == Kind::Partition => {
                 matches!(&*field.name, "replicas" | "addingReplicas" | "removingReplicas")
@@ -173,7 +173,7 @@ impl Selection {
             Field(name) if name.contains('.') => {
                 let has_field = |object: &Object<'_>| {
                     let fields = diff_fields(object.id().kind(), None, Some(object));
-                    fields.iter().any(|field| is_field_or_subfield(&field.name, name))
+                    fields.iter().any(|field| is_within_field(&field.name, name))
                 };
                 (!kinds().any(|kind| has_any(kind, &has_field))).then_some("no object has this field")
             }
@@ -231,9 +231,8 @@ impl Selection {
         difference.fields.retain(|field| {
             let covers = |(term, covers): &(&SelectionTerm, bool)| term.covers_field(kind, field, *covers);
             let is_named = || {
-                only.iter().any(
-                    |(term, _)| matches!(term, SelectionTerm::Field(name) if is_field_or_subfield(&field.name, name)),
-                )
+                only.iter()
+                    .any(|(term, _)| matches!(term, SelectionTerm::Field(name) if is_within_field(&field.name, name)))
             };
             (only.is_empty() || only.iter().any(covers))
                 && (volatile || !field.is_volatile || is_named())

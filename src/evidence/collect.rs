@@ -90,10 +90,8 @@ impl Collector<'_> {
     /// Decompresses the bundles of a cluster in parallel. Errors come back when each is opened.
     fn preload_archives(&self, paths: &[PathBuf]) {
         if paths.len() > 1 {
-            paths
-                .par_iter()
-                .filter(|path| Storage::Disk.is_file(path))
-                .for_each(|path| drop(self.options.open_storage(path)));
+            let files = paths.par_iter().filter(|path| Storage::Disk.is_file(path));
+            files.for_each(|path| drop(self.options.open_storage(path)));
         }
     }
 

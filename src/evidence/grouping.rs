@@ -60,8 +60,7 @@ pub(super) fn group_by_cluster(mut nodes: NodeGroup) -> Vec<NodeGroup> {
     let mut groups: Vec<NodeGroup> = Vec::new();
     for node in nodes {
         let named = groups.iter().filter(|group| group.iter().any(|other| cluster_id(other).is_some())).count();
-        let verdicts =
-            groups.iter().map(|group| group.iter().find_map(|other| records_show_same_cluster(&node, other)));
+        let verdicts = groups.iter().map(|group| group.iter().find_map(|other| is_same_by_records(&node, other)));
         let verdicts: Vec<Option<bool>> = verdicts.collect();
         let by_id = || {
             let shares_id = |group: &NodeGroup| group.iter().any(|other| cluster_id(other) == cluster_id(&node));
@@ -92,7 +91,7 @@ pub(super) fn group_by_cluster(mut nodes: NodeGroup) -> Vec<NodeGroup> {
 }
 
 /// Whether the records of two nodes show one cluster or two. `None` if they have no offset in common.
-fn records_show_same_cluster(one: &Node, other: &Node) -> Option<bool> {
+fn is_same_by_records(one: &Node, other: &Node) -> Option<bool> {
     let shared = overlap(&one.log, &other.log);
     let ids = cluster_id(one).zip(cluster_id(other));
     let diverge = shared.difference.is_some() || shared.harmless_difference.is_some();

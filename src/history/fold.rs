@@ -140,8 +140,7 @@ fn fold_same_change_across_nodes(events: Vec<ClusterEvent>) -> Vec<ClusterEvent>
     for event in events {
         let first_joinable_line =
             node_id(&event).map_or(usize::MAX, |id| first_joinable_line_by_node.get(&id).copied().unwrap_or(0));
-        let is_same =
-            |earlier: &ClusterEvent| members(earlier).last().is_some_and(|last| is_same_node_change(last, &event));
+        let is_same = |old: &ClusterEvent| members(old).last().is_some_and(|last| is_same_node_change(last, &event));
         let mut recent = folded.iter().enumerate().skip(first_joinable_line).rev().take(MAX_FOLD_DISTANCE);
         let line = recent.find(|(_, earlier)| is_same(earlier)).map_or(folded.len(), |(line, _)| line);
         first_joinable_line_by_node

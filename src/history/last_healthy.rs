@@ -17,10 +17,10 @@ pub(crate) enum ProblemOnset<'a> {
     BeforeLog(&'a Interval),
 }
 
-/// Reads the longest history of the directory of `log` and returns `ClusterHistory::last_healthy_offset`. Also `None` if it
-/// is canceled, or the files can no longer be read.
+/// Reads the longest history of the directory of `log` and returns `ClusterHistory::last_healthy_offset`. Also `None`
+/// if it is canceled, or the files can no longer be read.
 pub fn find_last_healthy(log: &Log, progress: &dyn Progress) -> Option<Offset> {
-    let log = Arc::new(log.reopen(log.cutoff_offset(), BaseSnapshot::EarliestWithDeletedFiles).ok()?);
+    let log = Arc::new(log.reopen(log.cutoff_offset(), BaseSnapshot::EarliestWithDeleted).ok()?);
     ClusterHistory::replay(&log, &HistoryOptions::default(), progress)?.last_healthy_offset(&log)
 }
 

@@ -2,8 +2,8 @@
 //! objects record by record ([`ObjectHistory`]).
 //!
 //! A history starts where replay can start: at offset 0, or at a snapshot, which does not record when its objects were
-//! set. Open the log with [`crate::log::BaseSnapshot::EarliestWithDeletedFiles`] for the longest history. Records that had no effect,
-//! later snapshots and missing offsets are also events.
+//! set. Open the log with [`crate::log::BaseSnapshot::EarliestWithDeleted`] for the longest history. Records that had
+//! no effect, later snapshots and missing offsets are also events.
 
 pub mod activity;
 mod cluster;

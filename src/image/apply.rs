@@ -1,7 +1,6 @@
 //! What each metadata record does to the image.
 
 use super::{Change, Conflict, Image, Partition, RecordResolver};
-
 use crate::base::problem::Code;
 use crate::base::text::Quoted;
 use crate::record::{DelegationTokenRecord, MetadataRecord, Text};

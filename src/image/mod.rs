@@ -40,8 +40,7 @@ pub(crate) use objects::static_configs::StaticConfigs;
 pub use objects::topics::{Topic, Topics};
 pub(crate) use record_resolver::RecordResolver;
 pub(crate) use replay::observer::EventFilter;
-pub use replay::observer::NoObserver;
-pub use replay::observer::Observer;
+pub use replay::observer::{NoObserver, Observer};
 
 pub(crate) use objects::transaction::{Transaction, TransactionEnd};
 pub use progress::Progress;

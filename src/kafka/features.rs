@@ -74,12 +74,8 @@ pub const FEATURES: &[Feature] = &[
 impl Feature {
     /// The highest level that a release supports; 0 if it lacks the feature.
     pub(crate) fn latest_level(&self, release: Release) -> i16 {
-        self.levels
-            .iter()
-            .filter(|l| l.production_since.is_some_and(|since| since <= release))
-            .map(|l| l.level)
-            .max()
-            .unwrap_or(0)
+        let released = self.levels.iter().filter(|l| l.production_since.is_some_and(|since| since <= release));
+        released.map(|l| l.level).max().unwrap_or(0)
     }
 
     /// Whether any release has a production level above 0.

@@ -355,9 +355,8 @@ mod tests {
         assert_eq!(first_level_writing(30, 0).map(|l| l.level), Some(35));
         assert_eq!(first_level_writing(2, 0), None);
         // Types up to 21 came with 3.3 at the latest.
-        for record in
-            crate::record::schema::Schemas::builtin().all_builtin_metadata().iter().filter(|record| record.key > 21)
-        {
+        let schemas = crate::record::schema::Schemas::builtin();
+        for record in schemas.all_builtin_metadata().iter().filter(|record| record.key > 21) {
             assert!(first_level_writing(record.key, 0).is_some(), "{} came with a level: name it here", record.name());
         }
         assert!(level_writes_record(11, 11, 0) && !level_writes_record(10, 22, 0));

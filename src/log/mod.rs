@@ -100,7 +100,7 @@ pub enum BaseSnapshot {
     Earliest,
     /// Like `Earliest`, but also reads the `*.deleted` files that lead up to the log. [`LogOptions::at`] does that with any
     /// base, for a moment that needs them. A log that is followed, or read with another [`TrustMode`], never has them.
-    EarliestWithDeletedFiles,
+    EarliestWithDeleted,
     /// The newest complete one that ends at this offset or earlier, so that the log from there on is applied.
     Before(Offset),
 }

@@ -71,8 +71,7 @@ impl<'a> DerivedState<'a> {
     /// The same state, replayed from the oldest files. The first call reads the log again.
     pub(super) fn full_replay(&self) -> Option<&State> {
         let image = self.state.image();
-        let reopen =
-            || image.log().reopen(Some(image.provenance().offset), BaseSnapshot::EarliestWithDeletedFiles).ok();
+        let reopen = || image.log().reopen(Some(image.provenance().offset), BaseSnapshot::EarliestWithDeleted).ok();
         self.full_replay.as_ref()?.get_or_init(|| Some(State::read(reopen()?.into()))).as_ref()
     }
 

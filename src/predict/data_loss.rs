@@ -135,8 +135,7 @@ impl Loss {
         let is_in_kraft =
             |node: &Node| !node.uses_zookeeper() || node.has_kraft_config() && !cluster.best_node().has_records();
         let nodes = cluster.startable_nodes().into_iter().filter(|&node| is_in_kraft(&cluster.nodes[node]));
-        let reports: Vec<_> =
-            nodes.map(|node| (node, ReplicaInventory::new(&cluster.nodes[node], Some(image)))).collect();
+        let reports: Vec<_> = nodes.map(|i| (i, ReplicaInventory::new(&cluster.nodes[i], Some(image)))).collect();
         let empty_leaders = reports.iter().filter(|(node, _)| emptied.contains(node));
         let last_copies: BTreeSet<_> = empty_leaders.flat_map(|(_, report)| &report.lost_last_replicas).collect();
         for &(node, ref report) in &reports {

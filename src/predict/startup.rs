@@ -90,12 +90,8 @@ impl StartupPrediction {
         let in_log = |event: &&StartupEvent| {
             event.location.file.as_ref().is_some_and(|file| file.extension().is_some_and(|end| end == "log"))
         };
-        self.events
-            .iter()
-            .filter(is_at_record)
-            .filter(in_log)
-            .filter_map(|event| event.location.offset)
-            .fold(self.log_end.1, Offset::min)
+        let events = self.events.iter().filter(is_at_record).filter(in_log);
+        events.filter_map(|event| event.location.offset).fold(self.log_end.1, Offset::min)
     }
 
     /// The events that keep the node from starting, or cost it records. `defects` are those of its files.

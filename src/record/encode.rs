@@ -5,7 +5,6 @@ use super::dynamic;
 use super::owned::{Fields, OwnedValue};
 use super::value::MAX_STRING_BYTES;
 use crate::base::bytes::put_uvarint;
-
 use crate::record::schema::{DefaultValue, Field, Record, Schemas, Struct, Type};
 
 /// Why a record cannot be written.

@@ -122,9 +122,8 @@ fn read_checksums(dir: &Path) -> Result<BTreeMap<String, u32>, Refusal> {
     // Any directory at all would pass for an empty disk.
     if let Some(name) = dir.unexpected_dirs.iter().find(|name| dir.is_empty() && ***name != *"lost+found") {
         let message = format!("{} is not a log directory: it contains {name}", dir.path.display());
-        return Err(
-            Reason::DiskMismatch.refuse(message, "give the directories that log.dirs and metadata.log.dir name")
-        );
+        let hint = "give the directories that log.dirs and metadata.log.dir name";
+        return Err(Reason::DiskMismatch.refuse(message, hint));
     }
     entry_checksums(&dir, &summarize(&dir, &options)?, &options)
 }
@@ -153,11 +152,8 @@ impl DiskRepair<'_> {
     /// The arrivals that have happened.
     fn completed_moves_into_dir(&self) -> BTreeMap<String, PathBuf> {
         let is_staged = self.is_staged();
-        self.moves_into_dir()
-            .into_iter()
-            .filter(|(from, _)| is_staged && !exists(from))
-            .map(|(from, name)| (name, from))
-            .collect()
+        let moved = self.moves_into_dir().into_iter().filter(|(from, _)| is_staged && !exists(from));
+        moved.map(|(from, name)| (name, from)).collect()
     }
 
     /// The names that move out of the log directory if they exist.
@@ -393,9 +389,6 @@ impl<'a> NodeRepair<'a> {
 
 /// No step of one phase may reach the disk before those of the phase before it.
 fn with_syncs(phases: [Vec<Step>; 5]) -> Vec<Step> {
-    phases
-        .into_iter()
-        .filter(|steps| !steps.is_empty())
-        .flat_map(|steps| steps.into_iter().chain([Step::Sync]))
-        .collect()
+    let phases = phases.into_iter().filter(|steps| !steps.is_empty());
+    phases.flat_map(|steps| steps.into_iter().chain([Step::Sync])).collect()
 }

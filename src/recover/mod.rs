@@ -171,7 +171,7 @@ pub fn recover(evidence: &Evidence, backups: &Evidence, options: &RecoverOptions
         partitions: topics.iter().map(|topic| topic.partitions.len()).sum(),
     };
     let plan = nodes.into_plan(snapshot_id, features.level.level, snapshot)?;
-    verify::check_repaired_state(&plan, &outcome, &mut notes)?;
+    verify::check_repair(&plan, &outcome, &mut notes)?;
     let notes = notes.finish();
     Ok(Recovery { source: copies.describe(), outcome, notes, plan })
 }

@@ -1,10 +1,9 @@
 //! Who is in the repaired cluster: brokers, voters and their disks. Nothing may be missing without the operator's word.
 
-use super::RecoverOptions;
 use super::disk::{Disk, META_PROPERTIES, Replica, combine_checksums, entry_checksums};
 use super::plan_file::{DiskPlan, EPOCH_CHECKPOINT_FILE, OFFSET_CHECKPOINT_FILES, RecoveryPlan};
 use super::source_selection::MetadataCopies;
-use super::{NoteCode, Notes, Reason, Refusal};
+use super::{NoteCode, Notes, Reason, RecoverOptions, Refusal};
 use crate::base::bytes::crc32c;
 use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
 use crate::base::text::join_and;
@@ -380,12 +379,8 @@ fn controller_endpoints(file: &ServerProperties) -> Vec<Endpoint> {
         let is_usable = !["", "0.0.0.0", "::"].contains(&host) && !host.contains('$');
         is_usable.then(|| (name.trim().to_uppercase(), host.to_owned(), port))
     };
-    file.get("controller.listener.names")
-        .unwrap_or_default()
-        .split(',')
-        .map(endpoint)
-        .collect::<Option<_>>()
-        .unwrap_or_default()
+    let names = file.get("controller.listener.names").unwrap_or_default().split(',');
+    names.map(endpoint).collect::<Option<_>>().unwrap_or_default()
 }
 
 /// A directory id that depends only on `seed`, so that planning twice gives one plan.

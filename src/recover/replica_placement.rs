@@ -56,21 +56,14 @@ impl ReplicaPlacer<'_, '_, '_> {
             if self.is_in_metadata && !topic.partitions.contains_key(&number) {
                 self.notes.add(NoteCode::AdoptedPartition, &subject, "");
             }
-            let assignment =
-                self.place_partition(topic, number, dirs.get(&number).map_or(&[], Vec::as_slice), &subject);
+            let assignment = self.place_one(topic, number, dirs.get(&number).map_or(&[], Vec::as_slice), &subject);
             topic.partitions.insert(number, assignment);
         }
     }
 
-    fn place_partition(
-        &mut self,
-        topic: &TopicDefinition,
-        number: i32,
-        all: &[Replica<'_>],
-        subject: &str,
-    ) -> Assignment {
+    fn place_one(&mut self, topic: &TopicDefinition, number: i32, all: &[Replica<'_>], subject: &str) -> Assignment {
         let old = topic.partitions.get(&number).cloned().unwrap_or_default();
-        let name_without_suffix = &subject["partition:".len()..];
+        let original_name = &subject["partition:".len()..];
         let rank =
             |replica: &Replica<'_>| old.replicas.iter().position(|id| *id == replica.broker()).unwrap_or(usize::MAX);
         let mut all = all.to_vec();
@@ -107,7 +100,7 @@ impl ReplicaPlacer<'_, '_, '_> {
                 self.notes.add(NoteCode::IncompleteReplica, replica.path().display(), "");
                 self.nodes.set_aside(replica);
             } else if is_wanted && used.iter().all(|other| other.broker() != replica.broker()) {
-                if *replica.dir.name != *name_without_suffix {
+                if *replica.dir.name != *original_name {
                     self.notes.add(NoteCode::RestoredDirectory, replica.path().display(), "");
                     self.nodes.restore(replica);
                 }

@@ -12,16 +12,13 @@ use crate::kafka::features::ELR_VERSION;
 use crate::kafka::levels;
 use crate::log::writer::SnapshotWriter;
 use crate::model::Id;
-use crate::record::{Fields, RecordBuilder, fields, record};
+use crate::record::{Fields, KRaftVersionRecord, RecordBuilder, VotersRecord, fields, record};
 use crate::source::RecordRef;
 use std::collections::BTreeSet;
 
 /// How far the next producer id is above every known one. It covers ids that were handed out but are in no log's end.
 const PRODUCER_ID_MARGIN: i64 = 1_000_000;
 const MIN_ISR: &str = "min.insync.replicas";
-/// The types of the control records.
-const KRAFT_VERSION_RECORD: i16 = 5;
-const VOTERS_RECORD: i16 = 6;
 
 /// All that goes into the snapshot.
 pub(super) struct SnapshotContent<'a> {
@@ -95,8 +92,8 @@ impl SnapshotContent<'_> {
                 .set("KRaftVersionFeature", fields().set("MinSupportedVersion", 0).set("MaxSupportedVersion", 1))
         });
         Ok(vec![
-            (KRAFT_VERSION_RECORD, encode(&record("KRaftVersionRecord", 0).set("KRaftVersion", 1))?),
-            (VOTERS_RECORD, encode(&record("VotersRecord", 0).set("Voters", voters.collect::<Vec<_>>()))?),
+            (KRaftVersionRecord::TYPE, encode(&record("KRaftVersionRecord", 0).set("KRaftVersion", 1))?),
+            (VotersRecord::TYPE, encode(&record("VotersRecord", 0).set("Voters", voters.collect::<Vec<_>>()))?),
         ])
     }
 

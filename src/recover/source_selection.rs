@@ -2,8 +2,7 @@
 
 use super::disk::PartitionDirs;
 use super::topics::TopicDefinition;
-use super::{NoteCode, Notes, Reason, Refusal};
-use super::{RecoverOptions, SourceCopy};
+use super::{NoteCode, Notes, Reason, RecoverOptions, Refusal, SourceCopy};
 use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::base::problem::{Code, Defect, Severity};
 use crate::diff::{Action, Selection, diff};
@@ -124,7 +123,7 @@ impl<'a> MetadataCopy<'a> {
         let image = self.image();
         let unknown = dirs.by_topic.keys().filter(|id| image.topics().by_id(**id).is_none()).count();
         if let Some(Ok(log)) =
-            (unknown > 0).then(|| self.node.log.reopen(None, BaseSnapshot::EarliestWithDeletedFiles).map(Arc::new))
+            (unknown > 0).then(|| self.node.log.reopen(None, BaseSnapshot::EarliestWithDeleted).map(Arc::new))
         {
             State::read_with_changes(Arc::clone(&log), &mut |_, change| {
                 if let Change::TopicRemoved { before, configs } = change

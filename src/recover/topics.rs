@@ -1,11 +1,10 @@
 //! Decides which topics the repaired cluster has, and with which configs.
 
-use super::RecoverOptions;
 use super::disk::{PartitionDirs, Replica, TopicDirs};
 use super::nodes::Nodes;
 use super::replica_placement::{Assignment, ReplicaPlacer};
 use super::source_selection::MetadataCopies;
-use super::{NoteCode, Notes, Reason, Refusal};
+use super::{NoteCode, Notes, Reason, RecoverOptions, Refusal};
 use crate::base::ids::{Epoch, Uuid};
 use crate::base::text::{Thousands, counted};
 use crate::evidence::log_dirs::DirSuffix;
@@ -271,16 +270,11 @@ fn find_definition(copies: &MetadataCopies<'_>, id: Uuid) -> Option<(TopicDefini
     }
     let deleted_topics = copies.branch_tips.iter().find_map(|copy| Some((copy.deleted_topics.get(&id)?.clone(), true)));
     let elsewhere = || {
-        let copy = copies
-            .branch_tips
-            .iter()
-            .chain(&copies.superseded)
-            .find(|copy| copy.image().topics().by_id(id).is_some())?;
+        let mut candidates = copies.branch_tips.iter().chain(&copies.superseded);
+        let copy = candidates.find(|copy| copy.image().topics().by_id(id).is_some())?;
         // A copy that continues this one and lacks the topic has deleted it, even if that record has expired.
-        let is_deleted = copies
-            .branch_tips
-            .iter()
-            .any(|head| head.image().topics().by_id(id).is_none() && copy.is_superseded_by(head));
+        let mut tips = copies.branch_tips.iter();
+        let is_deleted = tips.any(|head| head.image().topics().by_id(id).is_none() && copy.is_superseded_by(head));
         Some((TopicDefinition::from_image(copy.image(), id)?, is_deleted))
     };
     deleted_topics.or_else(elsewhere).map(|(topic, is_deleted)| (topic, TopicOrigin::OtherCopy, is_deleted))

@@ -1,7 +1,6 @@
 //! Reads the new snapshot back and diagnoses it, before anybody can apply it.
 
-use super::{NoteCode, Notes, Reason, Refusal};
-use super::{RecoveryPlan, RepairedCluster};
+use super::{NoteCode, Notes, Reason, RecoveryPlan, Refusal, RepairedCluster};
 use crate::base::problem::{Code, Severity};
 use crate::diagnosis::{DiagnoseOptions, Scope, diagnose};
 use crate::evidence::Evidence;
@@ -22,11 +21,7 @@ impl RecoveryPlan {
     }
 }
 
-pub(super) fn check_repaired_state(
-    plan: &RecoveryPlan,
-    expected: &RepairedCluster,
-    notes: &mut Notes,
-) -> Result<(), Refusal> {
+pub(super) fn check_repair(plan: &RecoveryPlan, expected: &RepairedCluster, notes: &mut Notes) -> Result<(), Refusal> {
     let refuse = |why: &dyn std::fmt::Display, hint| {
         Reason::WouldNotStart.refuse(format!("the repair would not work: {why}"), hint)
     };

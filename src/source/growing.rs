@@ -87,17 +87,13 @@ impl GrowingBuffer {
         unsafe { std::slice::from_raw_parts(self.memory.as_ptr(), filled) }
     }
 
-    /// Appends up to `max_size` bytes and returns the number added. `write` fills unpublished memory and returns how many
+    /// Appends up to `limit` bytes and returns the number added. `write` fills unpublished memory and returns how many
     /// bytes to keep.
     #[expect(unsafe_code, reason = "as for `bytes`")]
-    pub(super) fn append(
-        &self,
-        max_size: usize,
-        write: impl FnOnce(&mut [u8]) -> io::Result<usize>,
-    ) -> io::Result<usize> {
+    pub(super) fn append(&self, limit: usize, write: impl FnOnce(&mut [u8]) -> io::Result<usize>) -> io::Result<usize> {
         let _guard = self.write_lock.lock().unwrap_or_else(PoisonError::into_inner);
         let filled = self.filled.load(Ordering::Relaxed);
-        let free = self.remaining().min(max_size);
+        let free = self.remaining().min(limit);
         // SAFETY: the range is inside the mapping and starts at `filled`, so no slice from `bytes` overlaps it. The
         // lock excludes other writers, and the memory is zero-initialized.
         let spare = unsafe {

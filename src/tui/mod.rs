@@ -27,12 +27,10 @@ pub(crate) use theme::Theme;
 
 use crate::base::error::{Error, ErrorKind, PermissionDenied};
 use crate::base::ids::Timestamp;
-
 use crate::query::tree::Secrets;
 use app::{Action, Effect, LoadingState, Model};
 use data::context::{LoadedState, Settings};
 use keys::{Command, Key};
-
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Sender, channel};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};

@@ -14,7 +14,7 @@ use kraftlens::internal::log::writer::segment_name;
 use kraftlens::internal::log::{Log, LogOptions};
 use kraftlens::internal::predict::upgrade::{
     BlockingNode, ClusterFeatures, ClusterOverrides, FeatureChange, FeatureVerdict, KafkaVariant, RangeSource, Refusal,
-    Request, UpgradeType, VoterSource, decide_feature_updates,
+    Request, UpgradeType, VoterSource, decide_updates,
 };
 use kraftlens::internal::record::{Fields, RecordBuilder, fields, record};
 use std::collections::{BTreeMap, BTreeSet};
@@ -329,7 +329,7 @@ fn preflight_matches_kafka() {
         let (nodes, last) = answer.rsplit_once('\t').unwrap_or(("", answer));
         let nodes = nodes.split('\t').filter(|node| !node.is_empty());
         let expected = (nodes.map(str::to_owned).collect(), reason(last).to_owned());
-        let mut verdicts = decide_feature_updates(cluster, changes, KafkaVariant::Stock);
+        let mut verdicts = decide_updates(cluster, changes, KafkaVariant::Stock);
         // That is decided by the Raft client, for which the judge has a stand-in.
         for verdict in &mut verdicts {
             verdict.refusals.retain(|refusal| !matches!(refusal, Refusal::VoterTooOld { .. }));

@@ -247,11 +247,8 @@ impl Defect {
     fn memory_size(&self) -> usize {
         let texts = [&self.expected, &self.found, &self.kafka_behavior];
         let others = [&self.conflict, &self.caused_by];
-        let lengths = texts
-            .into_iter()
-            .flatten()
-            .map(String::len)
-            .chain(others.into_iter().flatten().map(|(_, text)| text.len()));
+        let lengths = texts.into_iter().flatten().map(String::len);
+        let lengths = lengths.chain(others.into_iter().flatten().map(|(_, text)| text.len()));
         size_of::<Self>()
             + lengths.sum::<usize>()
             + self.summary.len()

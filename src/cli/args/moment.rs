@@ -88,7 +88,7 @@ impl MomentSpec {
                 Ok(Moment::Offset(log.end_offset().map_or(Offset(-1), |end| end.plus(-1))))
             }
             Self::LastHealthy => {
-                let log = global.with_moment(None).open_log_from(path, BaseSnapshot::EarliestWithDeletedFiles)?;
+                let log = global.with_moment(None).open_log_from(path, BaseSnapshot::EarliestWithDeleted)?;
                 let progress = TerminalProgress::new("looking for last-healthy", &global.interrupted);
                 let history = ClusterHistory::replay(&log, &HistoryOptions::default(), &progress)
                     .ok_or_else(interrupted_error)?;

@@ -4,7 +4,6 @@ use crate::cli::exit_status::{Failure, usage};
 use crate::diff::{Selection, SelectionTerm};
 use crate::image::Image;
 use crate::model::{Selector, TopicNames, suggest_selectors};
-
 use clap::Args;
 
 #[derive(Clone, Debug, Default, Args)]

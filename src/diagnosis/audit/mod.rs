@@ -184,19 +184,14 @@ fn replay_and_check(log: &Arc<Log>, options: &AuditOptions, progress: &dyn Progr
 }
 
 /// Runs the rules on a state. Returns the problems and the number of objects the baseline accepted.
-fn run_rules(
-    state: &State,
-    last_time: Timestamp,
-    watchers: LogRuleObserver,
-    options: &AuditOptions,
-) -> (Vec<Problem>, u64) {
-    let mut context = options.new_context(state, last_time);
+fn run_rules(state: &State, now: Timestamp, logs: LogRuleObserver, options: &AuditOptions) -> (Vec<Problem>, u64) {
+    let mut context = options.new_context(state, now);
     let scan = partition_scan::scan(&context, options);
     context.placements = scan.placements;
     context.down_broker_impact = scan.down_impact;
     context.shared_address_impact = scan.shared_address_impact;
     context.unexplained_offline = scan.unexplained_offline;
-    context.decommissions = watchers.decommissions;
+    context.decommissions = logs.decommissions;
     context.acls = Acls::from_image(state.image());
     let mut all = Vec::new();
     for (rule, mut violations) in scan.violations {
@@ -206,7 +201,7 @@ fn run_rules(
         all.push(violations);
     }
     all.extend(RULES.iter().filter_map(|rule| run_state_rule(rule, &context, options)));
-    for (rule, kept) in &watchers.by_rule {
+    for (rule, kept) in &logs.by_rule {
         let Check::Log { check, .. } = rule.check else { continue };
         let mut violations = options.new_violations(rule, state.image());
         check(&context, kept, &mut violations);

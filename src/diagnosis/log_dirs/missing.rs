@@ -10,12 +10,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 /// Reports replicas without a directory, unless the partitions were simply left out of this copy.
-pub(super) fn check_missing_replicas(
-    node: &Node,
-    report: &ReplicaInventory,
-    registered: &[Uuid],
-    problems: &mut Problems,
-) {
+pub(super) fn check_missing(node: &Node, report: &ReplicaInventory, registered: &[Uuid], problems: &mut Problems) {
     let (dirs, Some(id)) = (&node.log_dirs, node.id()) else { return };
     let is_used = |dir: &LogDir| node.log.storage().is_file(&dir.path.join(".lock"));
     if dirs.iter().all(|dir| dir.partitions.is_empty()) {

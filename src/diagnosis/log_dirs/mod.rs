@@ -65,7 +65,7 @@ fn check_node(
     });
     if let Some((metadata, id)) = metadata.zip(node.id()) {
         let registered = registered_dirs(metadata.state.image(), id.0);
-        missing::check_missing_replicas(node, report, &registered, &mut problems);
+        missing::check_missing(node, report, &registered, &mut problems);
         if cluster.absent_voters().is_empty() && metadata.missing_records().is_none() {
             problems.extend(check_partition_epochs(node, metadata).into_iter().collect());
         }

@@ -7,6 +7,7 @@ use crate::base::problem::{Code, Defect, DefectDetail, Defects, Severity};
 use crate::image::State;
 use crate::log::{Batch, LeaderEpochs, Log, QuorumState};
 use crate::record::{self, ControlRecord, LeaderChangeMessage};
+use itertools::Itertools;
 use std::collections::BTreeSet;
 
 /// Checks the epochs of a log and the files that record them.
@@ -88,7 +89,7 @@ impl EpochTracker {
     // to a leader that has not written yet.
     fn check_leader_epochs(&self, file: &LeaderEpochs, log: &Log, defects: &mut Defects) {
         let first_batch = log.segments().first().and_then(|segment| log.batch(segment.batch_range.start));
-        let Some((start, end)) = first_batch.map(|batch| batch.header.base_offset).zip(log.segments_end()) else {
+        let Some((start, end)) = first_batch.map(|b| b.header.base_offset).zip(log.segments_end()) else {
             return;
         };
         let first = file.entries.first().map_or(start, |entry| entry.1);
@@ -164,7 +165,7 @@ impl EpochTracker {
                     format!("quorum-state lists different voters than the leader of epoch {} had", leader.epoch);
                 defects.push(
                     defect(message)
-                        .expected_found(join_ids(&leader.voters), join_ids(voters))
+                        .expected_found(leader.voters.iter().join(", "), voters.iter().join(", "))
                         .conflicts_with(location, "the leader change with its voters")
                         .kafka_behavior("uses controller.quorum.voters of each node")
                         .detail(DefectDetail::VotersDiffer),
@@ -182,11 +183,6 @@ impl EpochTracker {
             defects.push(defect(message).severity(Severity::Info));
         }
     }
-}
-
-fn join_ids(ids: &[NodeId]) -> String {
-    let ids: Vec<String> = ids.iter().map(ToString::to_string).collect();
-    ids.join(", ")
 }
 
 /// The new leader, if the batch starts with a leader change.

@@ -65,16 +65,11 @@ impl<'a> ArchiveWriter<'a> {
     }
 
     /// Adds a file, unless there is one of this name already.
-    pub(super) fn add_file(
-        &mut self,
-        name: &Path,
-        permissions: Option<FilePermissions>,
-        bytes: &[u8],
-    ) -> io::Result<()> {
+    pub(super) fn add_file(&mut self, name: &Path, access: Option<FilePermissions>, bytes: &[u8]) -> io::Result<()> {
         if !self.add_to_manifest(name, || Some(sha256(bytes))) {
             return Ok(());
         }
-        let mut header = self.header(EntryType::Regular, permissions, bytes.len());
+        let mut header = self.header(EntryType::Regular, access, bytes.len());
         self.tar.append_data(&mut header, self.top_dir.join(name), bytes)
     }
 

@@ -19,7 +19,7 @@ const FILLER: u8 = 0xff;
 
 /// The fields of a damaged batch's header that are kept: offset, length, epoch, attributes, last offset delta, both
 /// timestamps, and the record count. The CRC is not among them, since it would confirm a guessed password.
-const KEPT_HEADER_FIELDS: [Range<usize>; 8] = [0..8, 8..12, 12..16, 21..23, 23..27, 27..35, 35..43, 57..61];
+const KEPT_FIELDS: [Range<usize>; 8] = [0..8, 8..12, 12..16, 21..23, 23..27, 27..35, 35..43, 57..61];
 const MAGIC_POSITION: usize = 16;
 
 /// Returns the masked bytes of a file.
@@ -39,11 +39,7 @@ pub(super) fn mask_log(file: &ScannedFile, schemas: &Schemas) -> Vec<u8> {
         }
     }
     let tail = &bytes[end..];
-    out.extend(if file.tail == Tail::Truncated {
-        blank_all_but_header(tail, &KEPT_HEADER_FIELDS)
-    } else {
-        blank_garbage(tail)
-    });
+    out.extend(if file.tail == Tail::Truncated { blank_except(tail, &KEPT_FIELDS) } else { blank_garbage(tail) });
     out
 }
 
@@ -57,7 +53,7 @@ fn blank_garbage(bytes: &[u8]) -> Vec<u8> {
 }
 
 /// Blanks all but these header fields and the magic. A field that is no small number may be text, and is replaced.
-fn blank_all_but_header(batch: &[u8], fields: &[Range<usize>]) -> Vec<u8> {
+fn blank_except(batch: &[u8], fields: &[Range<usize>]) -> Vec<u8> {
     let mut out = vec![FILLER; batch.len()];
     for field in fields.iter().filter(|field| field.start < batch.len()) {
         let field = field.start..field.end.min(batch.len());
@@ -74,9 +70,8 @@ fn blank_all_but_header(batch: &[u8], fields: &[Range<usize>]) -> Vec<u8> {
 
 /// Blanks a batch whose records cannot be trusted or read. Its CRC stays as valid or invalid as it was.
 fn blank_batch(file: &ScannedFile, entry: &BatchEntry, header: &BatchHeader, batch: &[u8]) -> Vec<u8> {
-    let (fields, crc_field) =
-        if header.magic >= 2 { (&KEPT_HEADER_FIELDS[..], 17..21) } else { (&KEPT_HEADER_FIELDS[..1], 12..16) };
-    let mut out = blank_all_but_header(batch, fields);
+    let (fields, crc_field) = if header.magic >= 2 { (&KEPT_FIELDS[..], 17..21) } else { (&KEPT_FIELDS[..1], 12..16) };
+    let mut out = blank_except(batch, fields);
     // The length has led to this batch's end, and a valid CRC proves the rest of the header.
     let verified_range = if entry.is_trusted() { 0..HEADER_SIZE } else { 8..LOG_OVERHEAD };
     out[verified_range.clone()].copy_from_slice(&batch[verified_range]);
@@ -90,16 +85,10 @@ fn blank_batch(file: &ScannedFile, entry: &BatchEntry, header: &BatchHeader, bat
     out
 }
 
-fn mask_batch(
-    file: &ScannedFile,
-    entry: &BatchEntry,
-    header: &BatchHeader,
-    batch: &[u8],
-    schemas: &Schemas,
-) -> Vec<u8> {
+fn mask_batch(file: &ScannedFile, entry: &BatchEntry, header: &BatchHeader, raw: &[u8], schemas: &Schemas) -> Vec<u8> {
     let (buffer, start) = entry.record_bytes(&file.source);
     let original = &buffer[start..];
-    let mut out = [&batch[..HEADER_SIZE], original].concat();
+    let mut out = [&raw[..HEADER_SIZE], original].concat();
     let mut masker = Masker { original, masked: &mut out[HEADER_SIZE..], schemas };
     for record in entry.records(&file.source, header) {
         match record {
@@ -114,7 +103,7 @@ fn mask_batch(
         }
     }
     if out[HEADER_SIZE..] == *original {
-        return batch.to_vec();
+        return raw.to_vec();
     }
     const CODEC_BITS: i16 = 7;
     let size = (out.len() - LOG_OVERHEAD) as u32;

@@ -125,11 +125,8 @@ fn encode_group(
     let mut batch = RowBatch { columns: table.columns.iter().map(new_column).collect(), rows: 0..0, next_column: 0 };
     let mut writers = Vec::new();
     for (index, (leaf, out)) in schema.columns().iter().zip(&mut pages).enumerate() {
-        let buffer = LeafBuffer {
-            max_level: leaf.max_def_level(),
-            is_repeated: leaf.max_rep_level() > 0,
-            ..LeafBuffer::default()
-        };
+        let (max_level, is_repeated) = (leaf.max_def_level(), leaf.max_rep_level() > 0);
+        let buffer = LeafBuffer { max_level, is_repeated, ..LeafBuffer::default() };
         batch.columns[schema.get_column_root_idx(index)].leaves.push(buffer);
         let out = Box::new(SerializedPageWriter::new(out));
         writers.push(get_column_writer(Arc::clone(leaf), Arc::clone(properties), out));

@@ -49,7 +49,7 @@ pub struct Shutdown {
     /// The election with which the controllers came back after the last broker had left.
     pub controller_restart: Option<(Offset, Timestamp)>,
     /// Like `trailing_ms`, but including the records past the requested moment.
-    trailing_ms_ignoring_cutoff: i64,
+    full_trailing_ms: i64,
 }
 
 /// How a cluster was stopped.
@@ -140,7 +140,7 @@ impl Shutdown {
                 has_later_elections: leader_elected_at
                     .is_some_and(|time| time.millis_since(entry.time) > MAX_FAILOVER_MS),
                 controller_restart,
-                trailing_ms_ignoring_cutoff: entry.trailing_ms.saturating_add(millis_after_cutoff(log)),
+                full_trailing_ms: entry.trailing_ms.saturating_add(millis_after_cutoff(log)),
             });
             run.first_batch_index = match entry.event {
                 E::Fenced(_) => first_fencing_batch(log, entry.batch_index),
@@ -193,10 +193,7 @@ impl Shutdown {
         }
         // A registration or election implies an active controller.
         let has_kept_running = self.has_later_elections || self.has_reregistered_broker();
-        if has_kept_running
-            || self.trailing_ms_ignoring_cutoff > Self::MAX_NODE_STOP_MS
-            || self.has_crashed_broker(before)
-        {
+        if has_kept_running || self.full_trailing_ms > Self::MAX_NODE_STOP_MS || self.has_crashed_broker(before) {
             return false;
         }
         // The last nodes cannot record their own stop, so only their files show whether they ran on.
@@ -213,8 +210,7 @@ impl Shutdown {
     /// Whether the shutdown was controlled, or no broker crashed and the log ends soon after. `image` is the state
     /// before it or, if that is unknown, after it.
     pub(crate) fn is_orderly_end(&self, image: &Image) -> bool {
-        self.is_controlled()
-            || self.trailing_ms_ignoring_cutoff <= MAX_DEPARTURE_GAP_MS && !self.has_crashed_broker(image)
+        self.is_controlled() || self.full_trailing_ms <= MAX_DEPARTURE_GAP_MS && !self.has_crashed_broker(image)
     }
 
     /// Whether a broker was fenced while it led partitions. After a cold start that is how the old sessions end.

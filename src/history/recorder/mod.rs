@@ -20,22 +20,19 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 impl ClusterHistory {
-    /// Replays `log`. Open it with [`BaseSnapshot::EarliestWithDeletedFiles`] for the longest history. Returns `None` if canceled.
+    /// Replays `log`. Open it with [`BaseSnapshot::EarliestWithDeleted`] for the longest history. Returns `None` if
+    /// canceled.
     pub fn replay(log: &Arc<Log>, options: &HistoryOptions, progress: &dyn Progress) -> Option<Self> {
         let mut pass = ReplayPass::new(log, HistoryRecorder::new(log, options.clone()));
         pass.read_with_progress(0..log.batch_count(), progress).then(|| pass.finish_with_observer().1.finish())
     }
 
     /// Replays the longest history that the files of `log` have, up to where `log` ends. Returns `None` if canceled.
-    pub(crate) fn replay_from_earliest(
-        log: &Arc<Log>,
-        options: &HistoryOptions,
-        progress: &dyn Progress,
-    ) -> Option<Self> {
+    pub(crate) fn replay_longest(log: &Arc<Log>, options: &HistoryOptions, progress: &dyn Progress) -> Option<Self> {
         // A running node may have written more since `log` was opened.
         let until = log.cutoff_offset().or(log.end_offset().map(|end| end.plus(-1)));
         let longest =
-            log.has_older_history().then(|| log.reopen(until, BaseSnapshot::EarliestWithDeletedFiles).ok()).flatten();
+            log.has_older_history().then(|| log.reopen(until, BaseSnapshot::EarliestWithDeleted).ok()).flatten();
         let log = longest.map_or_else(|| Arc::clone(log), Arc::new);
         if log.segments().is_empty() { Some(Self::default()) } else { Self::replay(&log, options, progress) }
     }

@@ -148,7 +148,7 @@ impl HistoryRecorder {
             is_selected = is_selected || self.selects_with_topic_name(Id::Partition(id, partition.id()));
             self.mark_online(id, partition.id(), point);
             if partition.is_under_replicated() && self.selected_fields(id, partition.id()).isr {
-                self.update_out_of_sync_count(true, false, record);
+                self.count_out_of_sync(true, false, record);
             }
         }
         self.record_offline_count(point);
@@ -163,11 +163,8 @@ impl HistoryRecorder {
         let event = (!self.is_initial_state).then(|| self.add_partitions(topic, partitions)).flatten();
         for partition in partitions.iter().filter(|new| new.is_offline() || new.is_under_replicated()) {
             let selected = self.selected_fields(topic, partition.id());
-            self.update_out_of_sync_count(
-                false,
-                selected.isr && partition.is_under_replicated(),
-                partition.creation_record(),
-            );
+            let is_out_of_sync = selected.isr && partition.is_under_replicated();
+            self.count_out_of_sync(false, is_out_of_sync, partition.creation_record());
             if selected.leader && partition.is_offline() {
                 self.mark_offline(topic, partition.id(), event);
                 self.record_offline_count(self.point(partition.creation_record()));
@@ -212,7 +209,7 @@ impl HistoryRecorder {
             began_reassignment: (selected.replicas && !keeps_replicas).then_some(after.is_reassigning()),
         };
         if selected.isr {
-            self.update_out_of_sync_count(before.is_under_replicated(), after.is_under_replicated(), change.record);
+            self.count_out_of_sync(before.is_under_replicated(), after.is_under_replicated(), change.record);
         }
         if change.old_leader != change.new_leader || change.has_lost_replica || change.began_reassignment.is_some() {
             self.partitions.transitions.push(change);
@@ -339,7 +336,7 @@ impl HistoryRecorder {
             (peak > 0).then(|| self.open_interval(IntervalKind::OutOfSync { peak }, self.history_start));
     }
 
-    fn update_out_of_sync_count(&mut self, was_out_of_sync: bool, is_out_of_sync: bool, record: RecordRef) {
+    fn count_out_of_sync(&mut self, was_out_of_sync: bool, is_out_of_sync: bool, record: RecordRef) {
         let count = (self.partitions.out_of_sync + u64::from(is_out_of_sync)).saturating_sub(was_out_of_sync.into());
         self.partitions.out_of_sync = count;
         if was_out_of_sync == is_out_of_sync || self.is_initial_state {

@@ -141,8 +141,7 @@ fn with_file_name_only(location: &Location) -> Location {
 /// For each record that stops a controller, determines whether everything after it loads.
 fn update_loads_if_record_skipped(defects: &mut Defects, image: &Image) {
     // Defects that were only counted come after the kept ones.
-    let mut later =
-        defects.counts().any(|(code, _, count)| count > Defects::MAX_STORED_PER_CODE && may_stop_controller(code));
+    let mut later = defects.counts().any(|(code, _, n)| n > Defects::MAX_STORED_PER_CODE && may_stop_controller(code));
     let log = image.log();
     let mut loads = Vec::new();
     for defect in defects.stored().iter().rev() {

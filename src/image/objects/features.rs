@@ -112,10 +112,8 @@ impl Features {
                 )
             }
             Some(_) if level < levels::MIN_LEVEL_FOR_4X => {
-                let message = format!(
-                    "metadata.version {}, which 3.x reads but 4.0 and later do not",
-                    MetadataVersionText(level)
-                );
+                let version = MetadataVersionText(level);
+                let message = format!("metadata.version {version}, which 3.x reads but 4.0 and later do not");
                 Some(
                     Conflict::new(Code::UnsupportedLevel, handle, message)
                         .expected_found(

@@ -392,13 +392,7 @@ impl Topics {
     /// Creates the `n`th queue entry for [`Self::apply_deferred_changes`] from a decodable change. No topic may be created
     /// or removed until it is applied.
     #[inline]
-    pub(crate) fn new_deferred_change(
-        &self,
-        n: usize,
-        topic: Uuid,
-        partition: i32,
-        handle: RecordRef,
-    ) -> DeferredChange {
+    pub(crate) fn defer_change(&self, n: usize, topic: Uuid, partition: i32, handle: RecordRef) -> DeferredChange {
         DeferredChange {
             topic: self.by_id.get(&topic).copied().unwrap_or(Slot::MAX),
             partition,

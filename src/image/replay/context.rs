@@ -31,7 +31,7 @@ pub(crate) struct ReplayResult {
     /// The level of metadata.version last read, in a transaction or not.
     pub(super) metadata_version: Option<i16>,
     /// Whether a record that may set that level was not understood.
-    pub(super) may_have_missed_metadata_version: bool,
+    pub(super) may_have_missed_level: bool,
     /// The (type, version, level) combinations already reported as too new for the level.
     pub(super) reported_versions: BTreeSet<(i16, i16, i16)>,
     /// Decides whether a decoded record is applied.
@@ -48,15 +48,15 @@ impl ReplayResult {
             unapplied: UnappliedRecords::default(),
             history_start: history_start(log),
             metadata_version: None,
-            may_have_missed_metadata_version: damage_may_hide_metadata_version(log),
+            may_have_missed_level: damage_may_hide_metadata_version(log),
             reported_versions: BTreeSet::new(),
             filter,
         }
     }
 
     /// Whether every record that could set metadata.version has been read.
-    pub(super) fn is_metadata_version_certain(&self) -> bool {
-        self.history_start.is_none() && !self.may_have_missed_metadata_version
+    pub(super) fn is_level_certain(&self) -> bool {
+        self.history_start.is_none() && !self.may_have_missed_level
     }
 }
 

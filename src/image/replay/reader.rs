@@ -187,8 +187,7 @@ impl<'a> ReplayContext<'a> {
             }
             None => {
                 self.result.unapplied.add(handle, &decoded, self.result.metadata_version);
-                self.result.may_have_missed_metadata_version |=
-                    kind.is_none_or(|key| key == FeatureLevelRecord::API_KEY);
+                self.result.may_have_missed_level |= kind.is_none_or(|key| key == FeatureLevelRecord::API_KEY);
             }
         }
         if let Some(mut defect) = decoded.defect(|| self.record_location(record)) {

@@ -208,10 +208,10 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
     /// Returns the resulting state and the observer.
     pub(crate) fn finish_with_observer(self) -> (State, O) {
         let (image, transactions) = self.replay.finish();
-        let is_metadata_version_certain = self.result.is_metadata_version_certain();
+        let is_level_certain = self.result.is_level_certain();
         let ReplayResult { defects: mut replayed, snapshot_tally, log_tally, mut unapplied, .. } = self.result;
         let open = transactions.last().filter(|transaction| transaction.end == TransactionEnd::Open);
-        final_state::check(&image, open, is_metadata_version_certain, &mut replayed);
+        final_state::check(&image, open, is_level_certain, &mut replayed);
         let mut defects = self.log.defects().clone();
         defects.extend(replayed);
         root_cause::refine_defects(&mut defects, &image);

@@ -8,6 +8,7 @@ pub struct Tally {
     metadata: BTreeMap<i16, TypeTally>,
     control: BTreeMap<i16, TypeTally>,
     low_api_keys: [TypeTally; Self::LOW_API_KEY_LIMIT],
+    /// Records whose type is unreadable.
     pub(crate) unknown_type: TypeTally,
     batches: u64,
 }
@@ -60,11 +61,6 @@ impl Tally {
     /// Control records by type.
     pub fn control(&self) -> impl Iterator<Item = (i16, TypeTally)> {
         self.control.iter().map(|(&key, &tally)| (key, tally))
-    }
-
-    /// Records whose type is unreadable.
-    pub(crate) fn unknown_type(&self) -> TypeTally {
-        self.unknown_type
     }
 
     /// The number of batches.

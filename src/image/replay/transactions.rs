@@ -157,7 +157,7 @@ impl Replay {
             return open.pending_records.extend(changes.into_iter().map(|(.., handle)| handle));
         }
         for (topic, partition, handle) in changes {
-            self.deferred.push(self.image.topics.new_deferred_change(self.deferred.len(), topic, partition, handle));
+            self.deferred.push(self.image.topics.defer_change(self.deferred.len(), topic, partition, handle));
         }
         if self.deferred.len() >= MAX_DEFERRED {
             self.flush_deferred(context);

@@ -49,8 +49,7 @@ impl ReplayCache {
         };
         let last = requested.map(|requested| {
             let ranges = log.available_offsets();
-            let mut around = ranges.iter().filter(|r| r.first <= requested && requested <= r.last);
-            around.next().map_or(requested, |range| range.last)
+            ranges.iter().find(|r| r.first <= requested && requested <= r.last).map_or(requested, |range| range.last)
         });
         Self { log, base, first_offset: first, last_offset: last, cached: Vec::new() }
     }

@@ -133,10 +133,8 @@ impl Timeline {
 
     /// The log with its `*.deleted` files, if it has any.
     fn reopen_with_deleted_files(&self) -> Option<Log> {
-        self.log()
-            .filter(|log| log.has_unread_deleted_files())?
-            .reopen(None, BaseSnapshot::EarliestWithDeletedFiles)
-            .ok()
+        let log = self.log().filter(|log| log.has_unread_deleted_files())?;
+        log.reopen(None, BaseSnapshot::EarliestWithDeleted).ok()
     }
 
     /// The last moment.

@@ -5,7 +5,6 @@
 
 use crate::base::ids::{Epoch, Offset, Position};
 use crate::base::problem::{Code, DataLoss, Defect, Defects, Severity, StartupEffect};
-
 use crate::log::batch::entry::BatchEntry;
 use crate::log::batch::scan::{ScannedFile, Tail};
 use crate::log::salvage::tail::tail_defect;
@@ -102,8 +101,7 @@ pub(crate) fn check_continuity<'a>(
 
 /// What Kafka does with a batch that is before its segment's base offset or too far past it.
 // Kafka: LogSegment.recover throws there, and LogLoader splits a segment only when its last offset is too great.
-pub(crate) const KAFKA_REFUSES_DISTANT_OFFSET: &str =
-    "refuses to start: the offset is too far from those of its segment";
+pub(crate) const REFUSES_DISTANT_OFFSET: &str = "refuses to start: the offset is too far from those of its segment";
 
 impl<'a> ContinuityChecker<'a> {
     /// Maximum number of entries in `inferred_ranges`.
@@ -154,7 +152,7 @@ impl<'a> ContinuityChecker<'a> {
         defects.push(if file.kind.can_hold_offset(before.last_offset()) {
             defect.kafka_behavior("opens the log without an error, and reads these records at the wrong offsets")
         } else {
-            defect.startup_effect(StartupEffect::Refuses, KAFKA_REFUSES_DISTANT_OFFSET)
+            defect.startup_effect(StartupEffect::Refuses, REFUSES_DISTANT_OFFSET)
         });
     }
 
@@ -220,7 +218,7 @@ impl<'a> ContinuityChecker<'a> {
                 if fits_segment {
                     defect.kafka_behavior("opens the log without an error and reads these offsets again")
                 } else {
-                    defect.startup_effect(StartupEffect::Refuses, KAFKA_REFUSES_DISTANT_OFFSET)
+                    defect.startup_effect(StartupEffect::Refuses, REFUSES_DISTANT_OFFSET)
                 }
             }
         };

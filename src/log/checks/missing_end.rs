@@ -9,7 +9,7 @@ use crate::log::file::file_name;
 use std::path::{Path, PathBuf};
 
 /// The file with one of these extensions that has the greatest offset in its name.
-fn find_highest_offset_file<'a>(paths: &'a [PathBuf], extensions: &[&str]) -> Option<(Offset, &'a Path)> {
+fn highest_offset_file<'a>(paths: &'a [PathBuf], extensions: &[&str]) -> Option<(Offset, &'a Path)> {
     let parse = |path: &Path| {
         let name = file_name(path);
         let (digits, _) = name.split_once('.').filter(|(_, extension)| extensions.contains(extension))?;
@@ -25,11 +25,8 @@ pub(crate) fn check_log_end(log: &Log, paths: &[PathBuf]) -> Option<Defect> {
     let batch_ends = segments
         .iter()
         .filter_map(|file| Some(log.batch_entries.range(file.batch_range.clone()).next_back()?.next_offset()));
-    let end = bases()
-        .chain(batch_ends)
-        .chain(log.snapshot().and_then(|file| file.kind.snapshot_end()))
-        .max()
-        .unwrap_or_default();
+    let ends = bases().chain(batch_ends).chain(log.snapshot().and_then(|file| file.kind.snapshot_end()));
+    let end = ends.max().unwrap_or_default();
     let is_log_missing = end == Offset(0);
     let (missing, kafka) = if is_log_missing {
         let kafka = "silently starts an empty cluster, and treats all topic partitions as strays";
@@ -46,9 +43,8 @@ pub(crate) fn check_log_end(log: &Log, paths: &[PathBuf]) -> Option<Defect> {
     let epoch = epoch.filter(|(start, _)| *start > end).map(|(start, file)| (start.plus(1), file));
     // Kafka: ProducerStateManager.takeSnapshot runs at a clean shutdown and when a segment is full, and names the file
     // after the log end. Truncation deletes those past the new log end.
-    let former_end =
-        find_highest_offset_file(paths, &["snapshot"]).max(epoch).filter(|(former_end, _)| *former_end > end);
-    let index = find_highest_offset_file(paths, &["index", "timeindex"])
+    let former_end = highest_offset_file(paths, &["snapshot"]).max(epoch).filter(|(former_end, _)| *former_end > end);
+    let index = highest_offset_file(paths, &["index", "timeindex"])
         .filter(|(base, _)| *base >= end && !bases().any(|b| b == *base));
     let quorum_state = side_files.quorum_state.as_ref().map(|file| &*file.path);
     let startup_file = quorum_state.or(side_files.partition_metadata.as_ref().map(|file| &*file.path));

@@ -43,12 +43,8 @@ pub(crate) fn contains_metadata(storage: &Storage, dir: &Path) -> bool {
     if !listing.has_log_files() || is_data_partition(storage, dir) {
         return false;
     }
-    let mut first = listing
-        .snapshots
-        .first()
-        .map(|(.., path)| path)
-        .into_iter()
-        .chain(listing.segments.first().map(|(_, path)| path));
+    let snapshot = listing.snapshots.first().map(|(.., path)| path);
+    let mut first = snapshot.into_iter().chain(listing.segments.first().map(|(_, path)| path));
     has_metadata_dir_name(dir)
         || first.any(|path| match sniff_content(storage, path) {
             Ok(content) => matches!(content, FileContent::Segment | FileContent::Snapshot),

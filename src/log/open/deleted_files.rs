@@ -39,7 +39,7 @@ pub(super) fn prepend_deleted_files(loader: &mut LogLoader, listing: &mut DirLis
     let live_ends = listing.snapshots.iter().map(|(_, end, _)| *end);
     let live_start = live_ends.filter(|end| *end >= log_start).min().unwrap_or(Offset(i64::MAX));
     let is_earlier = |last: Option<Offset>| last.is_none_or(|last| last.plus(1) < live_start);
-    let is_wanted = options.base == BaseSnapshot::EarliestWithDeletedFiles
+    let is_wanted = options.base == BaseSnapshot::EarliestWithDeleted
         || options.at.is_some_and(|at| is_earlier(at.last_offset_in(ScannedFile::applicable_headers(segments).rev())));
     if !is_wanted || options.follow || options.trust != TrustMode::VerifiedOnly {
         return;
@@ -90,7 +90,7 @@ impl Log {
         self.ignored_files.iter().any(|file| is_deleted(&file.path))
     }
 
-    /// Whether [`BaseSnapshot::EarliestWithDeletedFiles`] may begin earlier than this log does.
+    /// Whether [`BaseSnapshot::EarliestWithDeleted`] may begin earlier than this log does.
     pub(crate) fn has_older_history(&self) -> bool {
         !self.starts_from_earliest_base() || (self.first_applied_offset.0 > 0 && self.has_unread_deleted_files())
     }

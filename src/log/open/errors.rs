@@ -16,7 +16,7 @@ pub(super) fn not_metadata_error(storage: &Storage, path: &Path, content: FileCo
 }
 
 /// The error for a directory whose segments and snapshots were all rejected.
-pub(super) fn no_usable_files_error(storage: &Storage, dir: &Path, rejected: &[IgnoredFile]) -> Error {
+pub(super) fn no_usable_files(storage: &Storage, dir: &Path, rejected: &[IgnoredFile]) -> Error {
     let Some(first) = rejected.first() else {
         return Error::new(ErrorKind::NoMetadata, Location::file(dir));
     };
@@ -33,12 +33,7 @@ pub(super) fn no_usable_files_error(storage: &Storage, dir: &Path, rejected: &[I
 }
 
 /// The error for an archive that has these files, no metadata directory, and not exactly one metadata file.
-pub(super) fn no_metadata_dir_error(
-    archive: &Archive,
-    path: &Path,
-    files: &[PathBuf],
-    with_metadata: &[&PathBuf],
-) -> Error {
+pub(super) fn no_metadata_dir(archive: &Archive, path: &Path, files: &[PathBuf], metadata: &[&PathBuf]) -> Error {
     const MAX_LISTED: usize = 5;
     const ARCHIVES: [&str; 6] = [".tar", ".gz", ".tgz", ".zip", ".xz", ".zst"];
     let list = |paths: &[&PathBuf]| {
@@ -47,8 +42,8 @@ pub(super) fn no_metadata_dir_error(
     };
     let is_archive = |file: &&PathBuf| ARCHIVES.iter().any(|suffix| file.to_string_lossy().ends_with(suffix));
     let nested: Vec<_> = files.iter().filter(is_archive).collect();
-    let hint = if !with_metadata.is_empty() {
-        format!("name one of the files in it: {}", list(with_metadata))
+    let hint = if !metadata.is_empty() {
+        format!("name one of the files in it: {}", list(metadata))
     } else if !nested.is_empty() {
         format!("archives inside archives are not read: unpack {}", list(&nested))
     } else {

@@ -7,7 +7,7 @@ use crate::log::batch::chunked_list::ChunkedList;
 use crate::log::batch::decompression_limits::DecompressionLimits;
 use crate::log::batch::entry::BatchEntry;
 use crate::log::batch::scan::{ScannedFile, scannable_length};
-use crate::log::checks::continuity::KAFKA_REFUSES_DISTANT_OFFSET;
+use crate::log::checks::continuity::REFUSES_DISTANT_OFFSET;
 use crate::log::checks::file_names::check_missing_meta_properties;
 use crate::log::checks::segments::{check_empty_last_segment, check_log_start, check_segments};
 use crate::log::checks::snapshot::{check_against_log, check_snapshot};
@@ -89,13 +89,8 @@ impl LogLoader {
     }
 
     /// Reads a segment or snapshot of a directory. One that is unreadable or has other content is ignored and reported.
-    pub(super) fn read_expected(
-        &mut self,
-        path: &Path,
-        expected: FileContent,
-        is_growing: bool,
-    ) -> Result<LoadOutcome> {
-        let what = if expected == FileContent::Snapshot { "checkpoint" } else { "segment" };
+    pub(super) fn read_expected(&mut self, path: &Path, wanted: FileContent, is_growing: bool) -> Result<LoadOutcome> {
+        let what = if wanted == FileContent::Snapshot { "checkpoint" } else { "segment" };
         let defect = |message| Defect::new(Code::UnreadableFile, Location::file(path), format!("the {what} {message}"));
         let (content, file) = match self.read(path, is_growing) {
             Ok(read) => read,
@@ -123,7 +118,7 @@ impl LogLoader {
             self.ignore(path, TOPIC_DATA_REASON);
             return Ok(LoadOutcome::Ignored);
         }
-        if content == expected || is_empty {
+        if content == wanted || is_empty {
             return Ok(LoadOutcome::File(Box::new(file)));
         }
         let reason = format!("it is {}", content.description());
@@ -131,13 +126,13 @@ impl LogLoader {
         // A snapshot's offsets begin at 0.
         let fits_name = || FileKind::from_name(&file_name(path)).is_none_or(|kind| kind.can_hold_offset(Offset(0)));
         let defect = match content {
-            _ if expected == FileContent::Snapshot => {
+            _ if wanted == FileContent::Snapshot => {
                 defect.kafka_behavior("stops when it loads the snapshot, or reads it as an empty state")
             }
             FileContent::Snapshot if fits_name() => {
                 defect.kafka_behavior("opens it, and reads its records as the first offsets of the log")
             }
-            FileContent::Snapshot => defect.startup_effect(StartupEffect::Refuses, KAFKA_REFUSES_DISTANT_OFFSET),
+            FileContent::Snapshot => defect.startup_effect(StartupEffect::Refuses, REFUSES_DISTANT_OFFSET),
             _ => defect.startup_effect(
                 StartupEffect::Truncates,
                 "truncates the whole segment at start and deletes all later segments",
@@ -178,11 +173,8 @@ impl LogLoader {
         }
         defect.detail = self.find_deleted_snapshot(start).map(|name| DefectDetail::DeletedSnapshot(name.to_owned()));
         // Kafka: KafkaRaftLog.createLog checks only names; the contents are read later.
-        let mut ends = self
-            .log
-            .ignored_files
-            .iter()
-            .filter_map(|file| FileKind::from_finished_snapshot_path(&file.path)?.snapshot_end());
+        let ignored = self.log.ignored_files.iter();
+        let mut ends = ignored.filter_map(|file| FileKind::from_finished_snapshot_path(&file.path)?.snapshot_end());
         if ends.any(|end| end >= start) {
             return defect.kafka_behavior("checks only file names, and loads what is there of the newest snapshot");
         }

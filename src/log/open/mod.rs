@@ -95,7 +95,7 @@ fn open_single_archive_member(storage: &Storage, path: &Path, options: &LogOptio
     };
     match files.iter().filter(|file| files.len() == 1 || is_metadata(file)).collect::<Vec<_>>().as_slice() {
         [only] => open_file(storage, only, options),
-        found => Err(errors::no_metadata_dir_error(archive, path, &files, found)),
+        found => Err(errors::no_metadata_dir(archive, path, &files, found)),
     }
 }
 
@@ -143,11 +143,7 @@ fn try_open_dir(storage: &Storage, path: &Path, dir: &Path, options: &LogOptions
     deleted_files::prepend_deleted_files(&mut loader, &mut listing, &mut segments);
     let snapshot = snapshot_selection::select_snapshot(&mut loader, &listing.snapshots, &segments)?;
     if segments.is_empty() && snapshot.is_none() && listing.has_log_files() {
-        return Err(errors::no_usable_files_error(
-            storage,
-            dir,
-            &loader.log.ignored_files[listing.ignored_files.len()..],
-        ));
+        return Err(errors::no_usable_files(storage, dir, &loader.log.ignored_files[listing.ignored_files.len()..]));
     }
     let mut log = loader.finish(snapshot, segments)?;
     if let Some(defect) = missing_end::check_log_end(&log, &listing.paths) {

@@ -29,7 +29,7 @@ pub(super) fn select_snapshot(
     let start = segments.first().and_then(|file| file.kind.base_offset());
     let has_data = segments.iter().any(ScannedFile::has_data_batches);
     let last = at.and_then(|at| at.last_offset_in(ScannedFile::applicable_headers(segments).rev()));
-    let wants_earliest = matches!(base, BaseSnapshot::Earliest | BaseSnapshot::EarliestWithDeletedFiles) && has_data;
+    let wants_earliest = matches!(base, BaseSnapshot::Earliest | BaseSnapshot::EarliestWithDeleted) && has_data;
     // For the earliest base, those that cover the log start come first, oldest first.
     let (covering, others): (Vec<_>, Vec<_>) =
         newest_first.iter().partition(|(_, end, _)| wants_earliest && Some(*end) >= start);

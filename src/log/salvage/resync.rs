@@ -3,7 +3,6 @@
 
 use super::span_crc::SpanCrc;
 use crate::base::ids::Position;
-
 use crate::log::batch::header::{
     BatchHeader, CRC_START, Codec, HEADER_SIZE, MAGIC_POSITION, MASKED_ATTRIBUTE, MIN_BATCH_SIZE_V2, total_length,
 };

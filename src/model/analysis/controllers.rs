@@ -102,8 +102,7 @@ impl ControllerLifecycle {
                 .sort_by_key(|(event, since)| (since.offset, !since.is_exact && *event != ControllerEvent::Registered));
             let entered = events.iter().rfind(|(event, _)| state.is_entered_by(*event)).map(|(_, since)| *since);
             let since = if state == ControllerState::Leader { leadership.map(|(_, since)| since) } else { entered };
-            let registration =
-                controller.and_then(|controller| image.records().controller_record(controller.registration));
+            let registration = controller.and_then(|node| image.records().controller_record(node.registration));
             Self {
                 id,
                 state,

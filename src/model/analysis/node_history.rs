@@ -94,7 +94,7 @@ impl NodeHistory {
         let own = image.log();
         let earlier = own
             .has_older_history()
-            .then(|| own.reopen(Some(image.provenance().offset), BaseSnapshot::EarliestWithDeletedFiles));
+            .then(|| own.reopen(Some(image.provenance().offset), BaseSnapshot::EarliestWithDeleted));
         let log = earlier.and_then(Result::ok).map_or_else(|| Arc::clone(own), Arc::new);
         let mut history = Self {
             log: Arc::clone(&log),

@@ -9,7 +9,7 @@ use crate::kafka::levels::METADATA_VERSION;
 const UNCLEAN_ELECTION_ENABLE: &str = "unclean.leader.election.enable";
 
 /// The newest level that 3.9 knows. Earlier releases leave this config to the brokers, which do not elect leaders.
-const CONTROLLER_HONORS_CONFIG_SINCE: i16 = 21;
+const HONORS_CONFIG_SINCE: i16 = 21;
 
 /// The topics for which unclean leader election is enabled.
 // Kafka: ConfigurationControlManager.uncleanLeaderElectionEnabledForTopic.
@@ -30,8 +30,7 @@ impl<'a> UncleanElectionPolicy<'a> {
         let source = first.as_ref().map(|setting| setting.source);
         Self {
             image,
-            is_supported: max_metadata_version(image, leader)
-                .is_none_or(|level| level >= CONTROLLER_HONORS_CONFIG_SINCE),
+            is_supported: max_metadata_version(image, leader).is_none_or(|level| level >= HONORS_CONFIG_SINCE),
             enabled_by_default: first.is_some_and(|setting| setting.value.is_some_and(|v| is_true(&v))),
             is_default_known: source != Some(ConfigSource::Default) || configs.knows_static_configs(leader),
         }

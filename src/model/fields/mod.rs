@@ -368,8 +368,7 @@ impl Kind {
     pub(crate) fn field(self, name: &str) -> Result<&'static Field, UnknownField> {
         let wanted = normalize_name(name);
         self.fields().find(|field| normalize_name(field.name) == wanted).ok_or_else(|| {
-            let distance =
-                |field: &Field| Some((distance_if_similar(&wanted, &normalize_name(field.name))?, field.name));
+            let distance = |f: &Field| Some((distance_if_similar(&wanted, &normalize_name(f.name))?, f.name));
             let nearest = self.fields().filter_map(distance).min_by_key(|(edits, _)| *edits).map(|(_, name)| name);
             UnknownField { kind: self, name: name.to_owned(), nearest }
         })

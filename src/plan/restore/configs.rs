@@ -10,7 +10,6 @@ use crate::kafka::configs::{Scope, config as defined};
 use crate::kafka::secrets::is_masked_value;
 use crate::model::Value;
 use std::collections::BTreeMap;
-
 use std::sync::Arc;
 
 /// An entity as Kafka's tools address it: (type, name) pairs, with `None` for the default.

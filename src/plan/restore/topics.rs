@@ -94,9 +94,8 @@ impl PartitionsFile {
 
 impl RestorePlanner<'_> {
     pub(super) fn restore_topics(&mut self) {
-        let TopicChanges { by_name, ambiguous_paths: ambiguous, has_partition_changes: has_partitions } =
-            std::mem::take(&mut self.topics);
-        for path in ambiguous {
+        let TopicChanges { by_name, ambiguous_paths, has_partition_changes } = std::mem::take(&mut self.topics);
+        for path in ambiguous_paths {
             self.add_unrestorable_note(&path, "two topics share this name, and Kafka's tools can address only one");
         }
         let (mut moves, mut elections) = (PartitionsFile::new("\"version\":1,"), PartitionsFile::new(""));
@@ -128,7 +127,7 @@ impl RestorePlanner<'_> {
         if let Some(step) = elections.into_step(AdminCommand::ElectPreferred) {
             self.add_step(ElectLeaders, step);
         }
-        if has_partitions {
+        if has_partition_changes {
             let message = "the ISR, ELR, recovery state and log directories of partitions, and the leaders of those \
                            that are created, moved or were offline: the controller and the brokers decide these";
             self.add_unrestorable_note("/image/topics", message);
@@ -154,7 +153,7 @@ impl RestorePlanner<'_> {
         }
         if current.is_none() || change.has_removed_partitions {
             let message = "its partitions are not numbered 0, 1, 2 and so on, or one has no replica";
-            let step = create_topic_step(self.before, old, current.is_none(), &mut to_reassign);
+            let step = creation_step(self.before, old, current.is_none(), &mut to_reassign);
             self.add_step(CreateTopics, step.unwrap_or_else(|| RestoreStep::Note(path.into(), message.into())));
         }
         if change.added_partitions > 0 {
@@ -212,22 +211,16 @@ fn is_legal_topic_name(name: &str) -> bool {
 }
 
 /// The command that creates a topic or its missing partitions, or `None` if no tool can. Partitions that still need a
-/// reassignment afterwards are added to `to_reassign`.
-fn create_topic_step(
-    image: &Image,
-    topic: &Topic,
-    is_deleted: bool,
-    to_reassign: &mut BTreeSet<i32>,
-) -> Option<RestoreStep> {
-    let all: Vec<_> =
-        topic.partitions().iter().map(|partition| image.partition_view(partition).target_replicas()).collect();
+/// reassignment afterwards are added to `to_move`.
+fn creation_step(image: &Image, topic: &Topic, is_deleted: bool, to_move: &mut BTreeSet<i32>) -> Option<RestoreStep> {
+    let all: Vec<_> = topic.partitions().iter().map(|p| image.partition_view(p).target_replicas()).collect();
     let is_numbered = (0..).zip(topic.partitions()).all(|(number, partition)| partition.id() == number);
     // Kafka: TopicCommand.parseReplicaAssignment rejects unequal replica counts.
     let replicas = all.iter().map(Vec::len).min().filter(|replicas| *replicas > 0 && is_numbered)?;
     let lists = all.iter().map(|ids| ids[..replicas].iter().map(i32::to_string).collect::<Vec<_>>().join(":"));
     let assignment = Some(lists.collect::<Vec<_>>().join(",")).filter(|text| text.len() <= MAX_ARGUMENT_LEN);
     let unassigned = (0..).zip(&all).filter(|(_, ids)| assignment.is_none() || ids.len() > replicas);
-    to_reassign.extend(unassigned.map(|(number, _): (i32, _)| number));
+    to_move.extend(unassigned.map(|(number, _): (i32, _)| number));
     let (topic, partitions) = (topic.name().to_string(), all.len());
     Some(RestoreStep::run(if is_deleted {
         let layout = assignment.map_or(TopicLayout::Counts { partitions, replicas }, TopicLayout::Assignment);

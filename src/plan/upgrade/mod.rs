@@ -16,7 +16,7 @@ use crate::model::analysis::admin_endpoints;
 use crate::predict::upgrade::{
     Blocker, ClusterFeatures, ClusterOverrides, DowngradeLoss, FIRST_KRAFT_UPGRADE_RELEASE, FeatureChange,
     FeatureVerdict, KafkaVariant, Note, Request, Retirement, StaticConfigCheck, UpgradeType, collect_notes,
-    decide_feature_updates, find_blockers, find_losses,
+    decide_updates, find_blockers, find_losses,
 };
 use advice::Adviser;
 use remedy::{Remedy, find_remedy};
@@ -143,7 +143,7 @@ pub(crate) fn preflight(
 
 fn decide_for_variant(adviser: &Adviser<'_>, variant: KafkaVariant) -> VariantVerdict {
     let Adviser { image, cluster, request, .. } = *adviser;
-    let verdicts = decide_feature_updates(cluster, &request.changes, variant);
+    let verdicts = decide_updates(cluster, &request.changes, variant);
     let accepted = verdicts.iter().all(FeatureVerdict::is_accepted);
     let skips = variant == KafkaVariant::Patched && cluster.checks_controllers();
     let leader = cluster.active_controller.id();

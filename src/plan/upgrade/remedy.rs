@@ -8,7 +8,7 @@ use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::kafka::releases::Release;
 use crate::predict::upgrade::{
     BlockingNode, ClusterFeatures, FIRST_KRAFT_UPGRADE_RELEASE, FeatureChange, FeatureVerdict, KafkaVariant, Refusal,
-    RegisteredNode, Request, UpgradeType, decide_feature_updates, release_ranges,
+    RegisteredNode, Request, UpgradeType, decide_updates, release_ranges,
 };
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -85,7 +85,7 @@ pub(crate) fn find_remedy(cluster: &ClusterFeatures, request: &Request, variant:
     // and requirements are never nested.
     const MAX_ROUNDS: usize = 8;
     for _ in 0..MAX_ROUNDS {
-        let verdicts = decide_feature_updates(&cluster, &changes, variant);
+        let verdicts = decide_updates(&cluster, &changes, variant);
         let mut next = find_request_edits(&verdicts, request);
         if next.is_empty() {
             next = find_node_actions(&cluster, &changes, &verdicts, variant);
@@ -99,9 +99,7 @@ pub(crate) fn find_remedy(cluster: &ClusterFeatures, request: &Request, variant:
         }
     }
     // Dropping every change is no remedy.
-    if !changes.is_empty()
-        && decide_feature_updates(&cluster, &changes, variant).iter().all(FeatureVerdict::is_accepted)
-    {
+    if !changes.is_empty() && decide_updates(&cluster, &changes, variant).iter().all(FeatureVerdict::is_accepted) {
         remove_needless_edits(&mut actions, start, &request.changes, variant);
     } else {
         actions.clear();
@@ -130,7 +128,7 @@ fn remove_needless_edits(
         for action in actions {
             action.apply(&mut cluster, &mut changes);
         }
-        decide_feature_updates(&cluster, &changes, variant).iter().all(FeatureVerdict::is_accepted)
+        decide_updates(&cluster, &changes, variant).iter().all(FeatureVerdict::is_accepted)
     };
     let mut index = 0;
     while let Some(action) = actions.get(index) {

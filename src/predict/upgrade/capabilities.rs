@@ -82,9 +82,6 @@ pub(crate) fn gained_capabilities(cluster: &ClusterFeatures, request: &Request) 
         cluster.level(feature) < level
             && request.changes.iter().any(|change| *change.feature == *feature && change.level >= level)
     };
-    metadata_gates
-        .chain(FEATURE_GATES.iter().copied())
-        .filter(|(feature, level, _)| is_reached(feature, *level))
-        .map(|(.., what)| what)
-        .collect()
+    let gates = metadata_gates.chain(FEATURE_GATES.iter().copied());
+    gates.filter(|(feature, level, _)| is_reached(feature, *level)).map(|(.., what)| what).collect()
 }

@@ -5,11 +5,9 @@ use super::node::{BlockingNode, RegisteredNode, SupportedRanges, parse_registrat
 use crate::base::ids::{Epoch, NodeId};
 use crate::image::Image;
 use crate::kafka::codes::ZkMigrationState;
-
 use crate::kafka::features::KRAFT_VERSION;
 use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::kafka::releases::Release;
-
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -277,8 +275,7 @@ impl ClusterFeatures {
 
     /// Whether a node is a live or static voter.
     pub(crate) fn is_voter(&self, id: i32) -> bool {
-        let live = self.live_voters.as_ref();
-        self.static_voters.ids.contains(&id) || live.is_some_and(|ids| ids.contains(&id))
+        self.voters().contains(&id)
     }
 }
 

@@ -7,7 +7,6 @@ use crate::base::text::named;
 use crate::kafka::admin_commands::UpgradeType;
 use crate::kafka::features::{self, KRAFT_VERSION};
 use crate::kafka::levels::{self, METADATA_VERSION, MIN_LEVEL_FOR_4X};
-
 use serde::Serialize;
 
 named! {
@@ -114,10 +113,10 @@ pub struct FeatureVerdict {
 
 /// Decides each change, treating all as one request.
 // Kafka: FeatureControlManager.updateFeatures and updateFeature.
-pub fn decide_feature_updates(
+pub fn decide_updates(
     cluster: &ClusterFeatures,
     changes: &[FeatureChange],
-    variant: KafkaVariant,
+    kafka: KafkaVariant,
 ) -> Vec<FeatureVerdict> {
     let decide_one = |change: &FeatureChange| {
         let mut refusals = Vec::new();
@@ -128,7 +127,7 @@ pub fn decide_feature_updates(
         if change.level < 0 {
             refusals.push(Refusal::Negative);
         } else {
-            check_support(cluster, change, variant, &mut refusals);
+            check_support(cluster, change, kafka, &mut refusals);
         }
         check_direction(cluster, change, &mut refusals);
         match &*change.feature {
@@ -145,12 +144,7 @@ pub fn decide_feature_updates(
 }
 
 // Kafka: FeatureControlManager.reasonNotSupported.
-fn check_support(
-    cluster: &ClusterFeatures,
-    change: &FeatureChange,
-    variant: KafkaVariant,
-    refusals: &mut Vec<Refusal>,
-) {
+fn check_support(cluster: &ClusterFeatures, change: &FeatureChange, kafka: KafkaVariant, refusals: &mut Vec<Refusal>) {
     let FeatureChange { feature, level, .. } = change;
     let mut check_range = |node, range: (i16, i16)| {
         if !(range.0..=range.1).contains(level) {
@@ -164,7 +158,7 @@ fn check_support(
     if !cluster.checks_controllers() {
         return;
     }
-    let is_checked = |decommissioned: bool| variant == KafkaVariant::Stock || !decommissioned;
+    let is_checked = |decommissioned: bool| kafka == KafkaVariant::Stock || !decommissioned;
     for (id, controller) in &cluster.controllers {
         if Some(*id) != cluster.active_controller.id() && is_checked(controller.decommissioned) {
             check_range(BlockingNode::Controller(*id), controller.range(feature));

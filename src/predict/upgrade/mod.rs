@@ -25,7 +25,7 @@ pub(crate) use capabilities::{DowngradeLoss, find_losses, gained_capabilities};
 pub(crate) use cluster_features::FIRST_KRAFT_UPGRADE_RELEASE;
 pub use cluster_features::{ClusterFeatures, ClusterOverrides, RangeSource, VoterSource};
 pub(crate) use decide::Condition;
-pub use decide::{FeatureVerdict, KafkaVariant, Refusal, decide_feature_updates};
+pub use decide::{FeatureVerdict, KafkaVariant, Refusal, decide_updates};
 pub use node::BlockingNode;
 pub(crate) use node::{RegisteredNode, format_nodes, release_ranges};
 pub(crate) use notes::{Note, collect_notes};

@@ -1,7 +1,7 @@
 //! Notes for the operator that do not affect the decision.
 
 use super::cluster_features::ClusterFeatures;
-use super::decide::{FeatureVerdict, KafkaVariant, decide_feature_updates};
+use super::decide::{FeatureVerdict, KafkaVariant, decide_updates};
 use super::node::range;
 use super::request::Request;
 use crate::base::text::Thousands;
@@ -166,15 +166,11 @@ fn describe_elr_changes(image: &Image) -> String {
 fn describe_candidate_levels(cluster: &ClusterFeatures, request: &Request, variants: &[KafkaVariant]) -> Option<Note> {
     let requested = request.release?;
     let kind = request.changes.first()?.kind;
-    let others = request
-        .candidate_levels
-        .iter()
-        .filter_map(|&n| levels::level(n))
-        .filter(|level| level.level != requested.level);
+    let candidates = request.candidate_levels.iter().filter_map(|&n| levels::level(n));
+    let others = candidates.filter(|level| level.level != requested.level);
     let others = others.map(|level| {
         let changes = Request::for_release(level, kind).adjust_for_cli(cluster.active_controller.release).changes;
-        let accepts =
-            |variant| decide_feature_updates(cluster, &changes, variant).iter().all(FeatureVerdict::is_accepted);
+        let accepts = |variant| decide_updates(cluster, &changes, variant).iter().all(FeatureVerdict::is_accepted);
         let refusing: Vec<_> = variants.iter().filter(|variant| !accepts(**variant)).map(|v| v.name()).collect();
         let level = MetadataVersionText(level.level);
         match refusing.len() {

@@ -62,11 +62,8 @@ impl Retirement {
 
         let message = match outcome {
             Outcome::LevelTooLow => {
-                format!(
-                    "that needs metadata.version {}, and the cluster is at {}",
-                    MetadataVersionText(needed),
-                    MetadataVersionText(level)
-                )
+                let (needed, level) = (MetadataVersionText(needed), MetadataVersionText(level));
+                format!("that needs metadata.version {needed}, and the cluster is at {level}")
             }
             Outcome::NotRegistered => "it is not registered".to_owned(),
             Outcome::ActiveController => "it is the active controller".to_owned(),
@@ -87,10 +84,8 @@ impl Retirement {
 
     /// Whether Kafka accepts the request.
     pub(crate) fn is_accepted(&self) -> bool {
-        matches!(
-            self.outcome,
-            RetirementOutcome::Decommissions | RetirementOutcome::Unregisters | RetirementOutcome::Unchanged
-        )
+        use RetirementOutcome::{Decommissions, Unchanged, Unregisters};
+        matches!(self.outcome, Decommissions | Unregisters | Unchanged)
     }
 
     /// Whether no preparation makes the request work.

@@ -73,7 +73,7 @@ pub(crate) fn feature_change(feature: &str, level: i16, kind: UpgradeType) -> Ve
 }
 
 pub(crate) fn refusals(cluster: &ClusterFeatures, changes: &[FeatureChange], variant: KafkaVariant) -> Vec<Refusal> {
-    let verdicts = decide_feature_updates(cluster, changes, variant);
+    let verdicts = decide_updates(cluster, changes, variant);
     verdicts.into_iter().flat_map(|v| v.refusals).collect()
 }
 
@@ -227,8 +227,7 @@ fn other_features_check_levels_and_dependencies() {
 fn kraft_version_cannot_be_downgraded() {
     let mut cluster = cluster(25);
     let ask = |cluster: &ClusterFeatures, level, kind| {
-        let verdicts =
-            decide_feature_updates(cluster, &feature_change("kraft.version", level, kind), KafkaVariant::Stock);
+        let verdicts = decide_updates(cluster, &feature_change("kraft.version", level, kind), KafkaVariant::Stock);
         let verdict = verdicts.into_iter().next().unwrap();
         (verdict.refusals, verdict.conditions)
     };

@@ -45,7 +45,7 @@ impl Tree<'_> {
     }
 
     /// The first component of a path that names no child, and the node that lacks it.
-    pub(crate) fn first_missing_component(&self, path: &str) -> Option<(Node, Component)> {
+    pub(crate) fn first_missing_part(&self, path: &str) -> Option<(Node, Component)> {
         let mut parent = Node::Root;
         for component in split(path) {
             let (Component::Quoted(name) | Component::Unquoted(name)) = &component;

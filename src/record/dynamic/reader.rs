@@ -153,7 +153,10 @@ impl Reader {
             Type::Float64 => Value::Float(cursor.f64()?),
             Type::Uuid => Value::Uuid(cursor.uuid()?),
             Type::String => self.read_text(cursor)?,
-            Type::Bytes => self.read_bytes(cursor)?,
+            Type::Bytes => match self.compact_length(cursor)? {
+                Some(length) => Value::Bytes(cursor.take(length as usize)?),
+                None => Value::Null,
+            },
             Type::Array(item) => self.read_list(item, cursor, value)?.map_or(Value::Null, Value::Array),
             Type::Struct(layout) => self.read_nested(layout, cursor, value)?,
         })
@@ -168,13 +171,6 @@ impl Reader {
             return Err(CursorError { position, kind: CursorErrorKind::StringTooLong(length) });
         }
         Ok(Value::Text(Text::new(cursor.take(length as usize)?)))
-    }
-
-    fn read_bytes<'a>(self, cursor: &mut Cursor<'a>) -> CursorResult<Value<'a>> {
-        let Some(length) = self.compact_length(cursor)? else {
-            return Ok(Value::Null);
-        };
-        Ok(Value::Bytes(cursor.take(length as usize)?))
     }
 
     pub(super) fn read_list<'a>(

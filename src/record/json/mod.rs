@@ -55,17 +55,11 @@ impl JsonWriter {
         match value {
             Value::Null => out.push_str("null"),
             Value::Bool(b) => out.push_str(if b { "true" } else { "false" }),
-            Value::Int(n) => {
-                out.number(n);
-            }
-            Value::Uint16(n) => {
-                out.number(n);
-            }
+            Value::Int(n) => _ = out.number(n),
+            Value::Uint16(n) => _ = out.number(n),
             Value::Float(n) if n.is_finite() => out.push_str(&JavaDouble(n).to_string()),
             Value::Float(n) => out.push_str(&format!("\"{}\"", JavaDouble(n))),
-            Value::Uuid(id) => {
-                out.add("\"").id(id).add("\"");
-            }
+            Value::Uuid(id) => _ = out.add("\"").id(id).add("\""),
             Value::Text(text) if self.is_lossless && !text.is_valid_utf8() => {
                 out.push_str(&format!("{{\"bytes\":\"{}\"}}", Base64(text.bytes())));
             }

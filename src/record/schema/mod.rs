@@ -236,7 +236,6 @@ impl Type {
         match (self, other) {
             (Self::Array(a), Self::Array(b)) => a.decodes_like(b, version),
             (Self::Struct(a), Self::Struct(b)) => a.decodes_like(b, version),
-            (Self::Array(_) | Self::Struct(_), _) | (_, Self::Array(_) | Self::Struct(_)) => false,
             (a, b) => a == b,
         }
     }

@@ -54,11 +54,8 @@ impl Page {
         notes.extend(cluster.best_node().log.trust_note().map(|note| Row::new("read", note).with_tone(Tone::Warning)));
         let room = room.saturating_sub(steps.len());
         truncate_rows(&mut notes, room.min(3));
-        let mut evidence: Vec<Row> = first
-            .and_then(|cause| cause.problem.kafka_behavior.as_ref())
-            .map(|kafka| Row::new("Kafka", kafka))
-            .into_iter()
-            .collect();
+        let behavior = first.and_then(|cause| cause.problem.kafka_behavior.as_ref());
+        let mut evidence: Vec<Row> = behavior.map(|kafka| Row::new("Kafka", kafka)).into_iter().collect();
         evidence.extend(first.into_iter().flat_map(evidence_rows));
         let room = room - notes.len();
         let fact_rows = fact_rows(assessment, room.saturating_sub(evidence.len().min(2)));
@@ -270,8 +267,7 @@ pub(crate) fn roles(node: &Node, image: &Image) -> Vec<&'static str> {
     let Some(id) = node.id() else { return Vec::new() };
     let is_controller = is_controller(image, id);
     // A broker in ZooKeeper mode is never a combined node: with a controller's id, it is another process.
-    let broker =
-        image.cluster().brokers().get(&id.0).and_then(|broker| image.records().broker_record(broker.registration));
+    let broker = image.cluster().brokers().get(&id.0).and_then(|b| image.records().broker_record(b.registration));
     let is_broker = broker.is_some_and(|broker| !(is_controller && broker.is_migrating_zk_broker.value()));
     let all = [(is_controller, "controller"), (is_broker, "broker")];
     all.into_iter().filter_map(|(has, role)| has.then_some(role)).collect()

@@ -96,7 +96,7 @@ fn file_rows(node: &Node) -> Vec<Row> {
     }
     rows.push(Row::new("as a backup", BackupStatus::from_state(state).describe()));
     // `--at` also reads the files that Kafka was about to delete.
-    let history = log.reopen(None, BaseSnapshot::EarliestWithDeletedFiles);
+    let history = log.reopen(None, BaseSnapshot::EarliestWithDeleted);
     let ranges = history.as_ref().unwrap_or(log).available_offsets().into_iter().filter(|run| run.last.0 >= 0);
     let point = |offset, time| format!("offset {offset}{}", time_suffix(time));
     let ranges = ranges.map(|run| point(run.first, run.first_time) + " to " + &point(run.last, run.last_time));
@@ -282,7 +282,7 @@ fn record_table(state: &State) -> Vec<Vec<String>> {
         let data = tally.metadata().map(|(key, count)| (false, Some(key), count));
         let control = tally.control().map(|(key, count)| (true, Some(key), count));
         for (is_control, key, count) in
-            data.chain(control).chain([(false, None, tally.unknown_type())]).filter(|row| row.2.records > 0)
+            data.chain(control).chain([(false, None, tally.unknown_type)]).filter(|row| row.2.records > 0)
         {
             types.entry(state.image().log().schemas().type_name(is_control, key)).or_default()[column] = count;
         }

@@ -86,12 +86,8 @@ impl Page {
                 let partitions = if classes.is_empty() { "none".to_owned() } else { classes.join(", ") };
                 let id = dir.directory_id().map_or_else(String::new, |id| format!(" ({id})"));
                 rows.push(Row::new("partitions", format!("in {}{id}: {partitions}", dir.path.display())));
-                let renamed: Vec<&str> = dir
-                    .partitions
-                    .iter()
-                    .filter(|partition_dir| partition_dir.suffix.is_some())
-                    .map(|partition_dir| &*partition_dir.name)
-                    .collect();
+                let renamed: Vec<&str> =
+                    dir.partitions.iter().filter(|p| p.suffix.is_some()).map(|p| &*p.name).collect();
                 rows.extend((!renamed.is_empty()).then(|| Row::new("set aside", join_and(&renamed))));
             }
             self.blank_line();

@@ -8,20 +8,14 @@ use crate::render::{Row, Tone};
 pub(crate) fn loss_rows(Assessment { plan, .. }: &Assessment) -> Vec<Row> {
     let tone = if plan.safety == Safety::DoNotStart { Tone::Error } else { Tone::Warning };
     let mut label = "a start loses";
-    plan.loss
-        .describe()
-        .into_iter()
-        .map(|phrase| Row::new(std::mem::take(&mut label), phrase).with_tone(tone))
-        .collect()
+    let phrases = plan.loss.describe().into_iter();
+    phrases.map(|phrase| Row::new(std::mem::take(&mut label), phrase).with_tone(tone)).collect()
 }
 
 /// The numbered steps. The advice of a single problem is included if `shows` accepts the index of its cause.
-pub(crate) fn step_rows(
-    Assessment { cluster, plan, .. }: &Assessment,
-    shows_cause: &dyn Fn(usize) -> bool,
-) -> Vec<Row> {
+pub(crate) fn step_rows(Assessment { cluster, plan, .. }: &Assessment, is_shown: &dyn Fn(usize) -> bool) -> Vec<Row> {
     let steps = plan.steps.iter().filter(|step| match step.action {
-        Action::Fix { cause, .. } => shows_cause(cause),
+        Action::Fix { cause, .. } => is_shown(cause),
         _ => true,
     });
     numbered_steps(steps.map(|step| (step.describe(cluster), step.action.command())))

@@ -34,10 +34,8 @@ fn collect_subjects(log: &Arc<Log>, selector: Selector, subjects: &mut HashMap<I
         let RecordSubject { kind, id, topic, .. } = &event.subject;
         if let Some(id) = id {
             let topic = topic.map(|topic| Text::new(topic.to_str().into_owned().leak().as_bytes()));
-            subjects.insert(
-                id.clone(),
-                RecordSubject { kind: *kind, id: Some(id.clone()), topic, ..RecordSubject::default() },
-            );
+            let subject = RecordSubject { kind: *kind, id: Some(id.clone()), topic, ..RecordSubject::default() };
+            subjects.insert(id.clone(), subject);
         }
     });
     history.read(log, &()).unwrap();

@@ -161,7 +161,7 @@ impl Browser {
         self.time_travel.travel_to(to, &self.ctx.executor);
     }
 
-    fn travel_and_show_overview(&mut self, to: Destination) {
+    fn show_overview_at(&mut self, to: Destination) {
         self.travel(to);
         self.show(ViewId::Overview);
     }
@@ -332,10 +332,8 @@ impl Browser {
                     self.show(ViewId::Records);
                 }
             },
-            Target::OverviewAtOffset(offset) => self.travel_and_show_overview(Destination::Offset(offset)),
-            Target::OverviewAtTime(time) => {
-                self.travel_and_show_overview(Destination::UserInput(Rfc3339(time).to_string()))
-            }
+            Target::OverviewAtOffset(offset) => self.show_overview_at(Destination::Offset(offset)),
+            Target::OverviewAtTime(time) => self.show_overview_at(Destination::UserInput(Rfc3339(time).to_string())),
             Target::Changes(from, to) => self.push(diff::open(diff::DiffSource::Offsets(from, to))),
             Target::TimelineEvent(_) => self.show_and_select(ViewId::Timeline, &target),
             Target::NodeCopy(path) => self.requested_copy = Some(path),

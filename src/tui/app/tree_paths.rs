@@ -28,7 +28,7 @@ fn join(tree: &Tree<'_>, from: &Node, path: &str) -> String {
 }
 
 fn describe_missing(tree: &Tree<'_>, path: &str) -> String {
-    let Some((parent, component)) = tree.first_missing_component(path).filter(|(_, component)| !is_pattern(component))
+    let Some((parent, component)) = tree.first_missing_part(path).filter(|(_, component)| !is_pattern(component))
     else {
         return format!("nothing matches {}", truncate_end(path, 60));
     };

@@ -7,7 +7,6 @@ use super::log_position::{LogPosition, MarkedState};
 use crate::base::error::Error;
 use crate::base::ids::Timestamp;
 use crate::image::{State, TimelinePoint};
-
 use crate::model::analysis::NodeHistory;
 use crate::model::{DerivedState, Kind};
 use crate::query::table::Table;
@@ -129,18 +128,9 @@ impl Context {
 
     /// Another moment of the same log.
     pub(crate) fn at_moment(&self, loaded: LoadedState) -> Self {
-        let LoadedState { state, log_position, changed_nodes: changed, mark, health, .. } = loaded;
+        let LoadedState { state, log_position, changed_nodes, mark, health, .. } = loaded;
         let (mark, derived) = (mark.or_else(|| self.mark.clone()), DerivedCache::build(&state, &self.input));
-        Self {
-            state,
-            log_position,
-            changed_nodes: changed,
-            mark,
-            health,
-            tables: Arc::default(),
-            derived,
-            ..self.clone()
-        }
+        Self { state, log_position, changed_nodes, mark, health, tables: Arc::default(), derived, ..self.clone() }
     }
 
     pub(crate) fn with_secrets(&self, secrets: Secrets) -> Self {

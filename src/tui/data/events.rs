@@ -54,9 +54,8 @@ impl EventHistory {
             return Some(Self::default());
         }
         // If the files are gone, the history begins where the state does.
-        let log = Arc::new(
-            own.reopen(None, BaseSnapshot::EarliestWithDeletedFiles).unwrap_or_else(|_| own.with_cutoff(None)),
-        );
+        let longest = own.reopen(None, BaseSnapshot::EarliestWithDeleted);
+        let log = Arc::new(longest.unwrap_or_else(|_| own.with_cutoff(None)));
         let options = HistoryOptions { reveals_secrets: secrets == Secrets::Revealed, ..HistoryOptions::default() };
         let history = ClusterHistory::replay(&log, &options, progress)?;
         let mut times: Vec<i64> = history.expanded_events().iter().map(|event| event.start.time.0).collect();

@@ -186,10 +186,8 @@ impl TimeTravel {
                 if is_readable != was_readable {
                     return Some(StateUpdate::ReadabilityChanged { is_readable, message });
                 }
-                if !progress.advance(0)
-                    || !sleeper.sleep_if_background(LiveState::POLL_INTERVAL)
-                    || !progress.advance(0)
-                {
+                let is_canceled = || !progress.advance(0);
+                if is_canceled() || !sleeper.sleep_if_background(LiveState::POLL_INTERVAL) || is_canceled() {
                     return None;
                 }
             }
@@ -211,10 +209,8 @@ fn poll_log(timeline: &mut Timeline, at_end: bool, progress: &TaskProgress) -> R
             } else {
                 "the log begins with a snapshot that the node fetched"
             });
-            Some(StateUpdate::Changed(
-                Box::new(LoadedState { message, ..LoadedState::from_point(point) }),
-                Some(offset_range),
-            ))
+            let loaded = LoadedState { message, ..LoadedState::from_point(point) };
+            Some(StateUpdate::Changed(Box::new(loaded), Some(offset_range)))
         }
         (Some((point, None)), _) if at_end && point.changes.total == 0 => {
             let log_position = LogPosition::from_point(&point);

@@ -18,9 +18,8 @@ const MAX_LISTED: usize = 2000;
 /// Each change links to its record. None if canceled.
 pub(super) fn load(query: Selector, ctx: &Context, progress: &TaskProgress) -> Option<Page> {
     let own_log = ctx.state.image().log();
-    let log = Arc::new(
-        own_log.reopen(None, BaseSnapshot::EarliestWithDeletedFiles).unwrap_or_else(|_| own_log.with_cutoff(None)),
-    );
+    let longest = own_log.reopen(None, BaseSnapshot::EarliestWithDeleted);
+    let log = Arc::new(longest.unwrap_or_else(|_| own_log.with_cutoff(None)));
     let (mut events, mut omitted) = (VecDeque::new(), 0);
     let history = ObjectHistory::new(&log, query, HistoryBounds::default(), |event: &ObjectEvent<'_>| {
         if event.kind == ObjectEventKind::SnapshotTaken {

@@ -92,10 +92,7 @@ fn related_object_rows(node: &Node, ctx: &Context) -> Vec<(Row, Node)> {
     match node {
         Node::Partition(_, id, number) => {
             let Some(topic) = image.topics().by_id(*id) else { return Vec::new() };
-            let replicas = topic
-                .partition(*number)
-                .into_iter()
-                .flat_map(|partition| image.partition_view(partition).replicas.iter());
+            let replicas = topic.partition(*number).into_iter().flat_map(|p| image.partition_view(p).replicas.iter());
             replicas.take(MAX_CHILDREN).filter_map(broker_row).chain([topic_row(topic)]).collect()
         }
         Node::Object(Id::Config(resource, _)) if resource.kind == ConfigResourceType::TOPIC.0 => {

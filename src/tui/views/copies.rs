@@ -7,7 +7,6 @@ use crate::render::{self, Page};
 use crate::tui::data::context::Context;
 use crate::tui::data::inputs::NodeCopy;
 use crate::tui::keys::Command;
-
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::grid::Column;
 

@@ -33,12 +33,8 @@ pub(crate) fn open(node: &Node, ctx: &Context) -> Option<Box<dyn View>> {
         Node::Object(Id::Broker(id) | Id::StaticConfig(id, _)) | Node::BrokerStaticConfigs(id) => {
             ListView::open(&format!("Configs of broker {id}"), columns, &[], move |ctx, _, progress| {
                 let layer_renderer = ConfigLayerRenderer::new(ctx, progress)?;
-                let rows = layer_renderer
-                    .configs
-                    .keys(id)
-                    .iter()
-                    .map(|key| broker_row(id, key, &layer_renderer, ctx))
-                    .collect();
+                let keys = layer_renderer.configs.keys(id);
+                let rows = keys.iter().map(|key| broker_row(id, key, &layer_renderer, ctx)).collect();
                 Some(listing(rows, "effective-configs", &format!("broker = {id}")))
             })
         }

@@ -93,8 +93,7 @@ fn list_brokers(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listi
     };
     let (mut rows, mut racks) = (Vec::new(), BTreeMap::<_, Vec<&Broker>>::new());
     for broker in brokers.values() {
-        let rack =
-            image.broker_view(broker).and_then(|view| view.registration.rack).map(|rack| rack.to_str().into_owned());
+        let rack = image.broker_view(broker).and_then(|b| b.registration.rack).map(|rack| rack.to_str().into_owned());
         let (status, state) = broker_state(broker, ctx);
         if brokers.len() > MAX_UNGROUPED_BROKERS && status < Status::Warning {
             racks.entry((rack, status, state)).or_default().push(broker);

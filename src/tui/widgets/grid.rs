@@ -181,8 +181,7 @@ impl Grid {
         };
         let rows: Vec<&GridRow> = rows.into_iter().take(canvas.height().saturating_sub(self.header_height())).collect();
         let selected = list.cursor().saturating_sub(list.top());
-        let highlight =
-            theme::selection_style(rows.get(selected).map_or(Status::Plain, |row| row.status), canvas.focus);
+        let highlight = theme::selection_style(rows.get(selected).map_or(Status::Plain, |r| r.status), canvas.focus);
         let rows = rows.into_iter().map(|row| {
             let symbol = Span::styled(format!(" {} ", row.status.symbol()), row.status.symbol_style());
             let cell = |index: usize, _: &Column| row.cells.get(index).cloned().unwrap_or_default();

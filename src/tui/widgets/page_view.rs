@@ -4,9 +4,7 @@ use super::canvas::Canvas;
 use super::cursor::ListCursor;
 use crate::base::text::display_width;
 use crate::render::{self, Page, Tone};
-
 use crate::tui::theme;
-
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Paragraph, Widget as _};

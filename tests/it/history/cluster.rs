@@ -76,9 +76,7 @@ fn no_op() -> RecordBuilder {
 }
 
 fn open(path: &Path) -> Arc<Log> {
-    Arc::new(
-        Log::open(path, &LogOptions { base: BaseSnapshot::EarliestWithDeletedFiles, ..LogOptions::default() }).unwrap(),
-    )
+    Arc::new(Log::open(path, &LogOptions { base: BaseSnapshot::EarliestWithDeleted, ..LogOptions::default() }).unwrap())
 }
 
 fn read(path: &Path) -> ClusterHistory {

@@ -124,12 +124,8 @@ fn collect_evidence(paths: &[PathBuf], configs: &[ServerProperties], global: &Gl
 impl CheckReport<'_> {
     /// The causes of a cluster that the command shows, each with its index.
     fn selected_causes<'a>(&'a self, assessment: &'a Assessment) -> impl Iterator<Item = (usize, &'a Cause)> + Clone {
-        assessment
-            .diagnosis
-            .causes
-            .iter()
-            .enumerate()
-            .filter(|(_, cause)| self.request.filter.selects(cause, &assessment.cluster))
+        let causes = assessment.diagnosis.causes.iter().enumerate();
+        causes.filter(|(_, cause)| self.request.filter.selects(cause, &assessment.cluster))
     }
 
     /// The same for all clusters.

@@ -185,11 +185,8 @@ fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, global: &Gl
         (problems.len().saturating_sub(MAX_CAUSES), "more problem", "more problems"),
         (notes.len(), "info-level note", "info-level notes"),
     ];
-    let more: Vec<String> = more
-        .into_iter()
-        .filter(|(count, ..)| *count > 0 && !verbose)
-        .map(|(count, one, many)| counted(count, one, many))
-        .collect();
+    let more = more.into_iter().filter(|(count, ..)| *count > 0 && !verbose);
+    let more: Vec<String> = more.map(|(count, one, many)| counted(count, one, many)).collect();
     let footer = [
         (!more.is_empty()).then(|| format!("-v also shows {}.", more.join(" and "))),
         problems

@@ -25,7 +25,7 @@ pub(super) fn run(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let log = global.open_log_from(&args.path, BaseSnapshot::EarliestWithDeletedFiles)?;
+    let log = global.open_log_from(&args.path, BaseSnapshot::EarliestWithDeleted)?;
     let mut pass = ReplayPass::new(&log, HistoryRecorder::new(&log, options));
     pass.read_all();
     let (state, recorder) = pass.finish_with_observer();
@@ -70,7 +70,7 @@ pub(super) fn follow(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let mut following = FollowSession::open(&args.path, global, BaseSnapshot::EarliestWithDeletedFiles)?;
+    let mut following = FollowSession::open(&args.path, global, BaseSnapshot::EarliestWithDeleted)?;
     let mut writer = begin_rows(args.format, following.live_state.log(), EventRow::CSV_HEADER, console.out)?;
     let mut recorder = HistoryRecorder::new(following.live_state.log(), options.clone());
     let (mut days, mut next_id) = (DayHeadings::default(), 0);

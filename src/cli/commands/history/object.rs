@@ -26,7 +26,7 @@ pub(super) fn run(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let log = global.open_log_from(&args.path, BaseSnapshot::EarliestWithDeletedFiles)?;
+    let log = global.open_log_from(&args.path, BaseSnapshot::EarliestWithDeleted)?;
     let mut printer = EventPrinter::new(args, object, options, console);
     // Text is held back until the log has been read, so that warnings about it come first. Very long text is not.
     let is_text = args.format == RowFormat::Text;
@@ -95,7 +95,7 @@ pub(super) fn follow(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let mut following = FollowSession::open(&args.path, global, BaseSnapshot::EarliestWithDeletedFiles)?;
+    let mut following = FollowSession::open(&args.path, global, BaseSnapshot::EarliestWithDeleted)?;
     let mut printer = EventPrinter::new(args, object, options, console);
     printer.begin(following.live_state.log(), console.out)?;
     let (mut update, mut event_count) = (None, 0);

@@ -128,12 +128,8 @@ pub(crate) fn run(args: &RecoverArgs, global: &GlobalArgs, console: &mut Console
     let create = |out: &PathBuf| -> Result<OutputFile, Failure> {
         let nodes = evidence.clusters.iter().chain(&backups.clusters).flat_map(|cluster| &cluster.nodes);
         let dirs = nodes.flat_map(|node| node.log_dirs.iter().map(|dir| &*dir.path).chain([node.log.path()]));
-        let files = args
-            .paths
-            .iter()
-            .chain(&args.backup)
-            .chain(&args.server_properties)
-            .filter(|path| Storage::Disk.is_file(path));
+        let inputs = args.paths.iter().chain(&args.backup).chain(&args.server_properties);
+        let files = inputs.filter(|path| Storage::Disk.is_file(path));
         check_outside(out, dirs.chain(files.map(PathBuf::as_path)))?;
         Ok(OutputFile::create(out, OutputOptions { replace: args.force, has_secrets: true })?)
     };

@@ -152,7 +152,7 @@ fn export_cluster(
     }
     let options = HistoryOptions { reveals_secrets: global.reveal, ..HistoryOptions::default() };
     let progress = TerminalProgress::new("reading the history", &global.interrupted);
-    let history = ClusterHistory::replay_from_earliest(&node.log, &options, &progress).ok_or_else(interrupted_error)?;
+    let history = ClusterHistory::replay_longest(&node.log, &options, &progress).ok_or_else(interrupted_error)?;
     drop(progress);
     write("events", create("events")?, ExportTable::from_rows(event_rows(&history.events, &mut 0), EventRow::FIELDS))?;
     let intervals = history.intervals.iter().map(|interval| IntervalRow::new(interval, history.cause(interval)));

@@ -18,11 +18,8 @@ fn check_outside_inputs(out: &Path, assessed: &AssessedClusters) -> Result<(), F
             node.log.storage().archive().map(|archive| &**archive.path()),
             node.config.as_ref().map(|file| &*file.path),
         ];
-        node.log_dirs
-            .iter()
-            .map(|dir| &*dir.path)
-            .chain([node.log.dir().unwrap_or(node.log.path())])
-            .chain(files.into_iter().flatten())
+        let log_dirs = node.log_dirs.iter().map(|dir| &*dir.path);
+        log_dirs.chain([node.log.dir().unwrap_or(node.log.path())]).chain(files.into_iter().flatten())
     });
     check_outside(out, inputs)
 }

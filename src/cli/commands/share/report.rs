@@ -111,7 +111,7 @@ fn histories(
     groups.sort_by_key(|nodes| !nodes.contains(&cluster.best_node_index));
     let progress = TerminalProgress::new("reading the history", &global.interrupted);
     let replay = |nodes: Vec<NodeIndex>| {
-        let history = ClusterHistory::replay_from_earliest(&cluster.nodes[nodes[0]].log, options, &progress);
+        let history = ClusterHistory::replay_longest(&cluster.nodes[nodes[0]].log, options, &progress);
         Ok((nodes, history.ok_or_else(interrupted_error)?))
     };
     groups.into_iter().map(replay).collect()

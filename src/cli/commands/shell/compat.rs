@@ -63,15 +63,10 @@ impl<'a> KafkaShell<'a> {
 
     /// Runs one of the commands that take paths.
     // Kafka: CatCommandHandler, CdCommandHandler, FindCommandHandler, LsCommandHandler, TreeCommandHandler.
-    fn run_path_command(
-        &mut self,
-        name: &str,
-        targets: &[String],
-        console: &mut Console<'_>,
-    ) -> io::Result<LineStatus> {
+    fn run_path_command(&mut self, name: &str, args: &[String], console: &mut Console<'_>) -> io::Result<LineStatus> {
         let default = [if name == "cd" { "/" } else { "." }.to_owned()];
         let (mut status, mut listed) = (LineStatus::Done, Vec::new());
-        for target in if targets.is_empty() { &default } else { targets } {
+        for target in if args.is_empty() { &default } else { args } {
             let mut refuse = |reason: &str, console: &mut Console<'_>| {
                 status = LineStatus::Failed;
                 console.write_kafka_text(&format!("{name}: {target}: {reason}"))

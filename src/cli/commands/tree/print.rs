@@ -236,14 +236,7 @@ impl<'a> TextWriter<'a> {
     }
 
     /// Appends an object's fields, wrapping as needed, and a newline.
-    fn write_fields(
-        &self,
-        object: &Object<'_>,
-        fields: &[&Field],
-        depth: usize,
-        mut line_start: usize,
-        out: &mut String,
-    ) {
+    fn write_fields(&self, object: &Object<'_>, fields: &[&Field], depth: usize, mut start: usize, out: &mut String) {
         const WIDTH: usize = 100;
         let is_single = fields.len() < 2;
         let is_partition = object.partition().is_some();
@@ -259,9 +252,9 @@ impl<'a> TextWriter<'a> {
             let length = out.len() + GAP.len() + name.len() + usize::from(!is_single) + value.len();
             if is_first {
                 is_first = false;
-            } else if length - line_start > WIDTH {
+            } else if length - start > WIDTH {
                 out.push('\n');
-                line_start = out.len();
+                start = out.len();
                 indent(depth, out);
             } else {
                 out.push_str(GAP);

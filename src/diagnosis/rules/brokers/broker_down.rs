@@ -1,6 +1,6 @@
 use super::stale_broker::is_stale_broker;
 use super::stalled_reassignments::find_stalled_reassignments;
-use super::stopping_broker::is_stopping_while_others_serve;
+use super::stopping_broker::stops_while_others_serve;
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("broker-down", Severity::Warning, Check::State(check), {
@@ -72,7 +72,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     };
     if is_expected || brokers.clone().all(|broker| broker.fenced && is_only_in_snapshot(broker)) {
         let is_outage =
-            down.iter().any(|(broker, own, _)| own.offline > 0 && is_stopping_while_others_serve(context, broker));
+            down.iter().any(|(broker, own, _)| own.offline > 0 && stops_while_others_serve(context, broker));
         violations.set_severity(if is_outage { Severity::Warning } else { Severity::Info });
     } else if all.offline > 0 || all.under_min_isr > 0 {
         violations.set_severity(Severity::Error);

@@ -44,9 +44,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 
 /// Whether a broker has been down for a long time and no partition depends on it.
 pub(super) fn is_stale_broker(context: &Context<'_>, broker: &Broker, placement: &BrokerPlacement<'_>) -> bool {
-    broker.fenced
-        && !placement.is_in_isr_or_elr()
-        && context.cluster_uptime_since(broker.fencing_record) >= MIN_DOWNTIME_MS
+    let downtime = || context.cluster_uptime_since(broker.fencing_record);
+    broker.fenced && !placement.is_in_isr_or_elr() && downtime() >= MIN_DOWNTIME_MS
 }
 
 /// Describes the replicas still assigned to the broker.

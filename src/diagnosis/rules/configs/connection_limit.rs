@@ -16,8 +16,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let nodes: BTreeSet<i32> = voters.chain(image.cluster().brokers().keys().copied()).collect();
     let is_controller_listener_limit = |key: &str| {
         let controllers = image.cluster().controllers().values();
-        let mut records =
-            controllers.filter_map(|controller| image.records().controller_record(controller.registration));
+        let mut records = controllers.filter_map(|node| image.records().controller_record(node.registration));
         let name = key.strip_prefix("listener.name.").and_then(|rest| rest.strip_suffix(".max.connections"));
         name.is_some_and(|name| {
             records.any(|r| r.end_points.iter().any(|e| e.name.to_str().eq_ignore_ascii_case(name)))

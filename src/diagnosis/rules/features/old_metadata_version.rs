@@ -15,11 +15,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         if context.overrides.release.is_some_and(|release| level < levels::lowest_supported_level(release)) {
             violations.set_severity(Severity::Error);
         }
-        violations.set_summary_if_one(format!(
-            "no node of Kafka 4.x starts on metadata.version {}",
-            MetadataVersionText(level)
-        ));
-        let detail = format!("{} {}", MetadataVersionText(level), context.format_since(record));
+        let version = MetadataVersionText(level);
+        violations.set_summary_if_one(format!("no node of Kafka 4.x starts on metadata.version {version}"));
+        let detail = format!("{version} {}", context.format_since(record));
         violations.add(Id::Feature(METADATA_VERSION.into()), record, detail);
         let upgrade = context.command(AdminCommand::UpgradeMetadata("3.9".to_owned()));
         violations

@@ -20,10 +20,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         (context.overrides.release, context.image().features().metadata_version())
         && let Some(needed) = levels::first_production_release(level).filter(|needed| *needed > release)
     {
-        violations.set_summary_if_one(format!(
-            "Kafka {release} does not start on metadata.version {}",
-            MetadataVersionText(level)
-        ));
+        let version = MetadataVersionText(level);
+        violations.set_summary_if_one(format!("Kafka {release} does not start on metadata.version {version}"));
         violations.add(Id::Feature(METADATA_VERSION.into()), record, format!("raised {}", context.format_time(record)));
         violations.set_severity(Severity::Error);
         return violations.add_fix(format!("start the nodes with Kafka {needed} or later"));

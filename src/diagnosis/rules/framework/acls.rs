@@ -166,14 +166,9 @@ impl<'a> Acls<'a> {
     /// Lists who may perform `operation` on a resource: "User:alice", "everyone but not User:bob".
     // Kafka: StandardAuthorizerData.findResult: DENY takes precedence.
     #[cfg(feature = "cli")]
-    pub(crate) fn allowed_principals(
-        &self,
-        operation: Operation,
-        resource: AclResourceType,
-        name: &str,
-    ) -> Vec<String> {
+    pub(crate) fn allowed_principals(&self, operation: Operation, kind: AclResourceType, name: &str) -> Vec<String> {
         let is_relevant = |acl: &&Acl<'a>| {
-            [Operation::ALL_OPERATIONS, operation].contains(&acl.operation) && acl.applies_to(resource, name)
+            [Operation::ALL_OPERATIONS, operation].contains(&acl.operation) && acl.applies_to(kind, name)
         };
         let with_permission =
             |permission| self.iter().filter(is_relevant).filter(move |acl| acl.permission == permission);

@@ -180,7 +180,8 @@ impl<'a> Context<'a> {
         Command::local(["kraftlens", "history", &path, &object.notation(object.topic_name(self.image()))])
     }
 
-    /// Whether any broker is fenced. If so, the rule that reports it also counts the partitions in [`Self::down_broker_impact`].
+    /// Whether any broker is fenced. If so, the rule that reports it also counts the partitions in
+    /// [`Self::down_broker_impact`].
     pub(crate) fn has_fenced_broker(&self) -> bool {
         self.image().cluster().brokers().values().any(|broker| broker.fenced)
     }

@@ -81,20 +81,16 @@ impl<'a> PartitionContext<'a> {
     }
 
     fn offline_cause(&self) -> MissingReplicaCause {
-        let LeaderCandidates {
-            electable: ready,
-            electable_once_active: inactive,
-            unclean,
-            last_known_leader: last_known,
-        } = self.leader_candidates();
+        let LeaderCandidates { electable, electable_once_active, unclean, last_known_leader } =
+            self.leader_candidates();
         let is_stuck =
-            ready.is_empty() && !self.will_elect_unclean(&unclean) && self.unclean_candidate_in_elr().is_none();
+            electable.is_empty() && !self.will_elect_unclean(&unclean) && self.unclean_candidate_in_elr().is_none();
         let is_away = |id: i32| self.context.brokers.state(id) != BrokerState::Active;
-        let waits = if inactive.is_empty() {
+        let waits = if electable_once_active.is_empty() {
             // Kafka elects the last known leader when it returns.
-            last_known.is_some_and(is_away) || unclean.is_empty() && self.view.replicas.iter().any(is_away)
+            last_known_leader.is_some_and(is_away) || unclean.is_empty() && self.view.replicas.iter().any(is_away)
         } else {
-            inactive.into_iter().any(is_away)
+            electable_once_active.into_iter().any(is_away)
         };
         if is_stuck && waits { MissingReplicaCause::BrokerDown } else { MissingReplicaCause::Unexplained }
     }

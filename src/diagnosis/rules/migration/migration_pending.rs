@@ -22,16 +22,12 @@ pub(super) const LAST_MIGRATION_LEVEL: i16 = 21;
 const LEVEL_3_4: i16 = 8;
 
 /// Reports a migration that is in this state.
-pub(crate) fn report_migration_state(
-    context: &Context<'_>,
-    violations: &mut Violations<'_>,
-    expected: ZkMigrationState,
-) {
+pub(crate) fn report_migration_state(context: &Context<'_>, violations: &mut Violations<'_>, wanted: ZkMigrationState) {
     let image = context.image();
     let level = context.metadata_version();
-    let migration = image.zk_migration().filter(|(state, _)| *state == expected.0 && level <= LAST_MIGRATION_LEVEL);
+    let migration = image.zk_migration().filter(|(state, _)| *state == wanted.0 && level <= LAST_MIGRATION_LEVEL);
     let Some((_, record_ref)) = migration else { return };
-    let mut detail = expected.display_name().to_string();
+    let mut detail = wanted.display_name().to_string();
     if let Some(origin) = context.log().origin(record_ref) {
         let duration = context.now.0.saturating_sub(origin.time.0).max(0);
         detail.push_str(&format!(" since {}, for {}", Utc(origin.time), HumanDuration(duration)));

@@ -24,8 +24,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     };
     let brokers = down.iter().filter_map(|id| context.image().cluster().brokers().get(id));
-    let Some(last) =
-        brokers.map(|broker| broker.fencing_record).min_by_key(|record| context.cluster_uptime_since(*record))
+    let Some(last) = brokers.map(|broker| broker.fencing_record).min_by_key(|r| context.cluster_uptime_since(*r))
     else {
         return;
     };

@@ -247,8 +247,7 @@ fn check_metadata_dir(context: &Context<'_>, file: &ServerProperties) -> Option<
 fn check_log_dirs(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     let (image, node) = (context.image(), file.node_id()?);
     let listed = list_value(file, "log.dirs").or_else(|| list_value(file, "log.dir"))?.len();
-    let views =
-        image.topics().iter().flat_map(|topic| topic.partitions()).map(|partition| image.partition_view(partition));
+    let views = image.topics().iter().flat_map(|topic| topic.partitions()).map(|p| image.partition_view(p));
     let own = views.filter_map(|view| view.replicas.iter().zip(view.directories.iter()).find(|(id, _)| *id == node));
     let used = own.map(|(_, dir)| dir).filter(|dir| !dir.is_reserved()).collect::<BTreeSet<_>>().len();
     (used > listed).then(|| Misconfiguration {

@@ -390,12 +390,8 @@ fn parse_leader_epochs(path: Arc<Path>, bytes: &[u8]) -> ParseResult<LeaderEpoch
     let (mut entries, mut found): (Vec<(Epoch, Offset)>, u64) = (Vec::new(), 0);
     for line in lines {
         // Like Java's split: leading whitespace yields an empty first field.
-        let mut fields = line
-            .trim_end_matches(is_space)
-            .split(is_space)
-            .enumerate()
-            .filter(|(n, field)| *n == 0 || !field.is_empty())
-            .map(|(_, field)| field);
+        let parts = line.trim_end_matches(is_space).split(is_space).enumerate();
+        let mut fields = parts.filter(|(n, field)| *n == 0 || !field.is_empty()).map(|(_, field)| field);
         let (Some(epoch), Some(offset), None) = (fields.next(), fields.next(), fields.next()) else {
             return Err(format!("entry {} is not an epoch and an offset", found.saturating_add(1)));
         };

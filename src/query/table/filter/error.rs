@@ -1,7 +1,6 @@
 //! Filter errors and their positions.
 
 use crate::base::text::{display_width, escape};
-
 use std::ops::Range;
 
 /// The error for an invalid filter.

@@ -152,9 +152,7 @@ impl RecordJson<'_, '_, '_> {
         out.add("{\"kind\":\"record\",\"file\":").add(file).add(",\"position\":").number(position.0);
         out.add(",\"offset\":").number(log_offset.0).add(",\"offsetInFile\":").number(record.offset.0);
         let cache_key = frame.filter(|_| !is_control).map(|frame| (record.timestamp, frame.api_key, frame.version));
-        out.push_str(
-            cache.epoch_to_version_json.get_or_write(cache_key, |out| self.write_epoch_to_version(frame, out)),
-        );
+        out.push_str(cache.epoch_to_version.get_or_write(cache_key, |out| self.write_epoch_to_version(frame, out)));
         match content.record() {
             _ if hidden => {}
             // A snapshot has the partitions of a topic in a row, and their names differ only in the last digits.

@@ -212,18 +212,13 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
     }
 
     /// Formats records on all cores, and prints them in order.
-    fn print_records(
-        &mut self,
-        batch: &Batch<'l>,
-        pending: &[PendingRecord],
-        is_batch_printed: &mut bool,
-    ) -> io::Result<()> {
+    fn print_records(&mut self, batch: &Batch<'l>, pending: &[PendingRecord], is_printed: &mut bool) -> io::Result<()> {
         let context = FormatContext { names: &self.names, transactions: self.transactions, filter: self.filter };
         let mut print = |printer: &mut Printer<'_>, Chunk { parts, defects, shown_count: shown, .. }| {
             self.summary.defects.extend(defects);
             self.summary.shown_count += shown;
             for part in parts {
-                if !std::mem::replace(is_batch_printed, true) {
+                if !std::mem::replace(is_printed, true) {
                     printer.emit(|formatter, out| formatter.batch(batch, out))?;
                 }
                 match part {

@@ -300,11 +300,8 @@ fn draw_axis(window: TimeWindow, line: usize, canvas: &mut Canvas<'_>) {
     const STEPS: [i64; 18] =
         [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10_800, 21_600, 43_200, 86_400];
     let min_step = (window.length / window.columns as i64).saturating_mul(10);
-    let step = STEPS
-        .into_iter()
-        .map(|seconds| seconds * 1000)
-        .find(|step| *step >= min_step)
-        .unwrap_or((min_step / DAY_MS).saturating_add(1).saturating_mul(DAY_MS));
+    let step = STEPS.into_iter().map(|seconds| seconds * 1000).find(|step| *step >= min_step);
+    let step = step.unwrap_or((min_step / DAY_MS).saturating_add(1).saturating_mul(DAY_MS));
     let start = ShortUtc(Timestamp(window.start)).to_string();
     canvas.line(line).write(&format!(" {}", start.get(..10).unwrap_or_default()), theme::DIM);
     let first = window.start.saturating_add((step - window.start.rem_euclid(step)) % step);

@@ -309,10 +309,8 @@ impl View for TimelineView {
         self.lanes_height = log.map_or(0, |log| room.min(NON_BROKER_LINES + log.brokers.len() + 1));
         self.list.set_header(self.lanes_height);
         self.list.fit(self.listed_rows.len(), height);
-        self.visible_rows = (self.list.top()..)
-            .take(self.list.page_height(height))
-            .map_while(|line| self.grid_row(line, ctx))
-            .collect();
+        let lines = (self.list.top()..).take(self.list.page_height(height));
+        self.visible_rows = lines.map_while(|line| self.grid_row(line, ctx)).collect();
         self.grid.widen_to_fit(&self.visible_rows);
         let index = self.listed_rows.get(self.list.cursor()).map(|(index, _)| *index);
         if index != self.details.as_ref().map(|(index, _)| *index) {
