@@ -9,6 +9,7 @@ use crate::image::{DecodedRecord, State};
 use crate::log::Log;
 use crate::model::{Id, TopicNames};
 use crate::record::MetadataRecord;
+use rayon::prelude::*;
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -134,7 +135,7 @@ impl Loss {
             (surviving.image(), StateWithDeletedTopics::new(surviving, cluster.log_dirs()).deleted_topics);
         let is_in_kraft =
             |node: &Node| !node.uses_zookeeper() || node.has_kraft_config() && !cluster.best_node().has_records();
-        let nodes = cluster.startable_nodes().into_iter().filter(|&node| is_in_kraft(&cluster.nodes[node]));
+        let nodes = cluster.startable_nodes().into_par_iter().filter(|&node| is_in_kraft(&cluster.nodes[node]));
         let reports: Vec<_> = nodes.map(|i| (i, ReplicaInventory::new(&cluster.nodes[i], Some(image)))).collect();
         let empty_leaders = reports.iter().filter(|(node, _)| emptied.contains(node));
         let last_copies: BTreeSet<_> = empty_leaders.flat_map(|(_, report)| &report.lost_last_replicas).collect();

@@ -11,7 +11,7 @@ use crate::base::ids::Uuid;
 use crate::base::text::named;
 use crate::evidence::Node;
 use crate::evidence::log_dirs::{DirSuffix, LogDir, METADATA_TOPIC, PartitionDir, TopicIdFile, registered_dirs};
-use crate::image::{Image, PartitionView};
+use crate::image::{BrokerList, Image, Partition, PartitionView};
 use crate::log::EMPTY_FILE_MESSAGE;
 use missing_replica::BrokerRestart;
 use std::collections::{BTreeMap, HashMap, HashSet};
@@ -341,9 +341,10 @@ impl ReplicaInventory {
         let here: Vec<Uuid> = dirs.iter().filter_map(|dir| dir.directory_id()).collect();
         let registered_dirs = registered_dirs(image, node);
         let restart = BrokerRestart::new(image, node, dirs);
+        let is_replica = |own: &&Partition| image.records().is_broker_in_list(own, BrokerList::Replicas, node);
         // A topic named like the metadata log never gets its directory.
         for topic in image.topics().iter().filter(|topic| **topic.name() != *METADATA_TOPIC) {
-            for partition in topic.partitions() {
+            for partition in topic.partitions().iter().filter(is_replica) {
                 let view = image.partition_view(partition);
                 let Some(directory) = assigned_directory(&view, node) else {
                     continue;
