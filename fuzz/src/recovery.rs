@@ -105,7 +105,7 @@ pub fn recover(data: &[u8]) {
         undelete: Vec::from_iter(is_set(0).then(|| "t".to_owned())),
         keep: Vec::from_iter(is_set(1).then_some(TOPICS[0].1)),
         release: is_set(2).then(|| "4.4".to_owned()),
-        lost: Vec::from_iter(is_set(3).then_some(3)),
+        lost_nodes: Vec::from_iter(is_set(3).then_some(3)),
         ..RecoverOptions::default()
     };
     let mut dirs: Vec<Dir> = dirs.chunks_exact(3).take(8).map(Dir::new).collect();

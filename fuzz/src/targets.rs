@@ -399,7 +399,7 @@ impl SpanSink for SpanBounds {
 /// The value of a metadata record: the typed reading and the one by schema agree.
 pub fn record(value: &[u8]) {
     let typed = record::read(value);
-    let spanned = record::read_with(value, &mut SpanBounds(value.len()));
+    let spanned = record::read_with_spans(value, &mut SpanBounds(value.len()));
     // NaN is not equal to itself, so texts are compared.
     assert_eq!(format!("{typed:?}"), format!("{spanned:?}"));
     let schemas = Schemas::builtin();
@@ -453,7 +453,7 @@ pub fn control(data: &[u8]) {
     let parts = parts(data);
     let (key, value) = (parts[0], parts.get(1).copied().unwrap_or_default());
     let typed = record::read_control(key, value);
-    let spanned = record::read_control_with(key, value, &mut SpanBounds(value.len()));
+    let spanned = record::read_control_with_spans(key, value, &mut SpanBounds(value.len()));
     assert_eq!(typed.is_ok(), spanned.is_ok());
     let by_schema = dynamic::decode_control(Schemas::builtin(), key, value);
     match (&typed, &by_schema) {

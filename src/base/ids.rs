@@ -94,7 +94,7 @@ impl Uuid {
     #[inline]
     pub(crate) fn write_base64(self, text: &mut [u8; 22]) {
         /// Two characters for each value of twelve bits.
-        static PAIRS: [[u8; 2]; 4096] = {
+        static BASE64_PAIRS: [[u8; 2]; 4096] = {
             let digits = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
             let (mut pairs, mut n) = ([[0; 2]; 4096], 0);
             while n < pairs.len() {
@@ -105,7 +105,7 @@ impl Uuid {
         };
         let bits = u128::from_be_bytes(self.0);
         for (n, pair) in text.as_chunks_mut().0.iter_mut().enumerate() {
-            *pair = PAIRS[(bits << (12 * n) >> 116) as usize];
+            *pair = BASE64_PAIRS[(bits << (12 * n) >> 116) as usize];
         }
     }
 

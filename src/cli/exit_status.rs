@@ -114,10 +114,10 @@ pub(crate) fn has_verdict(command: &str) -> bool {
 /// The exit status of a command that a closed pipe has stopped.
 fn broken_pipe_status(command: &str) -> u8 {
     /// As if killed by SIGPIPE.
-    const INTERRUPTED: u8 = 141;
+    const EXIT_SIGPIPE: u8 = 141;
     const VIEW_COMMANDS: &[&str] =
         &["", "list", "records", "history", "growth", "shell", "ls", "cat", "find", "tree", "explain", "help"];
-    if VIEW_COMMANDS.contains(&command) { EXIT_OK } else { INTERRUPTED }
+    if VIEW_COMMANDS.contains(&command) { EXIT_OK } else { EXIT_SIGPIPE }
 }
 
 fn print_help_hint(command: &str, err: &mut dyn Write) {

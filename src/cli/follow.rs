@@ -46,7 +46,7 @@ impl FollowSession {
     }
 
     /// Whether the log has reached `--to`. Only an offset ends following.
-    pub(crate) fn is_past(&self, to: Option<Moment>) -> bool {
+    pub(crate) fn has_passed_offset(&self, to: Option<Moment>) -> bool {
         matches!((to, self.live_state.log().segments_end()), (Some(Moment::Offset(to)), Some(end)) if end > to)
     }
 }

@@ -1,7 +1,7 @@
 //! The command line.
 //!
 //! Each command has a file with its arguments (their doc comments are the help) and a function that writes to a
-//! `Console`. Only `outcome` decides the exit status.
+//! `Console`. Only `exit_status` decides the exit status.
 
 pub(crate) mod args;
 pub mod commands;
@@ -148,11 +148,11 @@ fn first_path(matches: &ArgMatches) -> &Path {
 }
 
 /// Handles `--help`, `--version` and usage errors.
-fn handle_parse_error(mut error: clap::Error, name: &str, tokens: &[String], console: &mut Console<'_>) -> u8 {
+fn handle_parse_error(mut error: clap::Error, command_name: &str, tokens: &[String], console: &mut Console<'_>) -> u8 {
     let answer = match error.kind() {
         ClapErrorKind::DisplayHelp => {
             let is_long = tokens.iter().any(|token| token == "--help");
-            commands::help::command_help(&command(), name, is_long).unwrap_or_else(commands::help::program_help)
+            commands::help::command_help(&command(), command_name, is_long).unwrap_or_else(commands::help::program_help)
         }
         ClapErrorKind::DisplayVersion => error.render().to_string(),
         ClapErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
@@ -169,7 +169,7 @@ fn handle_parse_error(mut error: clap::Error, name: &str, tokens: &[String], con
             if error.get(ContextKind::InvalidArg).is_some_and(|arg| arg.to_string().starts_with("--")) {
                 error.remove(ContextKind::Suggested);
             }
-            exit_status::print_clap_error(&error, name, console.err);
+            exit_status::print_clap_error(&error, command_name, console.err);
             print_usage_hint(tokens, console);
             return exit_status::EXIT_ERROR;
         }

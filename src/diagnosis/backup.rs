@@ -30,7 +30,7 @@ impl BackupStatus {
         let is_in_snapshot =
             |problem: &&Defect| log.snapshot().is_some_and(|file| problem.location.file.as_ref() == Some(&file.path));
         let gap = log.find_missing_records().filter(|problem| problem.code != Code::MissingEnd);
-        let lacks_start = gap.is_some_and(|gap| matches!(gap.code, Code::HistoryMissing | Code::StateBeforeUnknown))
+        let lacks_start = gap.is_some_and(|gap| matches!(gap.code, Code::LoneSegment | Code::NoBaseSnapshot))
             || log.defects().stored().iter().filter(is_in_snapshot).any(|problem| problem.severity == Severity::Error);
         let first_lost =
             gap.and_then(|gap| gap.lost.as_ref().and_then(|lost| Some(lost.offsets?.0)).or(gap.location.offset));

@@ -55,7 +55,7 @@ const CAUSAL_LINKS: &[CausalLink] = {
             &[MetadataBehindData, OrphanDirectory, RecreatedTopic, NotAReplica, MissingReplica],
             always,
         ),
-        (&[SnapshotDiffers], &[SnapshotsDisagree, Code::UNREGISTERED_BROKER], always),
+        (&[SnapshotDiffersFromLog], &[SnapshotsDisagree, Code::UNREGISTERED_BROKER], always),
         (&[Code::ELR_WITHOUT_FEATURE], &[VersionAheadOfLevel], |cause, _| is_error(cause)),
         (&[Code::CONFLUENT_SERVER], &[UnknownRecordType, UnknownRecordVersion, UnknownTag], always),
         (&[], &[OrphanDirectory], |cause, symptom| cause.loses_records() && covers_symptom_nodes(cause, symptom)),

@@ -113,7 +113,7 @@ impl Cause {
         });
         let is_same_cut = own.code == Code::MissingEnd && matches!(other.code, Code::TruncatedBatch | Code::ZeroTail)
             || (own.code, own.severity, other.code) == (Code::ZeroTail, Severity::Error, Code::MissingEnd);
-        let lacks_history = own.code == Code::HistoryMissing && other.kafka_behavior.is_none();
+        let lacks_history = own.code == Code::LoneSegment && other.kafka_behavior.is_none();
         is_same_kind || self.needs_action() && (is_same_file || is_same_cut || lacks_history)
     }
 }

@@ -32,15 +32,15 @@ pub(super) fn has_damaged_records(problems: &Defects) -> bool {
         .any(|code| code.is_data_damage() && !matches!(code, Code::NoIdentity | Code::BadSideFile))
 }
 
-/// Runs all checks of a node's metadata directory. `replayed` is its state as read from [`reopen_from_earliest`].
-pub(super) fn check_files(node: &Node, replayed: Option<&State>, options: &DiagnoseOptions) -> Problems {
+/// Runs all checks of a node's metadata directory. `full_replay` is its state as read from [`reopen_from_earliest`].
+pub(super) fn check_files(node: &Node, full_replay: Option<&State>, options: &DiagnoseOptions) -> Problems {
     let mut problems = node.defects().clone();
-    if let Some(replayed) = replayed.filter(|state| !has_damaged_records(state.defects())) {
-        let mut earlier = replayed.defects().clone().without(&problems);
+    if let Some(full_replay) = full_replay.filter(|state| !has_damaged_records(state.defects())) {
+        let mut earlier = full_replay.defects().clone().without(&problems);
         // A controller rewrites only the state that it loads.
         earlier.retain_codes(|code| code != Code::UnwritableState);
         problems.extend(earlier);
-        problems.extend(check_snapshot_content(replayed, node.state()));
+        problems.extend(check_snapshot_content(full_replay, node.state()));
     }
     if options.reads_every_record(node) {
         problems.extend(check_every_record(&node.log).without(&problems));
@@ -56,7 +56,7 @@ pub(super) fn check_files(node: &Node, replayed: Option<&State>, options: &Diagn
         let defect = Defect { summary, kafka_behavior: None, ..missing.clone() };
         return [Problem::without_advice(defect).fix(fix)].into_iter().collect();
     }
-    problems.convert()
+    problems.into_problems()
 }
 
 fn has_only_empty_files(log: &Log) -> bool {
@@ -150,7 +150,7 @@ fn is_symptom_of(other: &Problem, problem: &Problem, event: &StartupEvent) -> bo
         (Code::CrcMismatch | Code::NotABatch, Code::MissingEnd) => {
             last(&other.lost).is_some_and(|end| Some(end) <= last(&event.lost))
         }
-        (Code::NoFooter, Code::StateBeforeUnknown) => true,
+        (Code::NoFooter, Code::NoBaseSnapshot) => true,
         (Code::MisnamedFile, Code::MissingEnd) => other
             .suggested_rename
             .as_ref()

@@ -27,7 +27,7 @@ pub use situation::Situation;
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Code, Problems, Severity};
 use crate::base::text::join_and;
-use crate::evidence::checks::{check_snapshot_content, total_size};
+use crate::evidence::checks::{check_snapshot_content, log_and_snapshots_size};
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::image::{Progress, State};
 use crate::predict::replicas::ReplicaInventory;
@@ -50,7 +50,7 @@ impl DiagnoseOptions {
     fn reads_every_record(&self, node: &Node) -> bool {
         /// About 250,000 partitions.
         const MAX_FULL_DECODE_BYTES: u64 = 32 << 20;
-        self.decodes_all_records || total_size(&node.log) <= MAX_FULL_DECODE_BYTES
+        self.decodes_all_records || log_and_snapshots_size(&node.log) <= MAX_FULL_DECODE_BYTES
     }
 }
 
@@ -66,7 +66,7 @@ pub struct Diagnosis {
     /// How each node would start, by [`NodeIndex`].
     pub startups: Vec<StartupPrediction>,
     /// What is in each node's log directories, by [`NodeIndex`].
-    pub disk_reports: Vec<ReplicaInventory>,
+    pub inventories: Vec<ReplicaInventory>,
     /// The state that the rules judged. After a shutdown, its brokers and partitions are as they were before.
     pub audited_state: State,
     /// How many objects the baseline of the rules accepted.
@@ -80,7 +80,7 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
     let best = cluster.best_node();
     let (mut audit, replayed) = audit_full_replay(best, &audit_options_for(best, options), progress)?;
     let election = Election::new(cluster);
-    let (mut causes, mut disk_reports) = (Vec::new(), Vec::new());
+    let (mut causes, mut inventories) = (Vec::new(), Vec::new());
     for (index, (report, mut dir_problems)) in log_dirs::check_log_dirs(cluster).into_iter().enumerate() {
         let node = &cluster.nodes[index];
         let own = (index != cluster.best_node_index)
@@ -95,7 +95,7 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
                 .extend(audit::check_config(node.state(), &audit_options_for(node, options)).into_iter().collect());
         }
         causes.extend(node_causes(&election, index, &file_problems, &dir_problems));
-        disk_reports.push(report);
+        inventories.push(report);
     }
     let situation = Situation::from_audit(&audit);
     causes.extend(audit.rule_problems.iter().cloned().map(|problem| {
@@ -119,7 +119,7 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
         causes,
         evidence_gaps,
         startups: election.startups,
-        disk_reports,
+        inventories,
         audited_state,
         baselined_count,
     })
@@ -175,14 +175,14 @@ fn node_causes(
 }
 
 /// The codes of the checks that compare or classify values which a bundle masks.
-const SKIPPED_WHEN_MASKED: [&str; 4] =
+const CHECKS_SKIPPED_IF_MASKED: [&str; 4] =
     ["reported-secret", "shadowed-static-config", "static-config-drift", "snapshots-disagree"];
 
 fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cause]) -> Vec<String> {
     let image = audit.audited_state().image();
     let mut phrases = Vec::new();
     if cluster.nodes.iter().any(|node| node.log.is_masked()) {
-        phrases.push(format!("the masked values, for which {} were not checked", join_and(&SKIPPED_WHEN_MASKED)));
+        phrases.push(format!("the masked values, for which {} were not checked", join_and(&CHECKS_SKIPPED_IF_MASKED)));
     }
     if cluster.best_node().log.cutoff_offset().is_some() {
         phrases.push("the other nodes and the partition directories at that time".to_owned());

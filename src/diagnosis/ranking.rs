@@ -21,7 +21,7 @@ pub(super) fn adjust_severity(cause: &mut Cause, cluster: &Cluster, situation: &
 
 /// Nothing in the state can be fixed without a leader, so even a warning about that stands among the errors.
 pub(super) fn urgency(cause: &Cause) -> Severity {
-    if cause.needs_action() && audit::means_no_leader(cause.problem.code) {
+    if cause.needs_action() && audit::means_no_quorum_leader(cause.problem.code) {
         Severity::Error
     } else {
         cause.problem.severity
@@ -37,7 +37,7 @@ pub(super) fn rank_within_urgency(cause: &Cause) -> u8 {
         Scope::Quorum => 1,
         Scope::Files | Scope::Node if cause.problem.effect.is_some() => 3,
         Scope::Files | Scope::Node => 4,
-        _ if audit::means_no_leader(cause.problem.code) => 5,
+        _ if audit::means_no_quorum_leader(cause.problem.code) => 5,
         Scope::State => 6,
     }
 }

@@ -82,7 +82,7 @@ impl Situation {
         if counts.any(|(code, ..)| code == Code::MissingEnd) && !log.has_records_past_cutoff() {
             return known.map_or(Self::LogMissing, |last| Self::LogTruncated { last });
         }
-        if audit.rule_problems.iter().any(|problem| crate::diagnosis::audit::means_no_leader(problem.code)) {
+        if audit.rule_problems.iter().any(|problem| crate::diagnosis::audit::means_no_quorum_leader(problem.code)) {
             return Self::NoLeader { last: known };
         }
         // The end offset of a renamed snapshot is unknown.

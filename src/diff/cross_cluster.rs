@@ -34,13 +34,13 @@ pub(super) fn is_comparable_kind(kind: Kind) -> bool {
 
 /// Whether a field, or a subfield, means anything in another cluster.
 pub(super) fn is_comparable_field(kind: Kind, name: &str) -> bool {
-    const IDS: [&str; 5] = ["directoryId", "epoch", "incarnationId", "logDirs", "cordonedLogDirs"];
-    const STATUS: [&str; 3] = ["fenced", "inControlledShutdown", "zkMigrationReady"];
+    const ID_FIELDS: [&str; 5] = ["directoryId", "epoch", "incarnationId", "logDirs", "cordonedLogDirs"];
+    const STATUS_FIELDS: [&str; 3] = ["fenced", "inControlledShutdown", "zkMigrationReady"];
     match kind {
         Kind::Topic => name != "id",
         Kind::Partition => name == "replicas",
         Kind::Broker | Kind::Controller | Kind::Voter => {
-            !(name.starts_with("endpoints") || IDS.contains(&name) || STATUS.contains(&name))
+            !(name.starts_with("endpoints") || ID_FIELDS.contains(&name) || STATUS_FIELDS.contains(&name))
         }
         Kind::Scram => name == "iterations",
         _ => true,

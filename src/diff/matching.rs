@@ -72,7 +72,7 @@ impl<'a> ImagePair<'a> {
         };
         let old = self.before.log().value(old);
         // Equal masks do not mean equal secrets.
-        old.is_some_and(|old| old.first() != Some(&Frame::MASKED_VERSION)) && old == self.after.log().value(new)
+        old.is_some_and(|old| old.first() != Some(&Frame::MASKED_FRAME_VERSION)) && old == self.after.log().value(new)
     }
 
     fn pairs_of_kind(self, kind: Kind) -> impl Iterator<Item = ObjectPair<'a>> {

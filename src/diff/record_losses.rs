@@ -18,8 +18,8 @@ fn loses_records(defect: &Defect, state: &State) -> bool {
         Code::UnknownRecordType | Code::UnknownRecordVersion => state.unapplied().count > 0,
         Code::NoFooter
         | Code::EmptySnapshot
-        | Code::HistoryMissing
-        | Code::StateBeforeUnknown
+        | Code::LoneSegment
+        | Code::NoBaseSnapshot
         | Code::MissingEnd
         | Code::UnreadableFile
         | Code::BadArchive

@@ -104,7 +104,7 @@ impl Collector<'_> {
         let parents = std::iter::successors(files.parent(path), |dir| files.parent(dir)).take(MAX_BUNDLE_DEPTH);
         self.discovery.manifests.extend(parents.map(|dir| dir.join(BUNDLE_MANIFEST)).find(|file| files.is_file(file)));
         if !files.is_dir(path) && path.ends_with("server.properties") {
-            return self.discovery.configs.push(path.to_owned());
+            return self.discovery.server_properties_files.push(path.to_owned());
         }
         let mut found = match files.is_dir(path).then(|| discover(&files, path)) {
             Some(Ok(found)) => found,
@@ -122,7 +122,7 @@ impl Collector<'_> {
         if found.has_kafka_data() || !found.unreadable_dirs.is_empty() {
             return self.discovery.append(found);
         }
-        self.discovery.configs.append(&mut found.configs);
+        self.discovery.server_properties_files.append(&mut found.server_properties_files);
         // A single file, or an error that says what it is instead.
         match Log::open(path, self.options) {
             Ok(log) => {
@@ -177,7 +177,7 @@ impl Collector<'_> {
         for node in &mut nodes {
             node.config = self.find_config(node);
         }
-        for path in found.configs {
+        for path in found.server_properties_files {
             self.add_unformatted_node(&path, &mut nodes);
         }
         nodes

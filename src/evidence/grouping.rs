@@ -60,7 +60,7 @@ pub(super) fn group_by_cluster(mut nodes: NodeGroup) -> Vec<NodeGroup> {
     let mut groups: Vec<NodeGroup> = Vec::new();
     for node in nodes {
         let named = groups.iter().filter(|group| group.iter().any(|other| cluster_id(other).is_some())).count();
-        let verdicts = groups.iter().map(|group| group.iter().find_map(|other| is_same_by_records(&node, other)));
+        let verdicts = groups.iter().map(|group| group.iter().find_map(|other| records_show_one_cluster(&node, other)));
         let verdicts: Vec<Option<bool>> = verdicts.collect();
         let by_id = || {
             let shares_id = |group: &NodeGroup| group.iter().any(|other| cluster_id(other) == cluster_id(&node));
@@ -75,7 +75,7 @@ pub(super) fn group_by_cluster(mut nodes: NodeGroup) -> Vec<NodeGroup> {
     let mut groups: Vec<NodeGroup> = groups.into_iter().flat_map(split_clones).collect();
     for index in (0..groups.len()).rev() {
         let nodes = groups.remove(index);
-        match groups.iter_mut().find(|cluster| should_absorb(cluster, &nodes)) {
+        match groups.iter_mut().find(|cluster| awaits_reformatted_nodes(cluster, &nodes)) {
             Some(cluster) => cluster.extend(nodes),
             None => groups.insert(index, nodes),
         }
@@ -91,7 +91,7 @@ pub(super) fn group_by_cluster(mut nodes: NodeGroup) -> Vec<NodeGroup> {
 }
 
 /// Whether the records of two nodes show one cluster or two. `None` if they have no offset in common.
-fn is_same_by_records(one: &Node, other: &Node) -> Option<bool> {
+fn records_show_one_cluster(one: &Node, other: &Node) -> Option<bool> {
     let shared = overlap(&one.log, &other.log);
     let ids = cluster_id(one).zip(cluster_id(other));
     let diverge = shared.difference.is_some() || shared.harmless_difference.is_some();
@@ -129,7 +129,7 @@ fn split_clones(nodes: NodeGroup) -> Vec<NodeGroup> {
 
 /// Whether `cluster` is waiting for exactly these nodes, although their records or their cluster.id say otherwise. That
 /// is how a node looks that was formatted again.
-fn should_absorb(cluster: &NodeGroup, nodes: &NodeGroup) -> bool {
+fn awaits_reformatted_nodes(cluster: &NodeGroup, nodes: &NodeGroup) -> bool {
     let Some(newest) = cluster.iter().filter(|node| !node.voter_ids().is_empty()).max_by_key(|node| node.log_end())
     else {
         return false;

@@ -133,7 +133,7 @@ pub(crate) enum ControllerChange {
     /// Patched Kafka marked it with the entry `__decommissioned_controller`, and left it these feature ranges.
     Decommissioned(FeatureRangeForm),
     /// Patched Kafka gave it permissive feature ranges, without that entry.
-    FeatureRangesOpened,
+    DecommissionedUnmarked,
     /// It registered normally after it had been decommissioned.
     Recommissioned,
     Unregistered,
@@ -241,7 +241,7 @@ impl ClusterEvent {
                 ControllerChange::Restarted => "controller-restarted",
                 ControllerChange::VoterAdded => "voter-added",
                 ControllerChange::VoterRemoved => "voter-removed",
-                ControllerChange::Decommissioned(_) | ControllerChange::FeatureRangesOpened => {
+                ControllerChange::Decommissioned(_) | ControllerChange::DecommissionedUnmarked => {
                     "controller-decommissioned"
                 }
                 ControllerChange::Recommissioned => "controller-returned",

@@ -62,7 +62,7 @@ impl ControllerChange {
             Self::VoterRemoved => "removed from the voters",
             Self::Decommissioned(FeatureRangeForm::Kept) => "decommissioned (marked, feature ranges kept)",
             Self::Decommissioned(FeatureRangeForm::Missing) => "decommissioned (marked, without feature ranges)",
-            Self::FeatureRangesOpened => "decommissioned (permissive ranges, not marked)",
+            Self::DecommissionedUnmarked => "decommissioned (permissive ranges, not marked)",
             Self::Decommissioned(FeatureRangeForm::Permissive) => "decommissioned (marked, with permissive ranges)",
             Self::Recommissioned => "back in service after being decommissioned",
             Self::Unregistered => "unregistered",

@@ -42,10 +42,10 @@ impl Image {
             }
             R::DelegationToken(r) => {
                 check_principals(handle, r)?;
-                no_conflict(self.tokens.set(handle, r.token_id.to_str().into()))
+                no_conflict(self.delegation_tokens.set(handle, r.token_id.to_str().into()))
             }
             R::RemoveDelegationToken(r) => {
-                no_conflict(self.tokens.remove(&*r.token_id.to_str()).unwrap_or(Change::None))
+                no_conflict(self.delegation_tokens.remove(&*r.token_id.to_str()).unwrap_or(Change::None))
             }
             R::UserScramCredential(r) => no_conflict(self.scram.set(handle, (r.mechanism, r.name.to_str().into()))),
             R::RemoveUserScramCredential(r) => {
@@ -115,5 +115,5 @@ fn check_principals(handle: RecordRef, record: &DelegationTokenRecord<'_>) -> Re
 // Kafka: the image tolerates an absent user; ScramControlManager stops at it.
 fn missing_credential_conflict(handle: RecordRef, user: &str) -> Conflict {
     let summary = format!("the SCRAM credential of {} is removed but does not exist", Quoted(user));
-    Conflict::new(Code::RemovesNothing, handle, summary).mark_applied()
+    Conflict::new(Code::RemovesAbsentObject, handle, summary).mark_applied()
 }

@@ -58,14 +58,14 @@ impl Conflict {
     }
 
     /// Whether missing records from before the first offset read could explain the conflict.
-    pub(super) fn may_be_missing_history(&self) -> bool {
+    pub(super) fn may_be_due_to_missing_history(&self) -> bool {
         match self.0.defect.code {
             Code::UnknownTopic
             | Code::UnknownPartition
             | Code::UnknownBroker
             | Code::UnknownController
             | Code::UnknownAcl
-            | Code::RemovesNothing => true,
+            | Code::RemovesAbsentObject => true,
             // The end of a transaction that began earlier.
             Code::BadTransaction => self.0.conflicting_record.is_none(),
             _ => false,

@@ -128,7 +128,7 @@ impl<'a> DecodedRecord<'a> {
     /// The number of tagged fields that the schema does not know.
     pub(crate) fn unknown_tag_count(&self) -> u32 {
         match (self, self.dynamic()) {
-            (Self::Typed(parsed), _) => parsed.unknown_tags,
+            (Self::Typed(parsed), _) => parsed.unknown_tag_count,
             (_, Some(decoded)) => decoded.data.count_unknown_tags(),
             _ => 0,
         }

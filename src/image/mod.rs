@@ -84,7 +84,7 @@ pub struct Image {
     next_producer_id: Option<(i64, RecordRef)>,
     acls: RecordMap<Uuid>,
     scram: RecordMap<(i8, Arc<str>)>,
-    tokens: RecordMap<Arc<str>>,
+    delegation_tokens: RecordMap<Arc<str>>,
     quorum: Quorum,
     zk_migration: Option<(i8, RecordRef)>,
 }
@@ -104,7 +104,7 @@ impl Image {
             next_producer_id: None,
             acls: RecordMap::default(),
             scram: RecordMap::default(),
-            tokens: RecordMap::default(),
+            delegation_tokens: RecordMap::default(),
             zk_migration: None,
         }
     }
@@ -164,8 +164,8 @@ impl Image {
     }
 
     /// Delegation tokens by id.
-    pub(crate) fn tokens(&self) -> &RecordMap<Arc<str>> {
-        &self.tokens
+    pub(crate) fn delegation_tokens(&self) -> &RecordMap<Arc<str>> {
+        &self.delegation_tokens
     }
 
     /// Whether the quorum is static or dynamic. Falls back to the node's `quorum-state` if records are missing.
@@ -222,7 +222,7 @@ impl Image {
             self.next_producer_id.map(|(_, handle)| handle),
             self.acls.iter().next().map(|(_, handle)| handle),
             self.scram.iter().next().map(|(_, handle)| handle),
-            self.tokens.iter().next().map(|(_, handle)| handle),
+            self.delegation_tokens.iter().next().map(|(_, handle)| handle),
         ];
         samples.into_iter().flatten()
     }

@@ -45,7 +45,7 @@ pub(crate) enum AdminCommand {
     /// Elects the preferred leaders of the partitions in this JSON file.
     ElectPreferred(String),
     /// Starts the reassignment in this JSON file, also while another one is under way.
-    Reassign(String),
+    ReassignPartitions(String),
     CreateTopic(String, TopicLayout),
     /// Grows a topic to `partitions`. The assignment, as in [`TopicLayout::Assignment`], covers the old partitions too.
     AddPartitions {
@@ -185,7 +185,7 @@ impl AdminCommand {
                 election("unclean").option("--topic", topic).option("--partition", partition)
             }
             Self::ElectPreferred(file) => election("preferred").option("--path-to-json-file", file),
-            Self::Reassign(file) => tool("kafka-reassign-partitions.sh")
+            Self::ReassignPartitions(file) => tool("kafka-reassign-partitions.sh")
                 .args(&["--execute", "--additional"])
                 .option("--reassignment-json-file", file),
             Self::CreateTopic(topic, layout) => {

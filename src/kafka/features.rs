@@ -1,6 +1,6 @@
 //! The features other than metadata.version, and the ranges that each release says it supports.
 
-use super::levels::{self, METADATA_VERSION, MIRRORS};
+use super::levels::{self, CLUSTER_MIRRORS, METADATA_VERSION};
 use super::releases::Release;
 
 /// The feature that lives in control records and not among feature level records.
@@ -55,9 +55,9 @@ pub const FEATURES: &[Feature] = &[
         name: "mirror.version",
         levels: &[FeatureLevel {
             level: 1,
-            bootstrap_metadata_version: MIRRORS,
+            bootstrap_metadata_version: CLUSTER_MIRRORS,
             production_since: None,
-            requires: &[(METADATA_VERSION, MIRRORS)],
+            requires: &[(METADATA_VERSION, CLUSTER_MIRRORS)],
         }],
     },
     Feature {

@@ -97,7 +97,7 @@ pub(crate) const LEVELS: &[Level] = &[
 
 /// Each release with its latest production level, oldest first. Levels 1 to 3 come from 3.0 to 3.2, where
 /// metadata.version was not yet a feature.
-const RELEASES: &[(Release, i16)] = &[
+const LATEST_LEVEL_BY_RELEASE: &[(Release, i16)] = &[
     (Release::new(3, 0), 1),
     (Release::new(3, 1), 2),
     (Release::new(3, 2), 3),
@@ -115,9 +115,11 @@ const RELEASES: &[(Release, i16)] = &[
     (Release::new(4, 4), 33),
 ];
 
-/// The upcoming release, and the candidates for its latest production level. Nodes support a level above that one only
+pub(crate) const NEXT_RELEASE: Release = Release::new(4, 5);
+
+/// The candidates for the latest production level of the upcoming release. Nodes support a level above that one only
 /// where `unstable.feature.versions.enable` is set.
-pub(crate) const NEXT_RELEASE: (Release, &[i16]) = (Release::new(4, 5), &[33, 34, 35]);
+pub(crate) const NEXT_RELEASE_CANDIDATES: &[i16] = &[33, 34, 35];
 
 /// The lowest level that 4.0 and later read: 3.3-IV3.
 pub(crate) const MIN_LEVEL_FOR_4X: i16 = 7;
@@ -126,16 +128,16 @@ pub(crate) const MIN_LEVEL_FOR_4X: i16 = 7;
 pub(crate) const CONTROLLED_SHUTDOWN: i16 = 7;
 
 /// From this level on, brokers may migrate from ZooKeeper: 3.4-IV0.
-pub(crate) const MIGRATION: i16 = 8;
+pub(crate) const ZK_MIGRATION: i16 = 8;
 
 /// From this level on, there are metadata transactions: 3.6-IV1.
-pub(crate) const TRANSACTIONS: i16 = 13;
+pub(crate) const METADATA_TRANSACTIONS: i16 = 13;
 
 /// From this level on, controllers register: 3.7-IV0.
 pub(crate) const CONTROLLER_REGISTRATION: i16 = 15;
 
 /// From this level on, partitions name the log directories of replicas: 3.7-IV2.
-pub(crate) const DIRECTORIES: i16 = 17;
+pub(crate) const DIRECTORY_ASSIGNMENT: i16 = 17;
 
 /// The first level at which partitions can have eligible leader replicas.
 pub(crate) const ELR: i16 = 23;
@@ -158,7 +160,7 @@ pub(crate) const EXPLICIT_LEADER_EPOCHS: i16 = 35;
 pub(crate) const DYNAMIC_VOTER_CHECK_SINCE: Release = Release::new(4, 5);
 
 /// From this level on, topics may be in a cluster mirror: 4.5-IV1.
-pub(crate) const MIRRORS: i16 = 35;
+pub(crate) const CLUSTER_MIRRORS: i16 = 35;
 
 /// A level by its number.
 pub fn level(number: i16) -> Option<&'static Level> {
@@ -208,12 +210,12 @@ pub(crate) fn releases_reading(level: i16) -> Option<(Release, Option<Release>)>
 
 /// The published releases with their latest production levels, oldest first.
 pub fn releases() -> impl Iterator<Item = (Release, i16)> {
-    RELEASES.iter().copied()
+    LATEST_LEVEL_BY_RELEASE.iter().copied()
 }
 
 /// Like `releases`, plus the upcoming release with its highest candidate level.
 pub(crate) fn releases_with_next() -> impl Iterator<Item = (Release, i16)> {
-    let (next, levels) = NEXT_RELEASE;
+    let (next, levels) = (NEXT_RELEASE, NEXT_RELEASE_CANDIDATES);
     releases().chain(levels.last().map(|&level| (next, level)))
 }
 
@@ -253,7 +255,7 @@ pub(crate) fn first_level_writing(api_key: i16, version: i16) -> Option<&'static
         10 | 26 => row.level >= 14,
         28 => row.level >= 23,
         29 => row.level >= CONTROLLER_UNREGISTRATION,
-        30 => row.level >= MIRRORS,
+        30 => row.level >= CLUSTER_MIRRORS,
         _ => true,
     };
     LEVELS.iter().find(level_writes_record).filter(|row| row.level > 1)
@@ -281,12 +283,12 @@ mod tests {
 
     /// The rows that Kafka 4.4.0 itself prints: level, name, didMetadataChange, and the versions of
     /// RegisterBroker, RegisterController (- below 15), Partition and PartitionChange records.
-    const KAFKA: &str = include_str!("metadata-versions.tsv");
+    const KAFKA_LEVELS_TSV: &str = include_str!("metadata-versions.tsv");
 
     #[test]
     fn levels_match_kafka_enum() {
         let mut seen = 0;
-        for line in KAFKA.lines().filter(|l| !l.starts_with('#')) {
+        for line in KAFKA_LEVELS_TSV.lines().filter(|l| !l.starts_with('#')) {
             let row: Vec<&str> = line.split('\t').collect();
             let l = level(row[0].parse().unwrap()).unwrap();
             let controller = l.controller_record_version.map_or("-".into(), |v| v.to_string());
@@ -329,7 +331,7 @@ mod tests {
         assert_eq!(first_release_knowing(34), Some(Release::new(4, 4)));
         assert_eq!(
             [33, 34, 35, 36].map(first_production_release),
-            [Some(Release::new(4, 4)), Some(NEXT_RELEASE.0), Some(NEXT_RELEASE.0), None]
+            [Some(Release::new(4, 4)), Some(NEXT_RELEASE), Some(NEXT_RELEASE), None]
         );
         assert_eq!(releases().last(), Some((Release::new(4, 4), 33)));
         assert_eq!(first_production_release(0), None);

@@ -50,7 +50,7 @@ pub enum RecoveryFailure {
 }
 
 /// Log bytes between two index entries.
-const INDEX_INTERVAL: u64 = 4096;
+const INDEX_INTERVAL_BYTES: u64 = 4096;
 
 /// What recovery needs to know about a segment.
 #[derive(Clone, Debug, Default)]
@@ -79,7 +79,7 @@ impl SegmentSummary {
             if before_overflow.is_none() && !kind.can_hold_offset(last) {
                 before_overflow = Some(summary.clone());
             }
-            if summary.valid_bytes - indexed_position > INDEX_INTERVAL {
+            if summary.valid_bytes - indexed_position > INDEX_INTERVAL_BYTES {
                 if Some(last) <= indexed {
                     summary.failure = Some(RecoveryFailure::OffsetDecreases);
                     break;
@@ -144,7 +144,7 @@ impl RecoveredLog {
         dir: &Path,
         summarize: impl Fn(&Path, Offset) -> SegmentSummary,
     ) -> Result<Self, RecoveryFailure> {
-        let (mut segments, mut indexes, mut snapshots) = (BTreeMap::new(), BTreeSet::new(), Vec::new());
+        let (mut segments, mut indexed_bases, mut snapshots) = (BTreeMap::new(), BTreeSet::new(), Vec::new());
         for path in storage.list(dir).unwrap_or_default() {
             let name = file_name(&path);
             if let Some(id) = parse_snapshot_id(&name) {
@@ -153,7 +153,7 @@ impl RecoveredLog {
             } else if let Some(offset) = parse_log_file_offset(&name).filter(|_| storage.is_file(&path)) {
                 let base = offset.map_err(|()| RecoveryFailure::InvalidFileName)?;
                 if name.ends_with(".index") {
-                    indexes.insert(base);
+                    indexed_bases.insert(base);
                 } else if name == segment_name(base) {
                     segments.insert(base, summarize(&path, base));
                 } else if name.ends_with(".log") {
@@ -168,20 +168,20 @@ impl RecoveredLog {
             Err(SideFileError::Denied(_)) => Vec::new(),
             Err(SideFileError::Invalid(_)) => return Err(RecoveryFailure::InvalidEpochFile),
         };
-        let mut recovery = Self::from_segments(segments, &indexes, EpochCache(epochs))?;
+        let mut recovery = Self::from_segments(segments, &indexed_bases, EpochCache(epochs))?;
         recovery.select_snapshot(snapshots)?;
         Ok(recovery)
     }
 
-    /// Recovers the segments. `indexes` are the base offsets of those that have an index.
+    /// Recovers the segments. `indexed_bases` are the base offsets of those that have an index.
     fn from_segments(
         mut segments: BTreeMap<Offset, SegmentSummary>,
-        indexes: &BTreeSet<Offset>,
+        indexed_bases: &BTreeSet<Offset>,
         mut epochs: EpochCache,
     ) -> Result<Self, RecoveryFailure> {
         // A segment without an index is recovered on load, and truncating it does not delete later ones.
         for (base, segment) in &mut segments {
-            let has_index = indexes.contains(base);
+            let has_index = indexed_bases.contains(base);
             if let Some(failure) =
                 segment.failure.filter(|failure| !has_index || *failure == RecoveryFailure::SegmentOffsetOverflow)
             {

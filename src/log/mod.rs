@@ -163,12 +163,12 @@ pub struct Log {
     ignored_files: Vec<IgnoredFile>,
 
     first_applied_offset: Offset,
-    until: Option<Offset>,
+    cutoff: Option<Offset>,
     /// How it was opened.
     options: LogOptions,
     truncation: Option<Truncation>,
     /// Explains how damage affected the choice of snapshot.
-    snapshot_note: Option<String>,
+    snapshot_damage_note: Option<String>,
     reencoded: Arc<reencoded::ReencodedValues>,
     record_cache: Arc<record_at_location::RecordLookupCache>,
     unreadable_dirs: Vec<PathBuf>,
@@ -182,14 +182,14 @@ impl Log {
     ///
     /// # Errors
     /// As [`Log::open`].
-    pub fn reopen(&self, until: Option<Offset>, base: BaseSnapshot) -> Result<Self> {
-        let at = until.map(Moment::Offset);
+    pub fn reopen(&self, cutoff: Option<Offset>, base: BaseSnapshot) -> Result<Self> {
+        let at = cutoff.map(Moment::Offset);
         Self::open(&self.path, &LogOptions { at, base, follow: false, ..self.options.clone() })
     }
 
     /// Reads the same files as Kafka does at its next start.
     pub(crate) fn reopen_as_kafka(&self) -> Result<Self> {
-        let at = self.until.map(Moment::Offset);
+        let at = self.cutoff.map(Moment::Offset);
         let options = LogOptions {
             at,
             base: BaseSnapshot::Newest,
@@ -310,12 +310,12 @@ impl Log {
 
     /// The last offset to apply, as set by [`LogOptions::at`]; `None` means all.
     pub fn cutoff_offset(&self) -> Option<Offset> {
-        self.until
+        self.cutoff
     }
 
     /// Whether it has records after the last one that is part of the state.
     pub(crate) fn has_records_past_cutoff(&self) -> bool {
-        self.until.is_some_and(|until| self.segments_end().is_some_and(|end| until.plus(1) < end))
+        self.cutoff.is_some_and(|cutoff| self.segments_end().is_some_and(|end| cutoff.plus(1) < end))
     }
 
     /// How it was opened.
@@ -350,15 +350,15 @@ impl Log {
 
     /// Whether the offset is at or before [`Log::cutoff_offset`], even if the snapshot covers it.
     pub(crate) fn includes_offset(&self, offset: Offset) -> bool {
-        self.until.is_none_or(|until| offset <= until)
+        self.cutoff.is_none_or(|cutoff| offset <= cutoff)
     }
 
-    /// Returns a view of this log up to `until`, or of all of it, sharing its data. Unlike [`LogOptions::at`], this keeps
-    /// the current base snapshot.
-    pub fn with_cutoff(&self, until: Option<Offset>) -> Self {
-        let mut log = Self { until, ..self.clone() };
+    /// Returns a view of this log up to `cutoff`, or of all of it, sharing its data. Unlike [`LogOptions::at`], this
+    /// keeps the current base snapshot.
+    pub fn with_cutoff(&self, cutoff: Option<Offset>) -> Self {
+        let mut log = Self { cutoff, ..self.clone() };
         for file in &mut log.ignored_files {
-            file.update_reason(until);
+            file.update_reason(cutoff);
         }
         log
     }

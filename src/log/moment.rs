@@ -36,10 +36,10 @@ impl Moment {
         }
     }
 
-    /// Whether the snapshot is at or before this moment. `last` is the result of [`Moment::last_offset_in`].
-    pub(super) fn includes_snapshot(self, snapshot: &ScannedFile, last: Option<Offset>) -> bool {
-        match (self, last, snapshot.kind.snapshot_end()) {
-            (_, Some(last), Some(end)) => end <= last.plus(1),
+    /// Whether the snapshot is at or before this moment. `last_offset` is the result of [`Moment::last_offset_in`].
+    pub(super) fn includes_snapshot(self, snapshot: &ScannedFile, last_offset: Option<Offset>) -> bool {
+        match (self, last_offset, snapshot.kind.snapshot_end()) {
+            (_, Some(last_offset), Some(end)) => end <= last_offset.plus(1),
             (Self::Time(time), None, _) => snapshot.last_contained_time.is_some_and(|h| h <= time),
             _ => false,
         }

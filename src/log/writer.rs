@@ -202,6 +202,6 @@ mod tests {
             .control()
             .record(Some(&control_key(4)), Some(&[0, 0, 0]))
             .write(&mut out);
-        assert_eq!(out, super::super::tests::FOOTER);
+        assert_eq!(out, super::super::tests::FOOTER_BATCH);
     }
 }

@@ -74,7 +74,7 @@ pub(crate) fn find_data_in_image<'a>(image: &'a Image, id: &Id) -> Option<Object
         }
         Id::Acl(id) => ObjectData::Record(image.acls().get(id)?),
         Id::Scram(mechanism, user) => ObjectData::Record(image.scram().get(&(*mechanism, user.clone()))?),
-        Id::Token(id) => ObjectData::Record(image.tokens().get(id)?),
+        Id::Token(id) => ObjectData::Record(image.delegation_tokens().get(id)?),
         Id::Transaction(_) | Id::File(_) | Id::IgnoredFile(_) | Id::SideFile(_) | Id::Problem(_) => return None,
     })
 }
@@ -140,7 +140,7 @@ pub(crate) fn ids_in_image(image: &Image, kind: Kind) -> Vec<Id> {
         }
         Kind::Acl => image.acls().iter().map(|(id, _)| Id::Acl(*id)).collect(),
         Kind::Scram => image.scram().iter().map(|((mechanism, user), _)| Id::Scram(*mechanism, user.clone())).collect(),
-        Kind::Token => image.tokens().iter().map(|(id, _)| Id::Token(id.clone())).collect(),
+        Kind::Token => image.delegation_tokens().iter().map(|(id, _)| Id::Token(id.clone())).collect(),
         Kind::EffectiveConfig | Kind::ConfigDifference | Kind::Transaction | Kind::File | Kind::Problem => Vec::new(),
     }
 }

@@ -37,5 +37,5 @@ pub(crate) use selector::{SELECTOR_HELP, selected_paths, suggest_selectors};
 pub(crate) use side_file::SideFile;
 pub(crate) use subject::{ObjectKey, RecordSubject, TopicNames};
 pub use value::Value;
-pub(crate) use value::{Fields, NamedValue, ValueSink, WriteValue, directory_name, version_range};
+pub(crate) use value::{Fields, NamedValue, ValueSink, WriteValue, directory_name, format_version_range};
 pub(crate) use value_writer::{ValueFormat, ValueWriter};

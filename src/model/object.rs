@@ -90,7 +90,7 @@ pub struct Object<'a> {
     record: OnceCell<Option<MetadataRecord<'a>>>,
     origin: OnceCell<Option<Origin>>,
     /// The min.insync.replicas that its topic sets.
-    pub(super) topic_min_isr: OnceCell<Option<i32>>,
+    pub(super) topic_min_isr_override: OnceCell<Option<i32>>,
 }
 
 impl<'a> Object<'a> {
@@ -103,7 +103,7 @@ impl<'a> Object<'a> {
             broker: OnceCell::new(),
             record: OnceCell::new(),
             origin: OnceCell::new(),
-            topic_min_isr: OnceCell::new(),
+            topic_min_isr_override: OnceCell::new(),
         }
     }
 

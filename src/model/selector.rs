@@ -103,7 +103,7 @@ impl std::ops::Deref for NamePattern {
 }
 
 /// The directories in the tree that hold objects of a state, whether or not there are any.
-const OBJECT_DIRS: &[(&[&str], Kind)] = &[
+const OBJECT_TREE_DIRS: &[(&[&str], Kind)] = &[
     (&["image", "provenance"], Kind::Provenance),
     (&["image", "features"], Kind::Feature),
     (&["image", "cluster", "brokers"], Kind::Broker),
@@ -127,7 +127,7 @@ const OBJECT_DIRS: &[(&[&str], Kind)] = &[
 
 /// The directories that are above or below a path.
 fn object_dirs(path: &[NamePattern]) -> impl Iterator<Item = &'static (&'static [&'static str], Kind)> {
-    OBJECT_DIRS.iter().filter(|(dir, _)| path.iter().zip(*dir).all(|(part, name)| part.matches(name)))
+    OBJECT_TREE_DIRS.iter().filter(|(dir, _)| path.iter().zip(*dir).all(|(part, name)| part.matches(name)))
 }
 
 impl Selector {

@@ -328,7 +328,7 @@ pub(crate) fn directory_name(id: Uuid) -> Option<&'static str> {
 }
 
 /// `VersionRange.toString`: `3`, `3+` up to 32767, else `3-7`.
-pub(crate) fn version_range(min: i16, max: i16) -> String {
+pub(crate) fn format_version_range(min: i16, max: i16) -> String {
     if min == max {
         min.to_string()
     } else if max == i16::MAX {

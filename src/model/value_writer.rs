@@ -1,6 +1,6 @@
 //! Single-line formatting of values.
 
-use super::value::{Value, ValueSink, directory_name, version_range};
+use super::value::{Value, ValueSink, directory_name, format_version_range};
 use crate::base::text::{Append as _, ByteSize, JavaDouble, Thousands, escape, is_plain_ascii};
 use crate::kafka::{codes, secrets};
 use crate::record::Array;
@@ -75,13 +75,13 @@ impl<'t> ValueWriter<'t> {
         self.out.push_str(&serde_json::to_string(&value).unwrap_or_default());
     }
 
-    fn open_collection(&mut self, fields: bool) {
+    fn open_collection(&mut self, is_map: bool) {
         self.write_separator();
         self.has_elements_bits <<= 1;
         self.after_name_bits <<= 1;
-        self.is_map_bits = self.is_map_bits << 1 | u64::from(fields);
+        self.is_map_bits = self.is_map_bits << 1 | u64::from(is_map);
         if self.format == ValueFormat::Json {
-            self.out.push(if fields { '{' } else { '[' });
+            self.out.push(if is_map { '{' } else { '[' });
         }
     }
 }
@@ -114,11 +114,11 @@ impl ValueSink for ValueWriter<'_> {
             Value::Int(number) => out.number(*number),
             Value::Bool(flag) => write_bool(*flag, is_machine_readable, out),
             Value::Count(number) | Value::Size(number) if is_machine_readable => out.number(*number),
-            Value::Time(time) if time.0 >= 0 => quoted(format, out, |out| out.time(*time)),
-            Value::Uuid(id) => quoted(format, out, |out| out.id(*id)),
+            Value::Time(time) if time.0 >= 0 => quote_if_json(format, out, |out| out.time(*time)),
+            Value::Uuid(id) => quote_if_json(format, out, |out| out.id(*id)),
             Value::Directory(id) => match directory_name(*id) {
                 Some(name) if !is_machine_readable => out.add(name),
-                _ => quoted(format, out, |out| out.id(*id)),
+                _ => quote_if_json(format, out, |out| out.id(*id)),
             },
             Value::AtOrBefore(time) if time.0 >= 0 && !is_machine_readable => out.add("before ").time(*time),
             Value::Null | Value::Time(_) | Value::AtOrBefore(_) => write_null(format, out),
@@ -132,7 +132,7 @@ impl ValueSink for ValueWriter<'_> {
             // Quotas are doubles, but people set whole numbers.
             Value::Real(n) if n.fract() == 0.0 && n.abs() < 1e15 && !is_machine_readable => out.add(&n.to_string()),
             Value::Real(number) => out.add(&JavaDouble(*number).to_string()),
-            Value::Range(min, max) => out.add(&version_range(*min, *max)),
+            Value::Range(min, max) => out.add(&format_version_range(*min, *max)),
             Value::Endpoint(host, port, protocol) => {
                 let (open, close) = if host.contains(':') { ("[", "]:") } else { ("", ":") };
                 out.push_str(open);
@@ -223,7 +223,7 @@ impl ValueSink for ValueWriter<'_> {
 }
 
 /// Calls `write`, and quotes its output if the format is JSON.
-fn quoted(format: ValueFormat, out: &mut String, write: impl FnOnce(&mut String) -> &mut String) -> &mut String {
+fn quote_if_json(format: ValueFormat, out: &mut String, write: impl FnOnce(&mut String) -> &mut String) -> &mut String {
     if format != ValueFormat::Json {
         return write(out);
     }

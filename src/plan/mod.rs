@@ -182,7 +182,7 @@ pub enum FileEdit {
 }
 
 impl FileEdit {
-    fn moved_paths(&self) -> &[PathBuf] {
+    fn moved_away_paths(&self) -> &[PathBuf] {
         if let Self::MoveAway { paths } = self { paths } else { &[] }
     }
 }

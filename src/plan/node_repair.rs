@@ -52,11 +52,11 @@ fn propose_edit(problem: &Problem, node: &Node) -> Option<FileEdit> {
         Some(FileKind::Segment { .. }) if problem.code != Code::MisnamedFile => {
             let is_empty = node.log.segments().iter().any(|file| *file.path == *path && file.batch_range.is_empty());
             is_empty && matches!(problem.code, Code::OffsetGap | Code::OffsetOverlap)
-                || problem.code == Code::NameMismatch && problem.effect == Some(StartupEffect::Refuses)
+                || problem.code == Code::SegmentNameMismatch && problem.effect == Some(StartupEffect::Refuses)
         }
         // An older snapshot that is damaged does no harm.
         Some(FileKind::Snapshot { .. }) if problem.code != Code::MisnamedFile => {
-            let is_bad = problem.code.is_data_damage() || problem.code == Code::SnapshotDiffers;
+            let is_bad = problem.code.is_data_damage() || problem.code == Code::SnapshotDiffersFromLog;
             is_bad && problem.severity == Severity::Error && !problem.code.is_undecodable_record()
         }
         _ => matches!(problem.code, Code::BadSideFile | Code::MisnamedFile) || name == "partition.metadata",

@@ -6,7 +6,7 @@ use super::{Action, Condition, FileEdit, Plan, Safety, Simulation, Step};
 use crate::base::ids::{NodeId, Offset};
 use crate::base::problem::{Code, Fix, Severity};
 use crate::base::text::sentence_to_clause;
-use crate::diagnosis::audit::means_no_leader;
+use crate::diagnosis::audit::means_no_quorum_leader;
 use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
 use crate::evidence::{Cluster, ForkKind, Node, NodeIndex, Voters};
 use crate::image::State;
@@ -47,7 +47,7 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
         planner.plan_start_without_repair();
     }
     planner.replace_lost_voters();
-    planner.stop_before_masked_copy();
+    planner.truncate_before_masked_copy();
     planner.add_fixes();
     planner.plan
 }
@@ -93,7 +93,7 @@ impl Planner<'_> {
     }
 
     /// Ends the plan before it copies masked metadata. Half a repair may be unsafe, so its earlier edits go too.
-    fn stop_before_masked_copy(&mut self) {
+    fn truncate_before_masked_copy(&mut self) {
         let nodes = &self.cluster.nodes;
         let source = |step: &Step| match &step.action {
             Action::ReplaceVoter { source, .. } => Some(*source),
@@ -122,7 +122,7 @@ impl Planner<'_> {
         self.startable.iter().copied().filter(|&node| predicate(node)).collect()
     }
 
-    fn nodes_with(&self, code: Code) -> Vec<NodeIndex> {
+    fn nodes_with_problem(&self, code: Code) -> Vec<NodeIndex> {
         let causes = self.diagnosis.problems().filter(|cause| cause.problem.code == code);
         causes.flat_map(|cause| cause.nodes.iter().copied()).collect()
     }
@@ -177,7 +177,7 @@ impl Planner<'_> {
         for node in self.startable.clone() {
             self.simulation = repair_node(self.simulation.clone(), node, &self.diagnosis.causes);
         }
-        for node in self.nodes_with(Code::TwoMetadataLogs) {
+        for node in self.nodes_with_problem(Code::TwoMetadataLogs) {
             self.simulate_edit(node, self.drop_log_edit(node));
         }
         for node in self.startable.clone() {
@@ -185,9 +185,9 @@ impl Planner<'_> {
         }
         let repaired = self.simulation.cluster();
         let election = Election::new(&repaired);
-        let broken = self.nodes_needing_refetch(&election);
+        let to_refetch = self.nodes_needing_refetch(&election);
         let mut intact = election.voting_nodes();
-        intact.retain(|node| !broken.contains(node) && repaired.nodes[*node].has_records());
+        intact.retain(|node| !to_refetch.contains(node) && repaired.nodes[*node].has_records());
         let can_others_elect = intact.len() + self.cluster.absent_voters().len() >= self.voters.majority();
         let has_fork =
             self.cluster.forks.iter().any(|fork| matches!(fork.kind, ForkKind::SplitBrain | ForkKind::Reformatted))
@@ -197,7 +197,7 @@ impl Planner<'_> {
                 .newest_usable_node()
                 .is_some_and(|node| self.predict_metadata_loss(&election, node).0.is_empty());
             if intact.len() < self.voters.majority() || !is_complete {
-                return self.plan_with_absent_voters(&election, &broken);
+                return self.plan_with_absent_voters(&election, &to_refetch);
             }
         }
         if election.newest_usable_node().is_none()
@@ -211,7 +211,7 @@ impl Planner<'_> {
             Some(source) => {
                 let mut restart = self.prepare_restart(&election, source, has_fork);
                 self.remove_stale_quorum_state(&mut restart);
-                self.simulate_restart(&restart);
+                self.plan_restart(&restart);
             }
             None => self.plan_without_usable_log(&election),
         }
@@ -230,7 +230,7 @@ impl Planner<'_> {
         let (Some(dir), Some(id), Some(cluster_id)) = (node.log_dirs.first(), node.id(), self.cluster.id()) else {
             return;
         };
-        let is_reformatted = self.nodes_with(Code::ReformattedVoter).contains(&index);
+        let is_reformatted = self.nodes_with_problem(Code::ReformattedVoter).contains(&index);
         let is_blank = (!node.has_records() || is_reformatted)
             && node.log_dirs.len() == 1
             && dir.partitions.is_empty()
@@ -251,7 +251,7 @@ impl Planner<'_> {
     /// The current nodes that must not start with the log that they have.
     fn nodes_needing_refetch(&self, election: &Election<'_>) -> Vec<NodeIndex> {
         let (cluster, source) = (election.cluster, election.newest_usable_node());
-        let standalone = self.nodes_with(Code::StandaloneVoter);
+        let standalone = self.nodes_with_problem(Code::StandaloneVoter);
         let has_diverged = |node: NodeIndex| {
             let side = cluster.lineage_of(node).nodes[0];
             let is_tail =
@@ -268,7 +268,7 @@ impl Planner<'_> {
 
     /// The plan if the voters that are not here can have a leader without the damaged nodes. That they have one is not
     /// enough: it may lack records that only these nodes have.
-    fn plan_with_absent_voters(&mut self, election: &Election<'_>, broken: &[NodeIndex]) {
+    fn plan_with_absent_voters(&mut self, election: &Election<'_>, to_refetch: &[NodeIndex]) {
         let affected = self.startable_where(|node| {
             let (own, end) = (&self.cluster.nodes[node], election.startups[node].log_end.1);
             let repaired = &election.cluster.nodes[node];
@@ -278,7 +278,7 @@ impl Planner<'_> {
             loss.add_lost_records(&Cluster::new(vec![Arc::clone(own)]), repaired.state(), end);
             let has_lost = repaired.log.find_missing_records().is_some_and(|missing| missing.code == Code::MissingEnd)
                 || !loss.is_empty();
-            broken.contains(&node) || is_empty_voter || has_lost || self.loses_quorum_state(node)
+            to_refetch.contains(&node) || is_empty_voter || has_lost || self.loses_quorum_state(node)
         });
         let edited = self.edited_nodes();
         let all: Vec<NodeIndex> =
@@ -296,15 +296,15 @@ impl Planner<'_> {
                 known.max().flatten().map_or(Condition::HasLeader, |offset| Condition::LeaderHasOffset { offset }),
             );
         }
-        self.push_edits(broken, condition.as_ref());
-        self.push_drop_log_steps(broken, condition.clone());
+        self.push_edits(to_refetch, condition.as_ref());
+        self.push_drop_log_steps(to_refetch, condition.clone());
         self.push(Action::Start { nodes: self.startable_copies(&all) }, condition);
         self.handled_nodes = all;
     }
 
     /// Whether an edit removes a voter's quorum-state. It could then vote twice in one epoch.
     fn loses_quorum_state(&self, node: NodeIndex) -> bool {
-        let removes_it = |edit: &FileEdit| edit.moved_paths().iter().any(|path| path.ends_with("quorum-state"));
+        let removes_it = |edit: &FileEdit| edit.moved_away_paths().iter().any(|path| path.ends_with("quorum-state"));
         let is_voter =
             self.voters.ids.len() != 1 && (self.voters.ids.is_empty() || self.startable_voters().contains(&node));
         is_voter && self.simulation.edits().iter().any(|(own, edit)| *own == node && removes_it(edit))
@@ -401,7 +401,7 @@ impl Planner<'_> {
     }
 
     /// Checks the restart for the worst leader that could win, and adds its steps.
-    fn simulate_restart(&mut self, restart: &RestartOrder) {
+    fn plan_restart(&mut self, restart: &RestartOrder) {
         let edited = self.simulation.cluster();
         let election = Election::new(&edited);
         let mut running = election.voting_nodes();
@@ -518,7 +518,7 @@ impl Planner<'_> {
         let is_reported =
             |node| self.diagnosis.causes.iter().any(|cause| lacks_replicas(cause) && cause.nodes.contains(&node));
         self.startable_where(|node| {
-            is_reported(node) && !self.diagnosis.disk_reports[node].lost_last_replicas.is_empty()
+            is_reported(node) && !self.diagnosis.inventories[node].lost_last_replicas.is_empty()
         })
     }
 
@@ -547,7 +547,7 @@ impl Planner<'_> {
         self.plan.safety == Safety::DoNotStart
     }
 
-    fn plan_do_not_start(&mut self, nodes: Vec<NodeIndex>, needs_copy: bool) {
+    fn plan_do_not_start(&mut self, nodes: Vec<NodeIndex>, should_find_copy: bool) {
         self.plan.safety = Safety::DoNotStart;
         let has_data = |&node: &NodeIndex| self.plan.loss.replicas.iter().any(|replica| replica.node == node);
         let paths = self.cluster.node_indexes().flat_map(|index| {
@@ -561,7 +561,7 @@ impl Planner<'_> {
         self.push(Action::Backup { paths }, None);
         if !self.cluster.absent_voters().is_empty() {
             self.push(Action::AuditWithVoters { voters: self.cluster.absent_voters() }, None);
-        } else if needs_copy && self.cluster.best_node().log.dir().is_some() {
+        } else if should_find_copy && self.cluster.best_node().log.dir().is_some() {
             self.push(Action::FindCopy, None);
         }
     }
@@ -572,7 +572,7 @@ impl Planner<'_> {
         let absent = self.cluster.absent_voters();
         // That no controller is here raises no alarm, but those who have lost them all need the way back.
         let has_only_observers = self.diagnosis.has_code(Code::TooFewVoters) && self.startable_voters().is_empty();
-        let is_needed = has_only_observers || !self.nodes_with(Code::TooFewVoters).is_empty();
+        let is_needed = has_only_observers || !self.nodes_with_problem(Code::TooFewVoters).is_empty();
         if !is_needed || absent.is_empty() || self.plan.safety == Safety::DoNotStart {
             return;
         }
@@ -590,7 +590,7 @@ impl Planner<'_> {
     /// Adds the advice of the problems that the steps so far leave open. What a start depends on goes before it.
     fn add_fixes(&mut self) {
         let has_no_leader = self.diagnosis.problems().any(|cause| {
-            means_no_leader(cause.problem.code)
+            means_no_quorum_leader(cause.problem.code)
                 || cause.scope == Scope::Quorum && cause.problem.severity == Severity::Error
         });
         let starts = |step: &Step| step.only_if.is_some() || matches!(step.action, Action::Start { .. });
@@ -643,7 +643,7 @@ impl Planner<'_> {
                 has_steps && cause.nodes.iter().all(is_handled) && !code.depends_on_release()
             }
             Scope::Node => edits()
-                .flat_map(|(_, edit)| edit.moved_paths())
+                .flat_map(|(_, edit)| edit.moved_away_paths())
                 .any(|path| Some(&**path) == cause.problem.location.file.as_deref()),
             Scope::State => false,
         };

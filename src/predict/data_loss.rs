@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 /// How many lost objects are named.
-const MAX_OBJECTS: usize = 1000;
+const MAX_LISTED_OBJECTS: usize = 1000;
 
 /// What is on the disks now, and would be gone or out of use after a start.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -92,7 +92,7 @@ impl Loss {
             };
             // The offsets in a damaged header mean nothing.
             let own_end = if has_damaged_header { node.contiguous_end() } else { node.log_end().1 };
-            let unread = unreadable_ranges(node, has_damaged_header).filter(|(_, last)| *last >= from);
+            let unread = unreadable_offset_ranges(node, has_damaged_header).filter(|(_, last)| *last >= from);
             let unread: Vec<_> = unread.map(|(first, last)| (first.max(from), last)).collect();
             let has_changes = state_changing_records(&node.log, from).any(|record| record.offset < own_end);
             if from < own_end && (has_changes || !unread.is_empty() || node.snapshot_end() > Some(from)) {
@@ -105,7 +105,7 @@ impl Loss {
                     surviving.image().topics().by_id(topic.id()).is_none()
                         && origin.is_some_and(|origin| origin.offset >= from)
                 });
-                objects.extend(lost_topics.take(MAX_OBJECTS).map(|topic| format!("topic:{}", topic.name())));
+                objects.extend(lost_topics.take(MAX_LISTED_OBJECTS).map(|topic| format!("topic:{}", topic.name())));
             }
             self.may_reuse_ids_or_epochs |= !unread.is_empty();
             self.offsets.extend(unread);
@@ -129,7 +129,7 @@ impl Loss {
         cluster: &Cluster,
         surviving: &State,
         is_behind: bool,
-        emptied: &[NodeIndex],
+        emptied_nodes: &[NodeIndex],
     ) {
         let (image, deleted) =
             (surviving.image(), StateWithDeletedTopics::new(surviving, cluster.log_dirs()).deleted_topics);
@@ -137,7 +137,7 @@ impl Loss {
             |node: &Node| !node.uses_zookeeper() || node.has_kraft_config() && !cluster.best_node().has_records();
         let nodes = cluster.startable_nodes().into_par_iter().filter(|&node| is_in_kraft(&cluster.nodes[node]));
         let reports: Vec<_> = nodes.map(|i| (i, ReplicaInventory::new(&cluster.nodes[i], Some(image)))).collect();
-        let empty_leaders = reports.iter().filter(|(node, _)| emptied.contains(node));
+        let empty_leaders = reports.iter().filter(|(node, _)| emptied_nodes.contains(node));
         let last_copies: BTreeSet<_> = empty_leaders.flat_map(|(_, report)| &report.lost_last_replicas).collect();
         for &(node, ref report) in &reports {
             for (log_dir, dir, classification) in report.partitions(&cluster.nodes[node].log_dirs) {
@@ -148,8 +148,8 @@ impl Loss {
                 let follows_empty_leader = id.is_some_and(|id| last_copies.contains(&(id, partition)));
                 let fate = match dir.suffix {
                     Some(DirSuffix::Delete) if !is_live && dir.has_messages() => ReplicaFate::Deleted,
-                    _ if classification.fate == DirStartupAction::RenamesToStray && is_obsolete => continue,
-                    _ if classification.fate == DirStartupAction::RenamesToStray => ReplicaFate::RenamedToStray,
+                    _ if classification.action == DirStartupAction::RenamesToStray && is_obsolete => continue,
+                    _ if classification.action == DirStartupAction::RenamesToStray => ReplicaFate::RenamedToStray,
                     None if follows_empty_leader && !dir.has_lost_messages => ReplicaFate::Truncated,
                     _ => continue,
                 };
@@ -173,7 +173,7 @@ fn has_allocated_lost_ids(node: &Node, from: Offset, surviving: &State) -> bool 
 }
 
 /// The ranges of offsets that a node once had, and that cannot be read there any more.
-fn unreadable_ranges(node: &Node, has_damaged_header: bool) -> impl Iterator<Item = (Offset, Offset)> {
+fn unreadable_offset_ranges(node: &Node, has_damaged_header: bool) -> impl Iterator<Item = (Offset, Offset)> {
     let is_segment = |file: &std::path::Path| node.log.has_segment(file);
     let defects = node.defects().stored().iter().filter(move |defect| {
         let is_in_log = defect.code == Code::MissingEnd || defect.location.file.as_deref().is_some_and(is_segment);
@@ -202,7 +202,7 @@ pub(crate) fn lost_objects(node: &Node, from: Offset, other: Option<&State>) -> 
         if matches!(subject.id, Some(Id::Topic(_) | Id::Config(..) | Id::Acl(_) | Id::Scram(..) | Id::Quota(..))) {
             objects.insert(subject.notation());
         }
-        if objects.len() >= MAX_OBJECTS {
+        if objects.len() >= MAX_LISTED_OBJECTS {
             break;
         }
     }

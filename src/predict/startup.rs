@@ -118,7 +118,7 @@ impl StartupPrediction {
 // Kafka: KafkaRaftLog.createLog and recoverSnapshots, then RecordsSnapshotReader and RecordsIterator.
 fn startup_events(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupEvent> {
     // A single segment cannot predict a start: the earlier files may still be on the node.
-    if defects.is_empty() || defects.counts().any(|(code, ..)| code == Code::HistoryMissing) {
+    if defects.is_empty() || defects.counts().any(|(code, ..)| code == Code::LoneSegment) {
         return Vec::new();
     }
     let refusals = defects.stored().iter().filter(|defect| prevents_start(log, defect));
@@ -169,7 +169,7 @@ fn prevents_start(log: &Log, defect: &Defect) -> bool {
         Code::BadSideFile | Code::NoIdentity => true,
         Code::MisnamedFile => defect.severity == Severity::Error,
         // Kafka checks only the names, so even a damaged snapshot that covers the log start passes.
-        Code::StateBeforeUnknown => latest_snapshot(log).is_none() && log.cutoff_offset().is_none(),
+        Code::NoBaseSnapshot => latest_snapshot(log).is_none() && log.cutoff_offset().is_none(),
         Code::SideFileMismatch => {
             defect.location.file.as_ref().is_some_and(|file| file.ends_with("partition.metadata"))
         }
@@ -287,9 +287,9 @@ fn predict_snapshot_load(log: &Log, path: &Arc<Path>, defects: &Defects) -> Opti
     Some(StartupEvent { lost: part.lost.clone(), ..event })
 }
 
-/// The events for the first batch and record that stop a node before the truncation point. `is_dropped` means that
+/// The events for the first batch and record that stop a node before the truncation point. `drops_log` means that
 /// Kafka deletes the whole log.
-fn predict_replay(log: &Log, defects: &Defects, is_dropped: bool) -> Vec<StartupEvent> {
+fn predict_replay(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupEvent> {
     let truncation = log.truncation().map(|truncation| &truncation.location);
     let is_segment = |file: &Arc<Path>| log.has_segment(file);
     let latest = latest_snapshot(log).map(|(.., path)| path);
@@ -305,7 +305,7 @@ fn predict_replay(log: &Log, defects: &Defects, is_dropped: bool) -> Vec<Startup
             .location
             .file
             .as_ref()
-            .is_none_or(|file| !(is_unread(file) || (is_dropped || is_cut_off) && is_segment(file)))
+            .is_none_or(|file| !(is_unread(file) || (drops_log || is_cut_off) && is_segment(file)))
     };
     let reached: Vec<&Defect> = defects.stored().iter().filter(is_reached).collect();
     let is_in_log = |defect: &Defect| {
@@ -335,7 +335,7 @@ fn predict_replay(log: &Log, defects: &Defects, is_dropped: bool) -> Vec<Startup
     }
     for defect in all() {
         let is_open = defect.code == Code::OpenTransaction && defect.severity == Severity::Error;
-        let description = if defect.effect == Some(StartupEffect::FailsAfterLoading) && !is_dropped {
+        let description = if defect.effect == Some(StartupEffect::FailsAfterLoading) && !drops_log {
             "resigns whenever it becomes the active controller"
         } else if defect.code == Code::UnwritableState || is_open {
             "stops as a controller after loading the log"

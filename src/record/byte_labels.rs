@@ -178,9 +178,9 @@ impl<'a> Labeler<'a> {
     /// Adds the fields decoded before the error. Returns the position in the value where they end.
     fn add_fields_before_error(&mut self, value: &'a [u8], start: usize) -> usize {
         let mut seen = TopLevelFieldSpans::default();
-        let _ = super::read_with(value, &mut seen);
+        let _ = super::read_with_spans(value, &mut seen);
         let mut end = 0;
-        for (name, span) in seen.complete {
+        for (name, span) in seen.completed_fields {
             if span.start < end {
                 continue;
             }
@@ -220,14 +220,14 @@ impl<'a> Labeler<'a> {
         let tags_start = data.tags_start();
         let mut position = span.start;
         for (part, name, value, field) in parts {
-            self.add_gap(path, position..part.start, tags_start, start, depth);
+            self.label_field_gap(path, position..part.start, tags_start, start, depth);
             position = part.end;
             self.label_value(name, part, value, field, start, depth);
         }
-        self.add_gap(path, position..span.end, tags_start, start, depth);
+        self.label_field_gap(path, position..span.end, tags_start, start, depth);
     }
 
-    fn add_gap(&mut self, path: &str, span: Range<usize>, tags_start: usize, start: usize, depth: usize) {
+    fn label_field_gap(&mut self, path: &str, span: Range<usize>, tags_start: usize, start: usize, depth: usize) {
         let label = if span.start >= tags_start { "(tags)" } else { "(present)" };
         self.add_leaf(&format!("{path}.{label}"), shift(span, start), depth, SpanValue::None);
     }
@@ -293,15 +293,15 @@ fn shift(span: Range<usize>, by: usize) -> Range<usize> {
 /// The fields read so far. A completed field replaces the fields nested in it.
 #[derive(Default)]
 struct TopLevelFieldSpans {
-    complete: Vec<(&'static str, Range<usize>)>,
+    completed_fields: Vec<(&'static str, Range<usize>)>,
 }
 
 impl SpanSink for TopLevelFieldSpans {
     fn field(&mut self, name: &'static str, start: usize, end: usize) {
-        while self.complete.last().is_some_and(|(_, inner)| inner.start >= start) {
-            self.complete.pop();
+        while self.completed_fields.last().is_some_and(|(_, inner)| inner.start >= start) {
+            self.completed_fields.pop();
         }
-        self.complete.push((name, start..end));
+        self.completed_fields.push((name, start..end));
     }
 }
 

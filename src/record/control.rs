@@ -75,7 +75,7 @@ pub enum ControlRecordError {
 // Kafka: ControlRecordType and ControlRecord. A key version above 0 is read as 0, bytes after the key
 // and after the value are ignored.
 pub fn read_control<'a>(key: &[u8], value: &'a [u8]) -> Result<ControlRecord<'a>, ControlRecordError> {
-    read_control_with(key, value, &mut ()).map(|parsed| parsed.record)
+    read_control_with_spans(key, value, &mut ()).map(|parsed| parsed.record)
 }
 
 /// The type in the key of a control record.
@@ -104,7 +104,7 @@ pub(crate) fn control_schema_version(type_id: i16, value: &[u8]) -> i16 {
 ///
 /// # Errors
 /// When the key or the value cannot be read.
-pub fn read_control_with<'a, S: SpanSink>(
+pub fn read_control_with_spans<'a, S: SpanSink>(
     key: &[u8],
     value: &'a [u8],
     spans: &mut S,

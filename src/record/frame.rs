@@ -55,7 +55,7 @@ impl fmt::Debug for Frame<'_> {
 impl<'a> Frame<'a> {
     /// The frame version of a record that was changed for a masked bundle. It reads like version 1 here, but Kafka
     /// refuses it, and so never loads a mask in place of a secret.
-    pub(crate) const MASKED_VERSION: u8 = b'm';
+    pub(crate) const MASKED_FRAME_VERSION: u8 = b'm';
 
     /// Parses the frame of a value. Pass an empty slice for null.
     ///
@@ -82,7 +82,7 @@ impl<'a> Frame<'a> {
             i16::try_from(n).map_err(|_| FrameError::OutOfRange(field, n))
         };
         match number(FrameField::FrameVersion)? {
-            version if version == 1 || version == i16::from(Self::MASKED_VERSION) => {}
+            version if version == 1 || version == i16::from(Self::MASKED_FRAME_VERSION) => {}
             0 => return Err(FrameError::Kafka28Preview),
             other => return Err(FrameError::UnknownVersion(u32::from(other.unsigned_abs()))),
         }

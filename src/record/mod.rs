@@ -21,7 +21,7 @@ mod struct_macro;
 mod tags;
 mod value;
 
-pub use control::{ControlRecord, control_type, read_control, read_control_with};
+pub use control::{ControlRecord, control_type, read_control, read_control_with_spans};
 pub(crate) use control::{ControlRecordError, ParsedControlRecord};
 pub use dynamic::kafka_compat::decode_as_kafka;
 pub(crate) use encode::EncodeError;
@@ -48,7 +48,7 @@ pub struct ParsedRecord<'a> {
     /// Its fields.
     pub record: MetadataRecord<'a>,
     /// The number of unknown tagged fields, including nested ones. Each is kept in its struct's `unknown_tags`.
-    pub unknown_tags: u32,
+    pub unknown_tag_count: u32,
 }
 
 /// Why a value is not a usable metadata record, by the stage at which decoding failed.
@@ -82,7 +82,7 @@ impl<'a> ParseError<'a> {
 // Kafka: MetadataRecordSerde.
 #[inline]
 pub fn read(value: &[u8]) -> Result<ParsedRecord<'_>, ParseError<'_>> {
-    read_with(value, &mut ())
+    read_with_spans(value, &mut ())
 }
 
 /// Like [`read`], but reports each field's position to `spans`, even if decoding fails later.
@@ -90,7 +90,7 @@ pub fn read(value: &[u8]) -> Result<ParsedRecord<'_>, ParseError<'_>> {
 /// # Errors
 /// [`ParseError`] says at which stage decoding failed.
 #[inline]
-pub fn read_with<'a, S: SpanSink>(value: &'a [u8], spans: &mut S) -> Result<ParsedRecord<'a>, ParseError<'a>> {
+pub fn read_with_spans<'a, S: SpanSink>(value: &'a [u8], spans: &mut S) -> Result<ParsedRecord<'a>, ParseError<'a>> {
     let frame = Frame::parse(value).map_err(ParseError::Frame)?;
     MetadataRecord::read(frame, value, spans)
 }
@@ -159,7 +159,7 @@ fn read_body<'a, T: Decode<'a>, S: SpanSink>(
     if cursor.remaining() > 0 {
         return Err(ParseError::TrailingBytes(frame, Box::new(record(body)), cursor.rest()));
     }
-    Ok(ParsedRecord { frame, record: record(body), unknown_tags: spans.unknown_count })
+    Ok(ParsedRecord { frame, record: record(body), unknown_tag_count: spans.unknown_count })
 }
 
 #[cfg(test)]
@@ -211,7 +211,7 @@ mod tests {
             // Replace the empty tag section with one zero-length field, tag 99.
             assert_eq!(value.pop(), Some(0));
             value.extend([1, 99, 0]);
-            assert_eq!(read(&value).unwrap().unknown_tags, 1);
+            assert_eq!(read(&value).unwrap().unknown_tag_count, 1);
             assert_eq!(alone(&value), None);
             value.truncate(value.len() - 3);
             value.extend([0, 0]);
@@ -253,7 +253,7 @@ mod tests {
         assert_eq!(change.eligible_leader_replicas.value().unwrap().to_vec(), [5]);
         assert_eq!(change.last_known_elr, Field::Present(Some(Array::EMPTY)));
         assert_eq!(change.directories.value().unwrap().to_vec(), [Uuid::UNASSIGNED]);
-        assert_eq!(parsed.unknown_tags, 0);
+        assert_eq!(parsed.unknown_tag_count, 0);
 
         // The same body at version 1 holds tags that version 1 does not have.
         value[2] = 1;
@@ -299,7 +299,7 @@ mod tests {
         assert_eq!(rest, [0xaa]);
         let MetadataRecord::UnregisterController(unregister) = *record else { panic!("apiKey 29") };
         assert_eq!(unregister.unknown_tags.iter().collect::<Vec<_>>(), [(9, &[0xca, 0xfe][..])]);
-        assert_eq!(read(&value[..12]).unwrap().unknown_tags, 1);
+        assert_eq!(read(&value[..12]).unwrap().unknown_tag_count, 1);
     }
 
     #[test]

@@ -40,7 +40,7 @@ pub(crate) fn decode_as_newest<'a>(
     value: &'a [u8],
 ) -> Result<DynamicRecord<'a>, ParseError<'a>> {
     let newest = schemas
-        .newest(frame.api_key)
+        .newest_metadata(frame.api_key)
         .filter(|newest| newest.versions.highest() < frame.version)
         .ok_or(ParseError::UnknownVersion(frame))?;
     let known = Frame { version: newest.versions.highest(), ..frame };

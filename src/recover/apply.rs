@@ -41,7 +41,7 @@ pub enum Step {
 pub struct NodeRepair<'a> {
     plan: &'a RecoveryPlan,
     disk_repairs: Vec<DiskRepair<'a>>,
-    _locks: Vec<Lock>,
+    _locks: Vec<LogDirLock>,
 }
 
 #[derive(Debug)]
@@ -54,12 +54,12 @@ struct DiskRepair<'a> {
 /// Kafka's own lock on a log directory.
 // Kafka: FileLock uses fcntl, which flock does not see.
 #[derive(Debug)]
-struct Lock {
+struct LogDirLock {
     _file: File,
-    created: Option<PathBuf>,
+    created_lock_file: Option<PathBuf>,
 }
 
-impl Lock {
+impl LogDirLock {
     fn acquire(dir: &Path) -> Result<Self, Refusal> {
         let path = dir.join(".lock");
         let is_new = !exists(&path);
@@ -79,13 +79,13 @@ impl Lock {
             // After a kill it stays, and Kafka has to be able to open it.
             copy_owner_and_mode(&file, dir, &dir.join(META_PROPERTIES), 0o666).map_err(fail)?;
         }
-        Ok(Self { _file: file, created: is_new.then_some(path) })
+        Ok(Self { _file: file, created_lock_file: is_new.then_some(path) })
     }
 }
 
-impl Drop for Lock {
+impl Drop for LogDirLock {
     fn drop(&mut self) {
-        self.created.iter().for_each(|path| _ = fs::remove_file(path));
+        self.created_lock_file.iter().for_each(|path| _ = fs::remove_file(path));
     }
 }
 
@@ -134,11 +134,11 @@ impl DiskRepair<'_> {
     }
 
     /// Where an entry is kept in a part of the backup directory. A partition's file has no directory of its own there.
-    fn backup_path(&self, part: &str, name: &str) -> PathBuf {
+    fn backup_path(&self, subdir: &str, name: &str) -> PathBuf {
         const MAX_NAME: usize = 255;
         let flat =
             if name.len() > MAX_NAME { format!("{:08x}", crc32c(name.as_bytes())) } else { name.replace('/', ".") };
-        self.backup.join(part).join(flat)
+        self.backup.join(subdir).join(flat)
     }
 
     /// What moves into the log directory, and under which name. A directory gets its new file before its new name.
@@ -163,7 +163,7 @@ impl DiskRepair<'_> {
     }
 
     /// Checks that taking back the steps so far would give the directory that the plan was made for.
-    fn check_matches_plan(&self, plan: &RecoveryPlan, mut sums: BTreeMap<String, u32>) -> Result<(), Refusal> {
+    fn check_matches_plan(&self, plan: &RecoveryPlan, mut checksums: BTreeMap<String, u32>) -> Result<(), Refusal> {
         let (old, moved_in) = (self.backup.join("old"), self.completed_moves_into_dir());
         let links = [self.dir.join(METADATA_DIR), self.backup.clone(), self.backup.join("new"), old.clone()];
         if let Some(link) = links.iter().find(|path| path.is_symlink()) {
@@ -172,19 +172,19 @@ impl DiskRepair<'_> {
             );
         }
         let repaired_checksum = listing_checksum([(&*plan.snapshot_name(), plan.snapshot.len() as u64)]);
-        if moved_in.contains_key(METADATA_DIR) && sums.get(METADATA_DIR) != Some(&repaired_checksum) {
+        if moved_in.contains_key(METADATA_DIR) && checksums.get(METADATA_DIR) != Some(&repaired_checksum) {
             let message = format!("this plan was applied to {}, and Kafka has started on it since", self.dir.display());
             let hint = "going back now would lose data; if the cluster is still broken, stop it and run `kraftlens recover` again";
             return Err(Reason::AlreadyStarted.refuse(message, hint));
         }
-        let moved: Vec<_> = moved_in.iter().filter_map(|(name, from)| Some((from, sums.remove(name)?))).collect();
+        let moved: Vec<_> = moved_in.iter().filter_map(|(name, from)| Some((from, checksums.remove(name)?))).collect();
         let renamed = moved.into_iter().filter(|(from, _)| from.parent() == Some(&self.dir));
         let mut before = if exists(&old) { read_checksums(&old)? } else { BTreeMap::new() };
         before.extend(
             renamed.map(|(from, sum)| (from.file_name().unwrap_or_default().to_string_lossy().into_owned(), sum)),
         );
-        let count = before.len() + sums.len();
-        before.extend(sums);
+        let count = before.len() + checksums.len();
+        before.extend(checksums);
         if before.len() != count || combine_checksums(&before) != self.plan.checksum {
             let message = format!(
                 "{} has changed since the plan was made, or is not a disk of node {}",
@@ -289,7 +289,7 @@ impl<'a> NodeRepair<'a> {
             };
             return Err(Reason::Incomplete.refuse(message, hint));
         }
-        let locks = dirs.iter().map(|dir| Lock::acquire(dir)).collect::<Result<_, _>>()?;
+        let locks = dirs.iter().map(|dir| LogDirLock::acquire(dir)).collect::<Result<_, _>>()?;
         let mut disk_repairs = Vec::new();
         for dir in dirs {
             let sums = read_checksums(dir)?;
@@ -347,7 +347,7 @@ impl<'a> NodeRepair<'a> {
                 phases[if name == META_PROPERTIES { 4 } else { 3 }].push(Step::Rename(from, repair.dir.join(name)));
             }
         }
-        with_syncs(phases)
+        join_phases_with_syncs(phases)
     }
 
     /// The steps that take back all that was applied. Empty if nothing was.
@@ -366,7 +366,7 @@ impl<'a> NodeRepair<'a> {
             }
             phases[4].extend(exists(&repair.backup).then_some(Step::Unstage(index)));
         }
-        with_syncs(phases)
+        join_phases_with_syncs(phases)
     }
 
     /// Takes one step.
@@ -388,7 +388,7 @@ impl<'a> NodeRepair<'a> {
 }
 
 /// No step of one phase may reach the disk before those of the phase before it.
-fn with_syncs(phases: [Vec<Step>; 5]) -> Vec<Step> {
+fn join_phases_with_syncs(phases: [Vec<Step>; 5]) -> Vec<Step> {
     let phases = phases.into_iter().filter(|steps| !steps.is_empty());
     phases.flat_map(|steps| steps.into_iter().chain([Step::Sync])).collect()
 }

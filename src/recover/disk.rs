@@ -4,7 +4,7 @@ use super::{NoteCode, Notes, Reason, Refusal};
 use crate::base::bytes::crc32c;
 use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::evidence::log_dirs::{
-    LogDir, MetaPropertiesError, PartitionDir, PartitionSummary, TopicIdFile, UNFINISHED_REPAIR_FILE,
+    LogDir, MetaPropertiesError, PartitionDir, PartitionSummary, TopicIdFile, UNFINISHED_REPAIR_MARKER,
 };
 use crate::evidence::{Evidence, Node};
 use crate::log::{BACKUP_DIR_PREFIX, LogOptions, METADATA_DIR};
@@ -120,7 +120,7 @@ fn has_unfinished_repair(dir: &Path, options: &LogOptions) -> bool {
     let is_backup =
         |path: &&PathBuf| path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(BACKUP_DIR_PREFIX));
     let entries = files.list(dir).unwrap_or_default();
-    entries.iter().filter(is_backup).any(|backup| files.is_file(&backup.join(UNFINISHED_REPAIR_FILE)))
+    entries.iter().filter(is_backup).any(|backup| files.is_file(&backup.join(UNFINISHED_REPAIR_MARKER)))
 }
 
 pub(super) fn summarize(dir: &LogDir, options: &LogOptions) -> Result<Vec<PartitionSummary>, Refusal> {

@@ -7,7 +7,7 @@ use crate::kafka::levels::{self, Level, MetadataVersionText};
 use std::collections::BTreeMap;
 
 /// The levels at which the drills have passed: 3.9-IV0 and 4.4-IV2.
-const TESTED_LEVELS: [i16; 2] = [21, 33];
+const TESTED_METADATA_VERSIONS: [i16; 2] = [21, 33];
 
 /// The finalized features of the repaired cluster.
 pub(super) struct FeatureLevels {
@@ -68,7 +68,7 @@ pub(super) fn feature_levels(
         notes.add(NoteCode::FeatureLevels, format!("feature:{METADATA_VERSION}"), MetadataVersionText(number));
         others.iter().for_each(|(name, level)| notes.add(NoteCode::FeatureLevels, format!("feature:{name}"), level));
     }
-    if !TESTED_LEVELS.contains(&number) {
+    if !TESTED_METADATA_VERSIONS.contains(&number) {
         notes.add(NoteCode::UnprovenLevel, format!("feature:{METADATA_VERSION}"), MetadataVersionText(number));
     }
     Ok(FeatureLevels { level, others, is_guess: image.is_none() })

@@ -44,7 +44,7 @@ pub struct RecoverOptions {
     /// The release or metadata.version to use if no copy has a feature level.
     pub release: Option<String>,
     /// Nodes that will never return with their disks.
-    pub lost: Vec<i32>,
+    pub lost_nodes: Vec<i32>,
     /// Whether the retention in outdated metadata is known to be right.
     pub keep_retention: bool,
     /// The copy to start from, instead of the best one.
@@ -104,7 +104,7 @@ pub struct RepairedCluster {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-pub enum Alternative {
+pub enum SimplerRepair {
     /// Start the nodes as they are.
     PlainStart,
     /// Follow the steps of `audit`.
@@ -118,7 +118,7 @@ impl Recovery {
     }
 
     /// A way without this repair that loses nothing, according to the diagnosis of the same files.
-    pub fn alternative(&self, evidence: &Evidence) -> Option<Alternative> {
+    pub fn simpler_repair(&self, evidence: &Evidence) -> Option<SimplerRepair> {
         let [cluster] = evidence.clusters.as_slice() else { return None };
         // The diagnosis knows neither the operator's wishes nor the segments of partitions.
         let needs_repair = |note: &Note| {
@@ -132,10 +132,12 @@ impl Recovery {
             return None;
         }
         match assessment.diagnosis.worst_severity() {
-            None => Some(Alternative::PlainStart),
-            Some(_) => {
-                assessment.diagnosis.problems().any(|cause| cause.scope != Scope::State).then_some(Alternative::ByHand)
-            }
+            None => Some(SimplerRepair::PlainStart),
+            Some(_) => assessment
+                .diagnosis
+                .problems()
+                .any(|cause| cause.scope != Scope::State)
+                .then_some(SimplerRepair::ByHand),
         }
     }
 }
@@ -173,5 +175,5 @@ pub fn recover(evidence: &Evidence, backups: &Evidence, options: &RecoverOptions
     let plan = nodes.into_plan(snapshot_id, features.level.level, snapshot)?;
     verify::check_repair(&plan, &outcome, &mut notes)?;
     let notes = notes.finish();
-    Ok(Recovery { source: copies.describe(), outcome, notes, plan })
+    Ok(Recovery { source: copies.describe_source(), outcome, notes, plan })
 }

@@ -113,7 +113,7 @@ impl<'a> Nodes<'a> {
         }
         let configured = self.disk_ranges.keys().filter_map(|id| self.config(*id)?.static_voters().ok());
         voters.extend(configured.flatten().collect::<Vec<_>>());
-        let is_missing = |id: &&i32| !self.disk_ranges.contains_key(id) && !options.lost.contains(id);
+        let is_missing = |id: &&i32| !self.disk_ranges.contains_key(id) && !options.lost_nodes.contains(id);
         let missing: Vec<&i32> = brokers.union(&voters).filter(is_missing).collect();
         if !missing.is_empty() {
             let message = format!("the log directories of these nodes are not here: {}", missing.iter().join(", "));
@@ -121,7 +121,7 @@ impl<'a> Nodes<'a> {
                         For a node that will never return, use --lost ID";
             return Err(Reason::Incomplete.refuse(message, hint));
         }
-        for id in &options.lost {
+        for id in &options.lost_nodes {
             if self.disk_ranges.contains_key(id) {
                 let message = format!("node {id} is declared lost, but its log directory is here");
                 return Err(Reason::UnusedOption.refuse(message, "leave out the option or the directory"));
@@ -217,7 +217,7 @@ impl<'a> Nodes<'a> {
         let name = dir.path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let old_id = dir.directory_id().filter(|id| !id.is_reserved());
         let new_id = || derive_directory_id(&format!("{} {node_id} {index} {snapshot_id:?}", self.cluster_id));
-        let directory_id = old_id.or_else(|| (level >= levels::DIRECTORIES).then(new_id));
+        let directory_id = old_id.or_else(|| (level >= levels::DIRECTORY_ASSIGNMENT).then(new_id));
         let has_right_identity = dir.properties().is_some_and(|file| {
             (file.cluster_id.as_ref(), file.node_id, file.directory_id)
                 == (Some(&self.cluster_id), Some(NodeId(*node_id)), directory_id)
@@ -262,7 +262,7 @@ impl<'a> Nodes<'a> {
             }
             self.controllers.retain(|id| voters.contains(id));
             if self.controllers.len() <= voters.len() / 2 {
-                let message = format!("without {} the static quorum has no majority", join_and(&options.lost));
+                let message = format!("without {} the static quorum has no majority", join_and(&options.lost_nodes));
                 let hint = format!(
                     "give formatted disks for new voters, or shorten {STATIC_VOTERS_KEY} on all nodes and give the files"
                 );

@@ -65,7 +65,7 @@ pub struct DiskPlan {
 }
 
 /// The name without its suffix; `None` for anything but a partition directory.
-fn original_name(name: &str) -> Option<String> {
+fn name_without_suffix(name: &str) -> Option<String> {
     let DirName::Partition { topic, partition, .. } = DirName::parse(name) else { return None };
     (!name.contains(['/', '\\', '\0'])).then(|| format!("{topic}-{partition}"))
 }
@@ -73,13 +73,13 @@ fn original_name(name: &str) -> Option<String> {
 impl DiskPlan {
     /// The present and the new name of each directory in `restore`.
     pub fn renames(&self) -> impl Iterator<Item = (&str, String)> {
-        self.restore.iter().filter_map(|name| Some((name.as_str(), original_name(name)?)))
+        self.restore.iter().filter_map(|name| Some((name.as_str(), name_without_suffix(name)?)))
     }
 
     fn is_valid(&self) -> bool {
         let (mut sources, mut targets) = (BTreeSet::new(), BTreeSet::new());
         let is_replaceable = |name: &String| match name.split_once('/') {
-            Some((dir, file)) => file == EPOCH_CHECKPOINT_FILE && original_name(dir).is_some(),
+            Some((dir, file)) => file == EPOCH_CHECKPOINT_FILE && name_without_suffix(dir).is_some(),
             None => name == META_PROPERTIES || OFFSET_CHECKPOINT_FILES.contains(&&**name),
         };
         self.files.keys().all(is_replaceable)
@@ -87,7 +87,7 @@ impl DiskPlan {
                 .set_aside
                 .iter()
                 .chain(&self.restore)
-                .all(|name| original_name(name).is_some() && sources.insert(name))
+                .all(|name| name_without_suffix(name).is_some() && sources.insert(name))
             && self.renames().all(|(from, to)| from != to && targets.insert(to))
     }
 }

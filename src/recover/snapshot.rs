@@ -105,7 +105,7 @@ impl SnapshotContent<'_> {
         };
         let mut new =
             record("RegisterBrokerRecord", level.broker_record_version).set("BrokerId", id).set("Fenced", false);
-        if level.level >= levels::DIRECTORIES {
+        if level.level >= levels::DIRECTORY_ASSIGNMENT {
             new = new.set("LogDirs", self.nodes.data_dir_ids(id));
         }
         let old = self.copies.image().and_then(|image| image.broker_view(image.cluster().brokers().get(&id)?));
@@ -159,7 +159,7 @@ impl SnapshotContent<'_> {
 
     /// The records that are copied as they are. Each of their types has only one version.
     fn unchanged_records(&self, image: &Image, options: &RecoverOptions, notes: &mut Notes) -> Vec<RecordRef> {
-        let controllers = image.cluster().controllers().values().filter(|own| !options.lost.contains(&own.id));
+        let controllers = image.cluster().controllers().values().filter(|own| !options.lost_nodes.contains(&own.id));
         let mut handles: Vec<RecordRef> = controllers.map(|own| own.registration).collect();
         handles.extend(image.zk_migration().map(|(_, handle)| handle));
         let names: BTreeSet<&str> = self.topics.iter().map(|topic| &*topic.name).collect();
@@ -177,7 +177,7 @@ impl SnapshotContent<'_> {
         handles.extend(image.quotas().iter().flat_map(|(_, quotas)| quotas.values()).map(|quota| quota.record));
         handles.extend(image.acls().iter().map(|(_, handle)| handle));
         handles.extend(image.scram().iter().map(|(_, handle)| handle));
-        handles.extend(image.tokens().iter().map(|(_, handle)| handle));
+        handles.extend(image.delegation_tokens().iter().map(|(_, handle)| handle));
         handles
     }
 }

@@ -72,7 +72,7 @@ fn leaves_state_incomplete(node: &Node, defect: &Defect) -> bool {
     let is_replayed = file.is_some_and(|file| node.log.has_segment(file))
         && (last.is_none() && defect.code < Code::BadFrame
             || last.or(defect.location.offset).is_none_or(|offset| offset >= node.log.first_applied_offset()));
-    let is_missing = matches!(defect.code, Code::MissingEnd | Code::StateBeforeUnknown | Code::BadArchive);
+    let is_missing = matches!(defect.code, Code::MissingEnd | Code::NoBaseSnapshot | Code::BadArchive);
     let is_serious = defect.severity == Severity::Error || defect.lost.is_some() || defect.code == Code::LeftoverBytes;
     is_serious && defect.code.is_data_damage() && (is_in_base || is_replayed || is_missing)
 }
@@ -87,7 +87,7 @@ impl<'a> MetadataCopy<'a> {
     fn new(node: &'a Node, has_damaged_header: bool) -> Self {
         let is_in_segment = |defect: &&Defect| {
             defect.code == Code::MissingEnd
-                || defect.code != Code::StateBeforeUnknown
+                || defect.code != Code::NoBaseSnapshot
                     && defect.location.file.as_deref().is_some_and(|file| node.log.has_segment(file))
         };
         let complete_until = if has_damaged_header || !lost_and_skipped_records(node).0.iter().all(is_in_segment) {
@@ -239,7 +239,7 @@ impl<'a> MetadataCopies<'a> {
         Ok((end.plus(OFFSET_MARGIN), Epoch(epoch.0 + EPOCH_MARGIN)))
     }
 
-    pub(super) fn describe(&self) -> Option<SourceCopy> {
+    pub(super) fn describe_source(&self) -> Option<SourceCopy> {
         let source = self.source()?;
         let why = match self.branch_tips.get(1) {
             _ if self.has_explicit_source => "--source names it",

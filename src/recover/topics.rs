@@ -147,7 +147,7 @@ pub(super) fn reconcile_with_disks(
         }
     }
     let is_empty = |id: &&i32| nodes.disks.iter().all(|disk| disk.node_id != **id || disk.dir.partitions.is_empty());
-    for id in nodes.brokers.iter().filter(is_empty).chain(&options.lost).filter(|_| is_outdated) {
+    for id in nodes.brokers.iter().filter(is_empty).chain(&options.lost_nodes).filter(|_| is_outdated) {
         notes.add(NoteCode::UnknownReplicas, format!("node {id}"), "");
     }
     let drops_retention =

@@ -14,7 +14,7 @@ pub(super) struct PipeReader {
     chunks: Receiver<io::Result<Vec<u8>>>,
     chunk: Vec<u8>,
     position: usize,
-    has_begun: bool,
+    has_received_input: bool,
     has_ended: bool,
 }
 
@@ -45,7 +45,7 @@ impl PipeReader {
                 }
             }
         });
-        Ok(Self { chunks, chunk: Vec::new(), position: 0, has_begun: false, has_ended: false })
+        Ok(Self { chunks, chunk: Vec::new(), position: 0, has_received_input: false, has_ended: false })
     }
 
     /// The next chunk; an empty one at the end.
@@ -54,12 +54,12 @@ impl PipeReader {
             return Ok(Vec::new());
         }
         // No timeout before the first bytes: the user may still be typing a password.
-        let received = if self.has_begun {
+        let received = if self.has_received_input {
             self.chunks.recv_timeout(IDLE_TIMEOUT)
         } else {
             self.chunks.recv().map_err(Into::into)
         };
-        self.has_begun = true;
+        self.has_received_input = true;
         let chunk = received.unwrap_or_else(|error| match error {
             RecvTimeoutError::Disconnected => Ok(Vec::new()),
             RecvTimeoutError::Timeout => {

@@ -147,7 +147,7 @@ impl FuzzDriver {
             let mut model = Model::new(LoadingState::default(), settings(Executor::Inline), (0, 0));
             model.update(Action::Loaded(Box::new(Ok(loaded.clone()))));
             if let Content::Ready(browser) = model.content {
-                (loaded.health, loaded.events) = (browser.ctx.health, browser.ctx.events);
+                (loaded.diagnosis, loaded.events) = (browser.ctx.diagnosis, browser.ctx.events);
             }
             logs.push(loaded);
         }
@@ -162,7 +162,7 @@ impl FuzzDriver {
     /// When the browser does, draws outside its screen, or has its cursor where nobody sees it.
     pub fn run_script(&self, script: &[u8], draw_interval: usize) -> String {
         let mut model = Model::new(LoadingState::default(), settings(Executor::Inline), (0, 0));
-        self.load(0).map(|action| model.update(action));
+        self.load_action(0).map(|action| model.update(action));
         // Most scripts leave the overview at once, so it is not laid out before the first event.
         model.size = (80, 20);
         let mut script = script.iter().copied();
@@ -171,7 +171,7 @@ impl FuzzDriver {
             let mut next = |end: u8| u16::from(script.next().unwrap_or(0).checked_rem(end).unwrap_or(0));
             let action = match byte {
                 0..3 => Some(Action::Resize(next(200), next(40))),
-                3 => self.load(next(8).into()),
+                3 => self.load_action(next(8).into()),
                 4..10 => {
                     Some(Action::Wheel { column: next(200), row: next(40), by: isize::from(byte).saturating_sub(7) })
                 }
@@ -189,27 +189,27 @@ impl FuzzDriver {
                 _ => self.special_keys.iter().cycle().nth(byte.into()).and_then(|key| model.action_for_key(*key)),
             };
             if let Content::Ready(browser) = &mut model.content {
-                browser.reuses_diagnosis = true;
+                browser.reuses_stale_diagnosis = true;
             }
             // The search for a healthy state is many audits, and then a move like any other.
             let action = action.filter(|action| !matches!(action, Action::Command(Command::LastHealthy)));
             model.update(action.unwrap_or(Action::TaskDone));
             assert!(is_cursor_visible(&model), "the cursor is outside at step {step}");
             if step.is_multiple_of(draw_interval) {
-                screen(&model);
+                draw_screen(&model);
             }
         }
         let messages = model.message.iter().chain(&model.copied_texts).map(String::as_str);
-        screen(&model).content.iter().map(Cell::symbol).chain(messages).collect()
+        draw_screen(&model).content.iter().map(Cell::symbol).chain(messages).collect()
     }
 
-    fn load(&self, log: usize) -> Option<Action> {
+    fn load_action(&self, log: usize) -> Option<Action> {
         let loaded = self.logs.get(log).or(self.logs.first())?;
         Some(Action::Loaded(Box::new(Ok(loaded.clone()))))
     }
 }
 
-fn screen(model: &Model) -> Buffer {
+fn draw_screen(model: &Model) -> Buffer {
     let mut buffer = Buffer::empty(Rect::new(0, 0, model.size.0, model.size.1));
     let cursor = frame::draw_to_buffer(model, &mut buffer);
     assert!(cursor.is_none_or(|cursor| buffer.area.contains(cursor.into())));

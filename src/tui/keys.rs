@@ -124,7 +124,7 @@ pub(crate) enum Command {
 named! {
     /// A section of the help. The last one applies only while typing.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-    pub(super) enum Group {
+    pub(super) enum HelpGroup {
         Go = "Go",
         Selection = "Selection",
         List = "Lists",
@@ -137,7 +137,7 @@ named! {
 /// A line of the keymap.
 #[derive(Debug)]
 pub(super) struct Binding {
-    pub(super) group: Group,
+    pub(super) group: HelpGroup,
     pub(super) keys: &'static [Key],
     pub(super) command: Command,
     /// What the footer calls it.
@@ -146,7 +146,7 @@ pub(super) struct Binding {
 }
 
 const fn bind(
-    group: Group,
+    group: HelpGroup,
     keys: &'static [Key],
     command: Command,
     label: &'static str,
@@ -158,7 +158,7 @@ const fn bind(
 /// The keymap.
 pub(super) const BINDINGS: &[Binding] = {
     use Command as C;
-    use Group::{Go, List, Move, Selection, Time, Typing};
+    use HelpGroup::{Go, List, Move, Selection, Time, Typing};
     use InputRequest as I;
     use Key as K;
     &[
@@ -237,8 +237,8 @@ pub(super) const BINDINGS: &[Binding] = {
 };
 
 /// The command for a key, depending on whether a prompt is open.
-pub(super) fn command(is_typing: bool, key: Key) -> Option<Command> {
-    let applies = |binding: &&Binding| (binding.group == Group::Typing) == is_typing && binding.keys.contains(&key);
+pub(super) fn command_for_key(is_typing: bool, key: Key) -> Option<Command> {
+    let applies = |binding: &&Binding| (binding.group == HelpGroup::Typing) == is_typing && binding.keys.contains(&key);
     if let Some(binding) = BINDINGS.iter().find(applies) {
         return Some(binding.command);
     }
@@ -251,7 +251,7 @@ pub(super) fn command(is_typing: bool, key: Key) -> Option<Command> {
 
 /// The line of the keymap for a command, outside of what is typed.
 pub(super) fn binding(command: Command) -> Option<&'static Binding> {
-    BINDINGS.iter().find(|binding| binding.command == command && binding.group != Group::Typing)
+    BINDINGS.iter().find(|binding| binding.command == command && binding.group != HelpGroup::Typing)
 }
 
 /// The lines that a command moves by; None if it is not a movement.
@@ -277,7 +277,7 @@ mod tests {
     #[test]
     fn no_key_is_bound_twice() {
         for is_typing in [true, false] {
-            let bindings = BINDINGS.iter().filter(|b| (b.group == Group::Typing) == is_typing);
+            let bindings = BINDINGS.iter().filter(|b| (b.group == HelpGroup::Typing) == is_typing);
             let mut all: Vec<Key> = bindings.flat_map(|b| b.keys).copied().collect();
             all.extend(('1'..='9').map(Key::Char));
             for (n, key) in all.iter().enumerate() {

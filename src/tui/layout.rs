@@ -194,13 +194,13 @@ fn layout_dashboard(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
 
 /// Shares lines among rows that start at `minimum` each. The first in `order` gets up to `first` lines, and the others
 /// a useful height if that fits. Then the short rows are completed, and the long ones grow in turn.
-fn allocate_heights(wanted: &[u16], minimum: u16, order: Vec<usize>, first: u16, available: u16) -> Vec<u16> {
+fn allocate_heights(wanted: &[u16], minimum: u16, order: Vec<usize>, first_row_limit: u16, available: u16) -> Vec<u16> {
     let mut heights = vec![minimum; wanted.len()];
     let grow = |heights: &mut [u16], row: usize, goal: u16| {
         let remaining = available.saturating_sub(heights.iter().sum());
         heights[row] += goal.min(wanted[row]).saturating_sub(heights[row]).min(remaining);
     };
-    order.iter().take(1).for_each(|row| grow(&mut heights, *row, first.max(3)));
+    order.iter().take(1).for_each(|row| grow(&mut heights, *row, first_row_limit.max(3)));
     for &row in &order {
         let useful = wanted[row].min(MIN_PANEL_HEIGHT - 1);
         if heights.iter().sum::<u16>() - heights[row] + useful <= available {

@@ -149,7 +149,9 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<Exit, BrowseE
                     spawn_load(other_paths, copy, reading, TaskProgress::default(), sender.clone());
                 }
                 Some(Effect::Suspend) => drop(model.update(screen.suspend()?)),
-                Some(Effect::CopyToClipboard) => screen.copy(model.copied_texts.last().map_or("", String::as_str))?,
+                Some(Effect::CopyToClipboard) => {
+                    screen.copy_to_clipboard(model.copied_texts.last().map_or("", String::as_str))?
+                }
             }
             // Handle queued events before drawing the next frame.
             next = match MAX_FRAME_DELAY.checked_sub(started.elapsed()) {

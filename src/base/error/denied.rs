@@ -72,14 +72,14 @@ impl fmt::Display for PermissionDenied {
 fn owner_and_mode(metadata: &std::fs::Metadata) -> Option<(Owner, u32)> {
     use std::os::unix::fs::MetadataExt as _;
     let uid = metadata.uid();
-    let users = std::fs::read_to_string("/etc/passwd").unwrap_or_default();
-    let name = user_name(uid, &users);
+    let passwd = std::fs::read_to_string("/etc/passwd").unwrap_or_default();
+    let name = user_name(uid, &passwd);
     Some((Owner { uid, name }, metadata.mode() & 0o7777))
 }
 
 /// Looks up a user name in the contents of `/etc/passwd`.
-fn user_name(uid: u32, users: &str) -> Option<String> {
-    users.lines().find_map(|line| {
+fn user_name(uid: u32, passwd: &str) -> Option<String> {
+    passwd.lines().find_map(|line| {
         let mut fields = line.split(':');
         let name = fields.next().filter(|name| !name.is_empty())?;
         (fields.nth(1)?.parse() == Ok(uid)).then(|| name.to_owned())
@@ -92,9 +92,9 @@ mod tests {
 
     #[test]
     fn uid_is_resolved_from_passwd() {
-        let users = "root:x:0:0:root:/root:/bin/bash\n# a note\n\nkafka:x:1000:1000::/opt/kafka:\n";
-        assert_eq!(user_name(1000, users).as_deref(), Some("kafka"));
-        assert_eq!(user_name(1001, users), None);
+        let passwd = "root:x:0:0:root:/root:/bin/bash\n# a note\n\nkafka:x:1000:1000::/opt/kafka:\n";
+        assert_eq!(user_name(1000, passwd).as_deref(), Some("kafka"));
+        assert_eq!(user_name(1001, passwd), None);
     }
 
     #[test]

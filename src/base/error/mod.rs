@@ -160,9 +160,9 @@ impl Error {
     }
 
     /// Replaces the hint, if this kind of error has one.
-    pub(crate) fn with_hint(mut self, other: String) -> Self {
+    pub(crate) fn with_hint(mut self, new_hint: String) -> Self {
         if let ErrorKind::NotMetadata { hint, .. } = &mut self.kind {
-            *hint = other;
+            *hint = new_hint;
         }
         self
     }

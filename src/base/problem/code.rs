@@ -97,7 +97,7 @@ codes! {
     /// A leader epoch lower than that of an earlier batch.
     EpochDecreases = "epoch-falls", Error;
     /// A segment whose first offset does not match its name.
-    NameMismatch = "name-mismatch", Error;
+    SegmentNameMismatch = "name-mismatch", Error;
     /// A snapshot without its footer.
     NoFooter = "no-footer", Error, [
         "Record is corrupt (stored crc",
@@ -110,9 +110,9 @@ codes! {
     /// A snapshot that does not begin with its header.
     NoHeader = "no-header", Error, ["First control record is not a snapshot header"];
     /// A segment was opened by itself, and does not begin at 0.
-    HistoryMissing = "history-missing", Warning;
+    LoneSegment = "history-missing", Warning;
     /// The log starts above 0 and no snapshot covers its start.
-    StateBeforeUnknown = "state-before-unknown", Error, ["Inconsistent snapshot state"];
+    NoBaseSnapshot = "state-before-unknown", Error, ["Inconsistent snapshot state"];
     /// No batch in any file: a log that was never written, or one that was lost.
     EmptyLog = "empty-log", Info;
     /// A snapshot with a header and a footer, but no data.
@@ -122,7 +122,7 @@ codes! {
     /// A snapshot that ends inside a batch of the log.
     SnapshotInsideBatch = "snapshot-inside-batch", Info, ["Unable to delete topic*no such topic found"];
     /// A snapshot that does not match the log replayed up to its end.
-    SnapshotDiffers = "snapshot-differs", Error;
+    SnapshotDiffersFromLog = "snapshot-differs", Error;
     /// Other files in the directory show that the end of the log is missing.
     MissingEnd = "missing-end", Error, ["CharSequence.length()\" because \"this.text\" is null"];
     /// A snapshot that is ahead of the log.
@@ -232,11 +232,11 @@ codes! {
         "TransactionRecord cannot appear within a snapshot",
     ];
     /// Records after an abort in the same batch: Kafka's image loader applies the aborted ones.
-    AbortedTransactionReturns = "aborted-transaction-returns", Warning;
+    RecordsAfterAbort = "aborted-transaction-returns", Warning;
     /// A transaction that is still open at the end.
     OpenTransaction = "open-transaction", Info;
     /// A record removed something that was not there; Kafka's controller stops at it.
-    RemovesNothing = "removes-nothing", Error;
+    RemovesAbsentObject = "removes-nothing", Error;
     /// A decommissioned controller that is a live voter.
     DecommissionedVoter = "decommissioned-voter", Error;
     /// No record of a metadata.version.
@@ -411,12 +411,12 @@ impl Code {
     pub(crate) fn is_data_damage(self) -> bool {
         let is_harmless = matches!(
             self,
-            Self::HistoryMissing
+            Self::LoneSegment
                 | Self::EmptyLog
                 | Self::SnapshotInsideBatch
-                | Self::SnapshotDiffers
+                | Self::SnapshotDiffersFromLog
                 | Self::SnapshotAhead
-                | Self::AbortedTransactionReturns
+                | Self::RecordsAfterAbort
                 | Self::OpenTransaction
                 | Self::DecommissionedVoter
                 | Self::NoMetadataVersion

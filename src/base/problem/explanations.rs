@@ -112,7 +112,7 @@ impl Code {
                 CHECK_MIXED_COPIES,
             )
             .quorum_advice(COMPARE_COPIES),
-            Self::NameMismatch => help(
+            Self::SegmentNameMismatch => help(
                 "The file was renamed, or copied under the name of another one.",
                 "Kafka uses the name. It refuses to start when the offsets are too far from it.",
                 "Rename the file after its first offset, or move it away if that name is taken.",
@@ -125,12 +125,12 @@ impl Code {
             .quorum_advice(FETCH_FROM_LEADER),
             Self::NoHeader => help(BYTES_CHANGED, "The node stops while it loads the snapshot.", SAVE_COPY)
                 .quorum_advice(FETCH_FROM_LEADER),
-            Self::HistoryMissing => help(
+            Self::LoneSegment => help(
                 "The segment was opened by itself, and what was before it is in other files.",
                 "Kafka never reads one segment alone.",
                 "Open the whole metadata directory.",
             ),
-            Self::StateBeforeUnknown => help(
+            Self::NoBaseSnapshot => help(
                 "The log begins later than the newest snapshot ends, or the snapshots were left out of the copy: only \
                  Kafka's own user may read them.",
                 REFUSES_TO_START,
@@ -159,7 +159,7 @@ impl Code {
                 SAVE_COPY,
             )
             .quorum_advice("Compare with the snapshot of another controller."),
-            Self::SnapshotDiffers => help(
+            Self::SnapshotDiffersFromLog => help(
                 "The snapshot lacks objects that the log has, or has others.",
                 "Kafka starts from the snapshot. Brokers treat the partitions of missing topics as strays.",
                 "Move the snapshot away before the node starts, if the log has everything.",
@@ -255,7 +255,7 @@ impl Code {
             | Self::UnknownBroker
             | Self::UnknownController
             | Self::UnknownAcl
-            | Self::RemovesNothing => {
+            | Self::RemovesAbsentObject => {
                 help(EARLIER_RECORD_MISSING, STOPS_CONTROLLERS, SAVE_COPY).quorum_advice(KEEP_CLEAN_COPY)
             }
             Self::BrokerEpochMismatch => help(
@@ -282,7 +282,7 @@ impl Code {
                 SAVE_COPY,
             )
             .quorum_advice(KEEP_CLEAN_COPY),
-            Self::AbortedTransactionReturns => help(
+            Self::RecordsAfterAbort => help(
                 "Records follow the end of an aborted transaction in one batch.",
                 "Controllers drop the aborted records. Brokers apply them, so the two disagree.",
                 "Restart the brokers after the next snapshot: they load the state of the controllers.",

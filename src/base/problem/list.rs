@@ -32,7 +32,7 @@ impl<T> Default for BoundedProblemList<T> {
 
 impl Defects {
     /// The same list as problems.
-    pub(crate) fn convert<T: From<Defect>>(self) -> BoundedProblemList<T> {
+    pub(crate) fn into_problems<T: From<Defect>>(self) -> BoundedProblemList<T> {
         BoundedProblemList {
             stored: self.stored.into_iter().map(T::from).collect(),
             counts: self.counts,

@@ -167,13 +167,13 @@ impl GlobalArgs {
     }
 
     /// Merges in the flags of a shell command.
-    pub(crate) fn merge(&self, line: &Self) -> Self {
+    pub(crate) fn merge(&self, command_args: &Self) -> Self {
         let mut merged = Self { exits_after_command: false, ..self.clone() };
-        merged.reveal |= line.reveal;
-        merged.strict |= line.strict;
-        merged.assume_compatible |= line.assume_compatible;
-        if line.untrusted || line.as_kafka {
-            (merged.untrusted, merged.as_kafka) = (line.untrusted, line.as_kafka);
+        merged.reveal |= command_args.reveal;
+        merged.strict |= command_args.strict;
+        merged.assume_compatible |= command_args.assume_compatible;
+        if command_args.untrusted || command_args.as_kafka {
+            (merged.untrusted, merged.as_kafka) = (command_args.untrusted, command_args.as_kafka);
         }
         merged
     }

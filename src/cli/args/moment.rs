@@ -16,7 +16,7 @@ pub(crate) struct AtArg {
     ///
     /// A time is RFC 3339 (2026-01-01T14:00:00Z) or a date, and UTC by default. `yesterday 14:00`, `14:00` and `-2h`
     /// are relative to the last record.
-    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
+    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_moment, allow_hyphen_values = true)]
     pub(crate) at: Option<MomentSpec>,
 }
 
@@ -31,7 +31,7 @@ pub(crate) enum MomentSpec {
     End,
 }
 
-pub(crate) fn parse_when(text: &str) -> Result<MomentSpec, String> {
+pub(crate) fn parse_moment(text: &str) -> Result<MomentSpec, String> {
     match text {
         "last-healthy" => Ok(MomentSpec::LastHealthy),
         "end" => Ok(MomentSpec::End),
@@ -48,11 +48,11 @@ pub(crate) fn parse_when(text: &str) -> Result<MomentSpec, String> {
 #[derive(Clone, Copy, Debug, clap::Args)]
 pub(crate) struct BoundsArgs {
     /// Start here; also last-healthy, or yesterday and -2h before the log ends
-    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
+    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_moment, allow_hyphen_values = true)]
     pub(crate) from: Option<MomentSpec>,
 
     /// Stop at this offset or time
-    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
+    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_moment, allow_hyphen_values = true)]
     to: Option<MomentSpec>,
 }
 

@@ -62,7 +62,7 @@ impl GlobalArgs {
     fn open_single_copy(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
         let options = LogOptions { base, ..self.log_options() };
         let log = Log::open(path, &options)?;
-        self.check_at_in_range(&log)?;
+        self.check_moment_in_range(&log)?;
         log.trust_note().into_iter().chain(log.deleted_files_note()).for_each(|note| self.note(note));
         if self.reveal && log.is_masked() {
             self.note("there is nothing to reveal: these files are from a masked bundle".to_owned());
@@ -78,7 +78,7 @@ impl GlobalArgs {
     }
 
     /// An offset past the end is a mistake. A time past the end is fine: the state was still the same.
-    fn check_at_in_range(&self, log: &Log) -> Result<()> {
+    fn check_moment_in_range(&self, log: &Log) -> Result<()> {
         let end = log.end_offset().filter(|_| !log.segments().is_empty());
         match (self.at, end) {
             (Some(Moment::Offset(at)), Some(end)) if at >= end => {

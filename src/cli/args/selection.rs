@@ -28,7 +28,7 @@ impl SelectionArgs {
     }
 
     /// Fails if `--only` names an object, without a wildcard, that none of the images has.
-    pub(crate) fn check_names(&self, images: &[&Image]) -> Result<(), Failure> {
+    pub(crate) fn check_names_exist(&self, images: &[&Image]) -> Result<(), Failure> {
         self.check_names_ever_existed(images, |_| false)
     }
 
@@ -37,11 +37,11 @@ impl SelectionArgs {
         let mut terms = terms(&self.only).zip(&selection.only);
         match terms.find_map(|(text, term)| Some((text, selection.unmatchable_reason(term, images)?))) {
             Some((text, reason)) => Err(usage(format!("--only: {text} would never differ: {reason}"))),
-            None => self.check_names(&images),
+            None => self.check_names_exist(&images),
         }
     }
 
-    /// Like `check_names`, but also accepts the objects for which `existed` is true.
+    /// Like `check_names_exist`, but also accepts the objects for which `existed` is true.
     pub(crate) fn check_names_ever_existed(
         &self,
         images: &[&Image],

@@ -107,7 +107,7 @@ pub(crate) fn run(args: &GrowthArgs, global: &GlobalArgs, console: &mut Console<
     }
     let mut rows = RowWriter::begin(args.format, (&summary, "rows"), "from,type,records,bytes", console.out)?;
     for bucket in &activity.buckets {
-        for (r#type, _, TypeTally { records, bytes }) in largest_first(&log, &bucket.tallies_by_type) {
+        for (r#type, _, TypeTally { records, bytes }) in types_by_size(&log, &bucket.tallies_by_type) {
             rows.write(&PeriodRow { from: bucket.start, r#type, records, bytes }, console.out)?;
         }
     }
@@ -116,7 +116,7 @@ pub(crate) fn run(args: &GrowthArgs, global: &GlobalArgs, console: &mut Console<
 }
 
 /// The types with their names, sorted by bytes.
-fn largest_first(log: &Log, types: &BTreeMap<RecordType, TypeTally>) -> Vec<(String, RecordType, TypeTally)> {
+fn types_by_size(log: &Log, types: &BTreeMap<RecordType, TypeTally>) -> Vec<(String, RecordType, TypeTally)> {
     let name = |record_type| match record_type {
         RecordType::Metadata(key) => log.schemas().type_name(false, Some(key)),
         RecordType::Control(key) => log.schemas().type_name(true, Some(key)),
@@ -237,7 +237,7 @@ fn periods_table(activity: &LogActivity) -> Vec<Vec<String>> {
 fn types_table(log: &Log, activity: &LogActivity) -> Vec<Vec<String>> {
     let head = ["type", "records", "size", "share", "size over time"].map(str::to_owned);
     let total = activity.bytes().max(1) as f64;
-    let rows = largest_first(log, &activity.tallies_by_type).into_iter().map(|(name, record_type, tally)| {
+    let rows = types_by_size(log, &activity.tallies_by_type).into_iter().map(|(name, record_type, tally)| {
         let sizes = activity.buckets.iter().map(|bucket| bytes_in(bucket, record_type));
         let max = sizes.clone().max().unwrap_or(0);
         let chart = sizes.map(|bytes| SPARKLINE_CHARS[scale_to_level(bytes, max, SPARKLINE_CHARS.len() - 1)]).collect();

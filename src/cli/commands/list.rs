@@ -37,7 +37,7 @@ use std::sync::Arc;
 #[command(disable_help_flag = true, verbatim_doc_comment, override_usage = "kraftlens list KIND [PATH] [OPTIONS]", after_help = after_help())]
 pub(crate) struct ListArgs {
     /// A kind, or a subset such as acl:topic:payments
-    #[arg(required_unless_present = "help", value_parser = KindParser, hide_possible_values = true)]
+    #[arg(required_unless_present = "help", value_parser = KindSelectorParser, hide_possible_values = true)]
     kind: Option<(Kind, Selector)>,
 
     /// Directory, file or archive to read, or - for stdin
@@ -92,9 +92,9 @@ fn after_help() -> String {
 
 /// Objects of one kind.
 #[derive(Clone)]
-struct KindParser;
+struct KindSelectorParser;
 
-impl TypedValueParser for KindParser {
+impl TypedValueParser for KindSelectorParser {
     type Value = (Kind, Selector);
 
     fn parse_ref(&self, command: &Command, arg: Option<&Arg>, value: &OsStr) -> Result<Self::Value, clap::Error> {
@@ -136,7 +136,7 @@ pub(crate) fn run(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_
     let table = Table::from_derived(derived, *kind, global.reveal);
     let rows = print(&table, selector, &request, args, console)?;
     if let (Selector::Acls(resource, name), RowFormat::Text) = (selector, args.format) {
-        console.show(&access_page(&Acls::from_image(state.image()), *resource, name))?;
+        console.show(&allowed_principals_page(&Acls::from_image(state.image()), *resource, name))?;
     }
     console.out.flush()?;
     let shows_offline = args.format == RowFormat::Text || args.filters.iter().any(|filter| filter.contains("offline"));
@@ -194,7 +194,7 @@ fn describe_static_sources(derived: &DerivedState<'_>, files: &[ServerProperties
 }
 
 /// Who may use a topic or a group, as far as the ACLs say.
-fn access_page(acls: &Acls<'_>, resource: AclResourceType, name: &str) -> Page {
+fn allowed_principals_page(acls: &Acls<'_>, resource: AclResourceType, name: &str) -> Page {
     let mut page = Page::default();
     let operations = match resource {
         AclResourceType::TOPIC => [("may read", AclOperation::READ), ("may write", AclOperation::WRITE)].as_slice(),
@@ -237,7 +237,7 @@ impl ListRequest {
             columns = kind.fields().filter(|field| all || field.is_default_column).collect();
         }
         Ok(Self {
-            filters: filters.collect::<Result<_, _>>().map_err(invalid_filter)?,
+            filters: filters.collect::<Result<_, _>>().map_err(filter_failure)?,
             sort: sort.collect::<Result<_, _>>()?,
             columns,
             count_by: args.count_by.as_deref().map(|name| field("--count-by", name)).transpose()?,
@@ -246,7 +246,7 @@ impl ListRequest {
 }
 
 /// A syntax error with a marker under it.
-fn invalid_filter(error: FilterError) -> Failure {
+fn filter_failure(error: FilterError) -> Failure {
     let (text, marks) = error.underline();
     Failure::Other { message: format!("--where: {}\n  {text}\n  {marks}", Escaped(&error.message)), hint: error.hint }
 }

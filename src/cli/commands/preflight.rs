@@ -57,7 +57,7 @@ pub(crate) struct PreflightArgs {
 
     /// Answer only for stock or only for patched Kafka
     #[arg(long, value_enum, value_name = "VARIANT")]
-    kafka: Option<VariantArg>,
+    kafka: Option<KafkaVariantArg>,
 
     /// Show each feature, who decides, and every node that blocks
     #[arg(short, long)]
@@ -92,7 +92,7 @@ struct Document<'a> {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum VariantArg {
+enum KafkaVariantArg {
     /// Kafka as it is released
     Stock,
     /// Kafka that ignores decommissioned controllers
@@ -104,7 +104,7 @@ const CSV_HEADER: &str = "variant,role,id,cause,feature,range,release,status,end
 /// Reads a release whose ranges are known.
 pub(crate) fn parse_release(text: &str) -> std::result::Result<Release, String> {
     let release: Release = text.parse().map_err(|e| format!("{e}"))?;
-    let newest = levels::NEXT_RELEASE.0;
+    let newest = levels::NEXT_RELEASE;
     levels::latest_production_level(release).map(|_| release).ok_or(format!("expected a release from 3.0 to {newest}"))
 }
 
@@ -118,9 +118,9 @@ pub(crate) fn run(args: &PreflightArgs, global: &GlobalArgs, console: &mut Conso
     request.retirements.extend(args.decommission.iter().map(|id| (RetirementKind::Decommission, *id)));
     request.retirements.extend(args.unregister.iter().map(|id| (RetirementKind::Unregister, *id)));
     let variants: &[KafkaVariant] = match args.kafka {
-        Some(VariantArg::Stock) => &[KafkaVariant::Stock],
+        Some(KafkaVariantArg::Stock) => &[KafkaVariant::Stock],
         None if args.decommission.is_empty() => &[KafkaVariant::Stock, KafkaVariant::Patched],
-        Some(VariantArg::Patched) | None => &[KafkaVariant::Patched],
+        Some(KafkaVariantArg::Patched) | None => &[KafkaVariant::Patched],
     };
     let files = read_all_server_properties(&args.server_properties)?;
     let state = global.read_state(&args.path)?;

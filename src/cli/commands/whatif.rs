@@ -9,7 +9,7 @@ use crate::diagnosis::{PointInTime, audit};
 use crate::evidence::CopyIdentity;
 use crate::model::Id;
 use crate::model::analysis::{ConfigSource, EffectiveConfigs};
-use crate::predict::outage::{Component, FailedComponents, Impact, InvalidComponent, Outage};
+use crate::predict::outage::{Component, ComponentError, FailedComponents, Impact, Outage};
 use crate::render::formats::json;
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use crate::render::pages::whatif::{add_shutdown_note, each_broker_page, outage_page};
@@ -55,7 +55,7 @@ pub(crate) struct WhatifArgs {
 #[derive(Clone, Debug)]
 struct Components(Vec<Component>);
 
-fn parse_components(text: &str) -> Result<Components, InvalidComponent> {
+fn parse_components(text: &str) -> Result<Components, ComponentError> {
     let mut unique: Vec<Component> = Vec::new();
     for part in text.split(',') {
         let part: Component = part.parse()?;

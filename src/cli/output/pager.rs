@@ -42,7 +42,7 @@ impl<'a> Pager<'a> {
 }
 
 /// Starts `$PAGER` or `less`; None if that fails.
-fn spawn() -> Option<Child> {
+fn spawn_pager() -> Option<Child> {
     let pager = std::env::var("PAGER").unwrap_or_else(|_| "less".to_owned());
     let args_with_name = shlex::split(&pager)?;
     let (name, args) = args_with_name.split_first()?;
@@ -69,7 +69,7 @@ impl Write for Pager<'_> {
                 buffer.extend_from_slice(bytes);
                 if buffer.iter().filter(|byte| **byte == b'\n').count() >= *height {
                     let buffer = std::mem::take(buffer);
-                    self.destination = spawn().map_or(Destination::Direct, Destination::Pager);
+                    self.destination = spawn_pager().map_or(Destination::Direct, Destination::Pager);
                     self.write_all(&buffer)?;
                 }
                 Ok(bytes.len())

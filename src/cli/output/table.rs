@@ -17,7 +17,7 @@ const MAX_BATCH_ROWS: usize = 1 << 14;
 const MAX_BATCH_BYTES: usize = 8 << 20;
 /// The width below which a column is not shrunk on a narrow terminal.
 const MIN_COLUMN_WIDTH: usize = 8;
-const GAP: usize = 2;
+const COLUMN_GAP: usize = 2;
 
 /// The format and columns of a table to print.
 pub(crate) struct TableWriter<'s> {
@@ -211,7 +211,7 @@ impl<'s> TextLayout<'s> {
 
     /// Shrinks the widest non-numeric columns until the table fits.
     fn shrink_to_screen(&mut self, screen_width: usize) {
-        let gaps = self.columns.len().saturating_sub(1) * GAP;
+        let gaps = self.columns.len().saturating_sub(1) * COLUMN_GAP;
         let available = screen_width.saturating_sub(gaps);
         for width in &mut self.widths {
             *width = (*width).min(screen_width.max(MIN_COLUMN_WIDTH));
@@ -259,7 +259,7 @@ impl<'s> TextLayout<'s> {
             };
             let blanks = width.saturating_sub(cell_width(cell));
             let (before, after) = if kind.is_numeric() { (blanks, 0) } else { (0, blanks) };
-            line.extend(std::iter::repeat_n(' ', if n == 0 { before } else { before + GAP }));
+            line.extend(std::iter::repeat_n(' ', if n == 0 { before } else { before + COLUMN_GAP }));
             line.push_str(cell);
             line.extend(std::iter::repeat_n(' ', after));
         }

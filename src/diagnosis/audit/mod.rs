@@ -11,7 +11,7 @@ mod server_log;
 
 pub use super::rules::RULES;
 pub(crate) use super::rules::framework::Acls;
-pub(crate) use super::rules::{means_no_leader, rule};
+pub(crate) use super::rules::{means_no_quorum_leader, rule};
 pub(crate) use baseline::Baseline;
 pub(crate) use explanation::Explanation;
 pub use options::AuditOptions;
@@ -78,10 +78,10 @@ fn audit_to_end(log: &Arc<Log>, options: &AuditOptions) -> Audit {
 
 /// Runs the rules about a single log directory, which need not contain the log: who owns the disk, and whether a topic
 /// collides with the metadata directory.
-pub(crate) fn check_log_dir(state: &State, own: (NodeId, Option<Uuid>), has_metadata: bool) -> Vec<Problem> {
+pub(crate) fn check_log_dir(state: &State, identity: (NodeId, Option<Uuid>), has_metadata: bool) -> Vec<Problem> {
     let options = AuditOptions::default();
     let mut context = options.new_context(state, state.image().provenance().time);
-    context.identity = Some(own);
+    context.identity = Some(identity);
     let selected = LOG_DIR_RULES.iter().filter(|(_, needs_metadata)| has_metadata || !needs_metadata);
     selected.filter_map(|(rule, _)| run_state_rule(rule, &context, &options)?.into_problem()).collect()
 }
@@ -126,7 +126,7 @@ fn reaudit_before_shutdown(mut audit: Audit, options: &AuditOptions) -> Audit {
         return audit;
     }
     // The state before the shutdown is unknown.
-    if found.is_orderly_end(audit.state.image())
+    if found.is_orderly(audit.state.image())
         && audit.state.image().cluster().brokers().values().all(|broker| broker.fenced)
     {
         for problem in &mut audit.rule_problems {
@@ -179,19 +179,19 @@ fn replay_and_check(log: &Arc<Log>, options: &AuditOptions, progress: &dyn Progr
     };
     let (rule_problems, baselined_count) =
         if options.runs_rules { run_rules(audited_state, last_time, watchers, options) } else { (Vec::new(), 0) };
-    let read_problems = state.defects().clone().convert();
+    let read_problems = state.defects().clone().into_problems();
     Some(Audit { state, shutdown, read_problems, rule_problems, baselined_count })
 }
 
 /// Runs the rules on a state. Returns the problems and the number of objects the baseline accepted.
-fn run_rules(state: &State, now: Timestamp, logs: LogRuleObserver, options: &AuditOptions) -> (Vec<Problem>, u64) {
+fn run_rules(state: &State, now: Timestamp, observer: LogRuleObserver, options: &AuditOptions) -> (Vec<Problem>, u64) {
     let mut context = options.new_context(state, now);
     let scan = partition_scan::scan(&context, options);
     context.placements = scan.placements;
     context.down_broker_impact = scan.down_impact;
     context.shared_address_impact = scan.shared_address_impact;
     context.unexplained_offline = scan.unexplained_offline;
-    context.decommissions = logs.decommissions;
+    context.decommissions = observer.decommissions;
     context.acls = Acls::from_image(state.image());
     let mut all = Vec::new();
     for (rule, mut violations) in scan.violations {
@@ -201,7 +201,7 @@ fn run_rules(state: &State, now: Timestamp, logs: LogRuleObserver, options: &Aud
         all.push(violations);
     }
     all.extend(RULES.iter().filter_map(|rule| run_state_rule(rule, &context, options)));
-    for (rule, kept) in &logs.by_rule {
+    for (rule, kept) in &observer.by_rule {
         let Check::Log { check, .. } = rule.check else { continue };
         let mut violations = options.new_violations(rule, state.image());
         check(&context, kept, &mut violations);
@@ -224,9 +224,7 @@ fn run_rules(state: &State, now: Timestamp, logs: LogRuleObserver, options: &Aud
 /// Downgrades a problem about an absent object to info, because the object may be in the missing records.
 fn downgrade_missing_object(problem: &mut Problem, missing: &Defect) {
     let why = match missing.code {
-        Code::HistoryMissing | Code::StateBeforeUnknown => {
-            "the missing object may predate the log, whose beginning is lost"
-        }
+        Code::LoneSegment | Code::NoBaseSnapshot => "the missing object may predate the log, whose beginning is lost",
         _ => "the missing object may be in unreadable records",
     };
     problem.severity = Severity::Info;
@@ -257,7 +255,7 @@ impl Observer for LogRuleObserver {
         self.decommissions.on_change(record, change);
         for (rule, kept) in &mut self.by_rule {
             match rule.check {
-                Check::Log { keep, .. } if !keep(change) => {}
+                Check::Log { should_keep, .. } if !should_keep(change) => {}
                 Check::Log { limit, .. } if kept.changes.len() < limit => kept.changes.push((record, change.clone())),
                 _ => kept.omitted += 1,
             }

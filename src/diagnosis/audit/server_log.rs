@@ -1,7 +1,7 @@
 //! Recognizes Kafka's own error messages, for people who have a server log but not yet the files.
 
 use crate::base::problem::Code;
-use crate::diagnosis::rules::{RULES, means_no_leader};
+use crate::diagnosis::rules::{RULES, means_no_quorum_leader};
 use regex::bytes::{Regex, RegexBuilder};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -67,7 +67,7 @@ pub fn find_known_messages(mut input: impl BufRead) -> io::Result<Vec<KnownMessa
     let (mut bytes, mut line) = (Vec::new(), 1u64);
     while input.by_ref().take(MAX_LINE_BYTES).read_until(b'\n', &mut bytes)? > 0 {
         if PATTERNS.caught_up.is_match(&bytes) {
-            found.retain(|_, message| !message.codes.iter().copied().any(means_no_leader));
+            found.retain(|_, message| !message.codes.iter().copied().any(means_no_quorum_leader));
         } else if PATTERNS.any_message.is_match(&bytes) {
             for (index, (regex, codes)) in PATTERNS.per_message.iter().enumerate() {
                 let Some(rest) = regex.find(&bytes).and_then(|matched| bytes.get(matched.start()..)) else { continue };

@@ -47,8 +47,8 @@ pub(in crate::diagnosis) fn check_voter_addresses(cluster: &Cluster, known: &[Ca
 }
 
 /// Where the controllers listen: by their own files, or else by their registrations. Those may be out of date if
-/// `asking` is the file of a controller, because the ports of all may be about to change.
-fn controller_endpoints(cluster: &Cluster, asking: &ServerProperties) -> Vec<Endpoint> {
+/// `checked_file` is the file of a controller, because the ports of all may be about to change.
+fn controller_endpoints(cluster: &Cluster, checked_file: &ServerProperties) -> Vec<Endpoint> {
     let is_controller =
         |file: &&ServerProperties| file.get("process.roles").is_some_and(|roles| roles.contains("controller"));
     let files = cluster.nodes.iter().filter_map(|node| node.config.as_ref()).filter(is_controller);
@@ -61,7 +61,7 @@ fn controller_endpoints(cluster: &Cluster, asking: &ServerProperties) -> Vec<End
         endpoints.extend(listeners.chain(own_entry).map(|(_, host, port)| (id, host.to_owned(), port)));
     }
     let image = cluster.best_node().state().image();
-    for controller in image.cluster().controllers().values().filter(|_| !is_controller(&asking)) {
+    for controller in image.cluster().controllers().values().filter(|_| !is_controller(&checked_file)) {
         if endpoints.iter().all(|(id, ..)| *id != controller.id) {
             let registered = image.records().addresses(controller.registration);
             endpoints.extend(registered.into_iter().map(|(host, port)| (controller.id, host, port)));

@@ -53,7 +53,7 @@ pub(super) fn check_dir_identities(node: &Node, image: Option<&Image>, problems:
             }
             None if image
                 .and_then(metadata_version)
-                .is_none_or(|metadata_version| metadata_version >= levels::DIRECTORIES) =>
+                .is_none_or(|metadata_version| metadata_version >= levels::DIRECTORY_ASSIGNMENT) =>
             {
                 let problem =
                     meta_properties_problem(Code::NoDirectoryId, dir, "the log directory has no directory.id");
@@ -91,7 +91,7 @@ pub(super) fn check_registration(
     state: &State,
     id: NodeId,
     dirs: &[LogDir],
-    report: &ReplicaInventory,
+    inventory: &ReplicaInventory,
     problems: &mut Problems,
 ) {
     let (image, Some(first)) = (state.image(), dirs.first()) else { return };
@@ -151,12 +151,12 @@ pub(super) fn check_registration(
     // A log directory with an unknown id may be the missing one, unless it is empty.
     if dirs.iter().all(|dir| dir.properties().is_some() || dir.is_empty()) {
         let absent = registered.iter().copied().filter(|directory| !is_here(*directory));
-        problems.extend(absent.map(|directory| absent_dir_problem(id, directory, report)).collect());
+        problems.extend(absent.map(|directory| absent_dir_problem(id, directory, inventory)).collect());
     }
 }
 
-fn absent_dir_problem(broker: NodeId, directory: Uuid, report: &ReplicaInventory) -> Problem {
-    let replicas = report.absent_dirs.get(&directory);
+fn absent_dir_problem(broker: NodeId, directory: Uuid, inventory: &ReplicaInventory) -> Problem {
+    let replicas = inventory.absent_dirs.get(&directory);
     let count =
         replicas.map_or("no replica is".to_owned(), |all| counted(Thousands(all.count), "replica is", "replicas are"));
     let summary =

@@ -45,17 +45,17 @@ fn check_node(
     cluster: &Cluster,
     node: &Node,
     metadata: Option<&StateWithDeletedTopics>,
-    report: &ReplicaInventory,
+    inventory: &ReplicaInventory,
 ) -> Problems {
     let (mut problems, image) = (Problems::default(), metadata.map(|metadata| metadata.state.image()));
     identity::check_dir_identities(node, image, &mut problems);
     if let Some((metadata, id)) = metadata.zip(node.id()) {
-        identity::check_registration(&metadata.state, id, &node.log_dirs, report, &mut problems);
+        identity::check_registration(&metadata.state, id, &node.log_dirs, inventory, &mut problems);
     }
     node.log_dirs.iter().for_each(|dir| check_dir_entries(node, dir, image, &mut problems));
-    match metadata.and_then(|metadata| partitions::check_foreign_metadata(node, report, metadata)) {
+    match metadata.and_then(|metadata| partitions::check_foreign_metadata(node, inventory, metadata)) {
         Some(problem) => problems.push(problem),
-        None => problems.extend(partitions::check_partition_dirs(node, report, metadata).collect()),
+        None => problems.extend(partitions::check_partition_dirs(node, inventory, metadata).collect()),
     }
     problems.retain(|problem| {
         let is_same = |read: &Defect| {
@@ -65,7 +65,7 @@ fn check_node(
     });
     if let Some((metadata, id)) = metadata.zip(node.id()) {
         let registered = registered_dirs(metadata.state.image(), id.0);
-        missing::check_missing(node, report, &registered, &mut problems);
+        missing::check_missing(node, inventory, &registered, &mut problems);
         if cluster.absent_voters().is_empty() && metadata.missing_records().is_none() {
             problems.extend(check_partition_epochs(node, metadata).into_iter().collect());
         }

@@ -11,20 +11,20 @@ use crate::log::Origin;
 use crate::predict::replicas::{DirClass, DirClassification, DirStartupAction, ReplicaInventory};
 use std::collections::BTreeSet;
 
-const STRAY_EFFECT: &str = "renames it to -stray at start and does not serve it (releases before 3.7 may delete it): \
+const STRAY_BEHAVIOR: &str = "renames it to -stray at start and does not serve it (releases before 3.7 may delete it): \
                             copy it first if its data matters";
 
 /// Reports every partition directory that is not as expected.
 pub(super) fn check_partition_dirs<'a>(
     node: &'a Node,
-    report: &'a ReplicaInventory,
+    inventory: &'a ReplicaInventory,
     metadata: Option<&'a StateWithDeletedTopics>,
 ) -> impl Iterator<Item = Problem> {
-    report.partitions(&node.log_dirs).filter_map(move |(log_dir, dir, classification)| {
+    inventory.partitions(&node.log_dirs).filter_map(move |(log_dir, dir, classification)| {
         let mut problem = check_partition_dir(log_dir, dir, classification)
             .or_else(|| check_unassigned_dir(dir, classification.class, node.id()?, metadata?))?;
         problem.location = Location::file(log_dir.path.join(&*dir.name));
-        problem.effect = (classification.fate == DirStartupAction::RefusesToStart).then_some(StartupEffect::Refuses);
+        problem.effect = (classification.action == DirStartupAction::RefusesToStart).then_some(StartupEffect::Refuses);
         Some(problem)
     })
 }
@@ -40,12 +40,12 @@ fn check_partition_dir(log_dir: &LogDir, dir: &PartitionDir, classification: &Di
         (DirClass::Stray, ..) => problem(Code::StrayDirectory, format!("a broker renamed {} to -stray", subject()))
             .kafka_behavior("never deletes it: delete it yourself if nobody needs its data"),
         (DirClass::NoTopicId, _, None) => {
-            problem(Code::NoTopicId, format!("{name} has no partition.metadata")).kafka_behavior(STRAY_EFFECT)
+            problem(Code::NoTopicId, format!("{name} has no partition.metadata")).kafka_behavior(STRAY_BEHAVIOR)
         }
         (DirClass::NoTopicId, _, Some(id)) => {
             let summary =
                 format!("{name} has no partition.metadata; judging by its name, its topic id is probably {id}");
-            problem(Code::NoTopicId, summary).kafka_behavior(STRAY_EFFECT).fix(Fix::new(format!(
+            problem(Code::NoTopicId, summary).kafka_behavior(STRAY_BEHAVIOR).fix(Fix::new(format!(
                 "to keep its data, copy partition.metadata from another replica of this topic (id {id}) before the \
                  broker starts"
             )))
@@ -135,7 +135,7 @@ fn check_unassigned_dir(
         }
         _ => return None,
     };
-    let mut problem = problem.kafka_behavior(STRAY_EFFECT);
+    let mut problem = problem.kafka_behavior(STRAY_BEHAVIOR);
     let reason = "its metadata records may be missing";
     problem.caused_by = metadata.missing_records().map(|missing| (missing.location.clone(), reason.to_owned()));
     Some(problem)
@@ -153,10 +153,10 @@ fn describe_origin(origin: Option<&Origin>) -> String {
 /// deleted. The metadata then belongs to another cluster, or to a reformatted one.
 pub(super) fn check_foreign_metadata(
     node: &Node,
-    report: &ReplicaInventory,
+    inventory: &ReplicaInventory,
     metadata: &StateWithDeletedTopics,
 ) -> Option<Problem> {
-    let in_use = report.partitions(&node.log_dirs);
+    let in_use = inventory.partitions(&node.log_dirs);
     let in_use =
         in_use.filter(|(.., classification)| !matches!(classification.class, DirClass::Stray | DirClass::Delete));
     let unknown_ids = in_use.map(|(_, dir, classification)| {

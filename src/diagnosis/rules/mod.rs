@@ -187,7 +187,7 @@ pub(crate) fn rule(code: Code) -> Option<&'static Rule> {
 }
 
 /// Whether a problem with this code means that there is no active controller, so that admin commands time out.
-pub(crate) fn means_no_leader(code: Code) -> bool {
+pub(crate) fn means_no_quorum_leader(code: Code) -> bool {
     [Code::LOST_MAJORITY, Code::LEADER_WITHOUT_FOLLOWERS, Code::FAILED_ELECTIONS].contains(&code)
 }
 

@@ -10,7 +10,7 @@ use std::collections::HashMap;
 impl RiskAssessor<'_> {
     pub(super) fn assess_broker(&self, difference: &Difference, id: i32, found: &mut RiskList) {
         if difference.action == Action::Removed {
-            let replicas = self.replicas_after.get_or_init(|| replicas_by_broker(self.after));
+            let replicas = self.replica_counts_after.get_or_init(|| replicas_by_broker(self.after));
             if let Some(count) = replicas.get(&id) {
                 found.add_with_details(R::BrokerRemoved, counted(Thousands(*count), "replica", "replicas"));
             }

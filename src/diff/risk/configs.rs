@@ -151,9 +151,9 @@ fn assess_value(name: &str, before: &EffectiveValue, after: &EffectiveValue, fou
 
 /// Assesses a change to a broker security config.
 fn assess_security(name: &str, before: &EffectiveValue, after: &EffectiveValue, found: &mut RiskList) {
-    const AUTHORIZATION: [&str; 4] =
+    const AUTHORIZATION_KEYS: [&str; 4] =
         ["allow.everyone.if.no.acl.found", "authorizer.class.name", "principal.builder.class", "super.users"];
-    if AUTHORIZATION.contains(&name) {
+    if AUTHORIZATION_KEYS.contains(&name) {
         return found.add(R::AuthorizationChanged);
     }
     if name == "ssl.client.auth" {

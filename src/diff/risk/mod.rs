@@ -54,7 +54,7 @@ pub(super) struct RiskAssessor<'a> {
     is_cross_cluster: bool,
     min_isr_before: OnceLock<MinIsr<'a>>,
     min_isr_after: OnceLock<MinIsr<'a>>,
-    replicas_after: OnceLock<HashMap<i32, u64>>,
+    replica_counts_after: OnceLock<HashMap<i32, u64>>,
 }
 
 impl<'a> RiskAssessor<'a> {
@@ -66,7 +66,7 @@ impl<'a> RiskAssessor<'a> {
             is_cross_cluster: by_name,
             min_isr_before: OnceLock::new(),
             min_isr_after: OnceLock::new(),
-            replicas_after: OnceLock::new(),
+            replica_counts_after: OnceLock::new(),
         }
     }
 

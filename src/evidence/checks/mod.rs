@@ -49,7 +49,7 @@ fn check_unfinished_snapshot(log: &Log) -> Defects {
 }
 
 /// The size in bytes of all that [`check_every_record`] reads.
-pub(crate) fn total_size(log: &Log) -> u64 {
+pub(crate) fn log_and_snapshots_size(log: &Log) -> u64 {
     let unused = unused_snapshots(log).filter_map(|path| log.storage().size(path));
     log.files().iter().map(|file| file.size).chain(unused).fold(0, u64::saturating_add)
 }

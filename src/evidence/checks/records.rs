@@ -75,13 +75,13 @@ fn check_data_record(log: &Log, batch: &Batch<'_>, record: &Record<'_>, defects:
         }
     }
     let mut strings = InvalidUtf8(None);
-    let parsed = record::read_with(value, &mut strings);
+    let parsed = record::read_with_spans(value, &mut strings);
     match &parsed {
         Ok(parsed) => {
             let name = type_name(parsed.frame.api_key);
-            if parsed.unknown_tags > 0 && !is_reported {
+            if parsed.unknown_tag_count > 0 && !is_reported {
                 let location = batch.record_location(record);
-                defects.push(unknown_tags_defect(location, name, parsed.unknown_tags));
+                defects.push(unknown_tags_defect(location, name, parsed.unknown_tag_count));
             }
             if batch.in_snapshot() && !belongs_in_snapshot(parsed.frame.api_key) {
                 report_misplaced(batch, record, &format!("{name} in a snapshot; Kafka writes none there"), defects);
@@ -103,7 +103,7 @@ fn check_data_record(log: &Log, batch: &Batch<'_>, record: &Record<'_>, defects:
 fn check_control_record(batch: &Batch<'_>, record: &Record<'_>, defects: &mut Defects) {
     let key = record.key.unwrap_or_default();
     let mut strings = InvalidUtf8(None);
-    let Ok(parsed) = record::read_control_with(key, record.value.unwrap_or_default(), &mut strings) else {
+    let Ok(parsed) = record::read_control_with_spans(key, record.value.unwrap_or_default(), &mut strings) else {
         return;
     };
     let location = || batch.record_location(record);

@@ -21,7 +21,7 @@ pub fn check_snapshot_content(replayed: &State, loaded: &State) -> Defects {
     if let Some(snapshot) = loaded.image().log().snapshot().filter(|_| has_same_end) {
         let (limits, location) = (SnapshotWriterLimits::new(replayed), Location::file(Arc::clone(&snapshot.path)));
         let Ok(()) = diff(replayed, loaded, &Selection::snapshot_contents(), &mut |difference: Difference| {
-            defects.push(defect(&difference, limits.explain(&difference), replayed, location.clone()));
+            defects.push(difference_defect(&difference, limits.explain(&difference), replayed, location.clone()));
             Ok::<_, Infallible>(())
         });
     }
@@ -79,7 +79,7 @@ impl<'a> SnapshotWriterLimits<'a> {
     }
 }
 
-fn defect(difference: &Difference, cause: Option<String>, replayed: &State, location: Location) -> Defect {
+fn difference_defect(difference: &Difference, cause: Option<String>, replayed: &State, location: Location) -> Defect {
     let (name, object) =
         (location.file.as_ref().and_then(|file| file.file_name()).unwrap_or_default().display(), difference.describe());
     let summary = match difference.action {
@@ -89,7 +89,7 @@ fn defect(difference: &Difference, cause: Option<String>, replayed: &State, loca
         Action::Changed => format!("{name} has another value for {object} than the log"),
     };
     let summary = cause.iter().fold(summary, |summary, cause| format!("{summary}: {cause}"));
-    let mut defect = Defect::new(Code::SnapshotDiffers, location.clone(), summary);
+    let mut defect = Defect::new(Code::SnapshotDiffersFromLog, location.clone(), summary);
     if difference.action == Action::Changed {
         let side = |pick: fn(&FieldChange) -> &Option<Value>| {
             let all = difference.fields.iter().map(|field| {

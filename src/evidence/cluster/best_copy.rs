@@ -4,7 +4,7 @@ use super::{Cluster, CommitProof, LogLineage, NodeIndex, Voters};
 use std::cmp::Reverse;
 
 impl Cluster {
-    pub(super) fn choose_best(&self) -> NodeIndex {
+    pub(super) fn choose_best_copy(&self) -> NodeIndex {
         let priority = |history: &&LogLineage| {
             let is_rejected = self.forks.iter().any(|fork| fork.rejected == Some(history.nodes[0]));
             let has_intact = history.nodes.iter().any(|&node| !self.is_damaged(node));

@@ -121,7 +121,7 @@ impl Cluster {
                 (history.committed_below, history.commit_proof) = (end, Some(proof));
             }
         }
-        cluster.best_node_index = cluster.choose_best();
+        cluster.best_node_index = cluster.choose_best_copy();
         cluster
     }
 

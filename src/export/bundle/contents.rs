@@ -30,7 +30,7 @@ pub struct BundleContents {
     /// The id of each node, if it is known.
     pub nodes: Vec<Option<NodeId>>,
     /// How many of the nodes have a `server.properties`.
-    pub configured_nodes: usize,
+    pub nodes_with_config_count: usize,
     /// The first copy that is masked already.
     pub masked_input: Option<PathBuf>,
     /// Given paths that hold nothing of Kafka's, and configs that cannot be read.
@@ -59,7 +59,7 @@ impl BundleContents {
             found.log_dirs.iter().for_each(|dir| contents.add(PartKind::LogDir, dir));
         }
         evidence.unreadable.retain(|error| {
-            let is_packed = |path| contents.parts.contains_key(&(PartKind::MetadataDir, absolute(path)));
+            let is_packed = |path| contents.parts.contains_key(&(PartKind::MetadataDir, normalize_path(path)));
             !matches!(error.kind(), ErrorKind::NotMetadata { .. })
                 || !error.location().file.as_deref().is_some_and(is_packed)
         });
@@ -76,10 +76,10 @@ impl BundleContents {
     }
 
     fn add(&mut self, part: PartKind, path: &Path) {
-        self.parts.insert((part, absolute(path)), path.to_owned());
+        self.parts.insert((part, normalize_path(path)), path.to_owned());
     }
 
-    fn add_node(&mut self, node: &Node, given: &[ServerProperties]) {
+    fn add_node(&mut self, node: &Node, given_configs: &[ServerProperties]) {
         let log = &node.log;
         self.nodes.push(node.id());
         self.masked_input = self.masked_input.take().or_else(|| log.is_masked().then(|| node.path().to_owned()));
@@ -88,7 +88,7 @@ impl BundleContents {
             (Some(dir), _) => self.add(PartKind::MetadataDir, dir),
             (None, Some(file)) if node.log_dirs.is_empty() => {
                 // Standard input has no name, and a search finds a single file by its extension.
-                let mut bundled_path = absolute(&file.path).into_os_string();
+                let mut bundled_path = normalize_path(&file.path).into_os_string();
                 let extension = if file.kind.is_snapshot() { ".checkpoint" } else { ".log" };
                 bundled_path.push(if may_be_log_file(&file.path) { "" } else { extension });
                 self.parts.insert((PartKind::LogFile, bundled_path.into()), file.path.to_path_buf());
@@ -104,12 +104,12 @@ impl BundleContents {
                 dirs.filter_map(|dir| ServerProperties::load(log.storage(), &dir.join("server.properties")).err());
             return self.ignored.extend(errors.filter(|error| !error.is_not_found() && !node.log_dirs.is_empty()));
         };
-        self.configured_nodes += 1;
-        let bundled_path = match node.config_dir().filter(|_| given.contains(config)) {
+        self.nodes_with_config_count += 1;
+        let bundled_path = match node.config_dir().filter(|_| given_configs.contains(config)) {
             Some(dir) => dir.join(SUPPLIED_CONFIG_FILE),
             None => config.path.to_path_buf(),
         };
-        self.parts.insert((PartKind::Config, absolute(&bundled_path)), config.path.to_path_buf());
+        self.parts.insert((PartKind::Config, normalize_path(&bundled_path)), config.path.to_path_buf());
     }
 
     /// The directory that becomes the top of the bundle: the deepest one above all nodes.
@@ -126,7 +126,7 @@ impl BundleContents {
 }
 
 /// An absolute path without `..`. Links are not resolved, since Kafka knows a directory by the name of its link.
-fn absolute(path: &Path) -> PathBuf {
+fn normalize_path(path: &Path) -> PathBuf {
     let mut result = PathBuf::new();
     for component in std::path::absolute(Path::new(".").join(path)).as_deref().unwrap_or(path).components() {
         match component {

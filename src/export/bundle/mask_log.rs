@@ -15,7 +15,7 @@ use crate::record::{self, Field, Frame, FrameError};
 use std::ops::Range;
 
 /// Replaces bytes that cannot be parsed. A run of it is not a valid length or varint, so it cannot be parsed either.
-const FILLER: u8 = 0xff;
+const UNPARSABLE_BYTE: u8 = 0xff;
 
 /// The fields of a damaged batch's header that are kept: offset, length, epoch, attributes, last offset delta, both
 /// timestamps, and the record count. The CRC is not among them, since it would confirm a guessed password.
@@ -47,14 +47,14 @@ pub(super) fn mask_log(file: &ScannedFile, schemas: &Schemas) -> Vec<u8> {
 fn blank_garbage(bytes: &[u8]) -> Vec<u8> {
     let mut out = vec![0; bytes.len()];
     if bytes.iter().any(|byte| *byte != 0) {
-        out[1..].fill(FILLER);
+        out[1..].fill(UNPARSABLE_BYTE);
     }
     out
 }
 
 /// Blanks all but these header fields and the magic. A field that is no small number may be text, and is replaced.
 fn blank_except(batch: &[u8], fields: &[Range<usize>]) -> Vec<u8> {
-    let mut out = vec![FILLER; batch.len()];
+    let mut out = vec![UNPARSABLE_BYTE; batch.len()];
     for field in fields.iter().filter(|field| field.start < batch.len()) {
         let field = field.start..field.end.min(batch.len());
         match batch[field.start] {
@@ -76,9 +76,9 @@ fn blank_batch(file: &ScannedFile, entry: &BatchEntry, header: &BatchHeader, bat
     let verified_range = if entry.is_trusted() { 0..HEADER_SIZE } else { 8..LOG_OVERHEAD };
     out[verified_range.clone()].copy_from_slice(&batch[verified_range]);
     // Kafka checks no CRC in bootstrap.checkpoint, and starts if this feature is there.
-    const FEATURE: &[u8] = b"metadata.version";
-    if let Some(start) = memchr::memmem::find(batch, FEATURE).filter(|_| file.kind == FileKind::Bootstrap) {
-        out[start..start + FEATURE.len()].copy_from_slice(FEATURE);
+    const VERSION_FEATURE: &[u8] = b"metadata.version";
+    if let Some(start) = memchr::memmem::find(batch, VERSION_FEATURE).filter(|_| file.kind == FileKind::Bootstrap) {
+        out[start..start + VERSION_FEATURE.len()].copy_from_slice(VERSION_FEATURE);
     }
     let crc = header.compute_crc(&out);
     out[crc_field].copy_from_slice(&if entry.has_flag(BatchEntry::VALID_CRC) { crc } else { !crc }.to_be_bytes());
@@ -98,7 +98,7 @@ fn mask_batch(file: &ScannedFile, entry: &BatchEntry, header: &BatchHeader, raw:
                 let end = error.length.map_or(buffer.len(), |length| rest.position() + length as usize);
                 // A valid length leads to the next record.
                 let _ = error.length.map(|_| rest.varint());
-                masker.fill(buffer.get(rest.position()..end).unwrap_or_default(), FILLER);
+                masker.fill(buffer.get(rest.position()..end).unwrap_or_default(), UNPARSABLE_BYTE);
             }
         }
     }
@@ -139,10 +139,10 @@ impl Masker<'_> {
         }
         if is_control {
             // The key is a version and a type.
-            self.fill(key.get(4..).unwrap_or_default(), FILLER);
+            self.fill(key.get(4..).unwrap_or_default(), UNPARSABLE_BYTE);
             return match dynamic::decode_control(Schemas::builtin(), key, value) {
                 Ok(Some(control)) => self.mask_decoded(&control.data, control.leftover),
-                Ok(None) | Err(_) => self.fill(value, FILLER),
+                Ok(None) | Err(_) => self.fill(value, UNPARSABLE_BYTE),
             };
         }
         self.fill(key, MASK_BYTE);
@@ -150,27 +150,27 @@ impl Masker<'_> {
             Ok(frame) => frame,
             Err(FrameError::Kafka28Preview) => return self.fill(value, 0),
             Err(FrameError::UnknownVersion(_)) => return self.fill(value, MASK_BYTE),
-            Err(_) => return self.fill(value, FILLER),
+            Err(_) => return self.fill(value, UNPARSABLE_BYTE),
         };
         // Nearly all records are partitions, for which the typed reader is much faster.
-        if !secrets::carries_secrets(frame.api_key) && record::read(value).is_ok_and(|read| read.unknown_tags == 0) {
+        if !secrets::carries_secrets(frame.api_key) && record::read(value).is_ok_and(|it| it.unknown_tag_count == 0) {
             return;
         }
         match dynamic::decode(self.schemas, value) {
             Ok(decoded) if !secrets::should_redact_supplied_record(frame.api_key, decoded.schema.name()) => {
                 self.mask_decoded(&decoded.data, decoded.leftover);
             }
-            _ => self.fill(frame.body, FILLER),
+            _ => self.fill(frame.body, UNPARSABLE_BYTE),
         }
         let masked = self.masked_slice(value);
         if masked != value && masked.first() == Some(&1) {
-            masked[0] = Frame::MASKED_VERSION;
+            masked[0] = Frame::MASKED_FRAME_VERSION;
         }
     }
 
     fn mask_decoded(&mut self, data: &Struct<'_>, leftover: &[u8]) {
         self.mask_value(Value::Struct(*data), false);
-        self.fill(leftover, FILLER);
+        self.fill(leftover, UNPARSABLE_BYTE);
     }
 
     fn mask_value(&mut self, value: Value<'_>, is_secret: bool) {

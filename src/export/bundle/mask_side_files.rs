@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use std::path::Path;
 
 /// The content of a file that is left out.
-pub(super) const PLACEHOLDER: &[u8] = b"(left out of the bundle)";
+pub(super) const LEFT_OUT_PLACEHOLDER: &[u8] = b"(left out of the bundle)";
 
 /// Keeps what is parsed of a file. Of anything else, such as an index, it only keeps whether it is all zeros, as after a
 /// lost write, or ends in zeros, as a preallocated index does.
@@ -18,7 +18,7 @@ pub(super) fn mask_small_file(path: &Path, bytes: &[u8]) -> Vec<u8> {
     const INDEX_ENTRY_BYTES: usize = 8;
     let blank = || {
         let zeros = bytes.iter().rev().take_while(|byte| **byte == 0).count();
-        [if zeros < bytes.len() { PLACEHOLDER } else { &[] }, &vec![0; zeros.min(INDEX_ENTRY_BYTES)]].concat()
+        [if zeros < bytes.len() { LEFT_OUT_PLACEHOLDER } else { &[] }, &vec![0; zeros.min(INDEX_ENTRY_BYTES)]].concat()
     };
     sanitize_known_file(path, bytes).map_or_else(blank, String::into_bytes)
 }

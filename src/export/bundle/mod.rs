@@ -13,7 +13,7 @@ pub use contents::BundleContents;
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Timestamp;
 use crate::base::problem::{Code, Defects};
-use crate::evidence::log_dirs::{LogDir, TopicIdFile, UNFINISHED_REPAIR_FILE};
+use crate::evidence::log_dirs::{LogDir, TopicIdFile, UNFINISHED_REPAIR_MARKER};
 use crate::image::Progress;
 use crate::kafka::secrets::MASK_BYTE;
 use crate::log::{
@@ -25,13 +25,13 @@ use crate::record::schema::Schemas;
 use crate::source::{SourceBuffers, Storage};
 use archive::ArchiveWriter;
 use contents::PartKind;
-use mask_side_files::PLACEHOLDER;
+use mask_side_files::LEFT_OUT_PLACEHOLDER;
 use rayon::prelude::*;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 /// How often a directory is listed again because a file vanished.
-const MAX_ATTEMPTS: u32 = 10;
+const MAX_LISTING_ATTEMPTS: u32 = 10;
 /// What a partition counts for in the progress, which is in bytes.
 const PROGRESS_BYTES_PER_PARTITION: usize = 4 << 10;
 
@@ -85,7 +85,7 @@ pub fn write_bundle(
     }
     let mut archive = ArchiveWriter::new(out, &options.name, options.time, !options.reveal);
     archive.add_top_dir()?;
-    let mut packer = Packer { archive, options, progress, files: Storage::Disk, packed: BundleSummary::default() };
+    let mut packer = Packer { archive, options, progress, files: Storage::Disk, summary: BundleSummary::default() };
     let base = contents.common_ancestor();
     for ((part, bundled_path), path) in &contents.parts {
         let name = bundled_path.strip_prefix(&base).unwrap_or(bundled_path);
@@ -99,7 +99,7 @@ pub fn write_bundle(
         }
     }
     packer.archive.finish()?;
-    Ok(packer.packed)
+    Ok(packer.summary)
 }
 
 /// A `server.properties` as a masked bundle has it.
@@ -120,7 +120,7 @@ struct Packer<'a> {
     progress: &'a dyn Progress,
     /// Where the current part is.
     files: Storage,
-    packed: BundleSummary,
+    summary: BundleSummary,
 }
 
 impl Packer<'_> {
@@ -153,7 +153,7 @@ impl Packer<'_> {
     /// Reads all files of a directory, and starts again if one vanishes. The order of their names puts `quorum-state`
     /// and the epochs last, so they are never behind the log.
     fn load_dir(&self, dir: &Path) -> Result<Vec<(PathBuf, Result<LoadedFile>)>> {
-        for _ in 0..MAX_ATTEMPTS {
+        for _ in 0..MAX_LISTING_ATTEMPTS {
             let mut paths = self.files.list(dir).map_err(|error| Error::io(error, dir))?;
             paths.retain(|path| !path.ends_with(SUPPLIED_CONFIG_FILE) && !path.ends_with("server.properties"));
             paths.sort();
@@ -182,7 +182,7 @@ impl Packer<'_> {
             return Ok(LoadedFile::Other(if self.files.size(path) == Some(0) {
                 Vec::new()
             } else {
-                PLACEHOLDER.into()
+                LEFT_OUT_PLACEHOLDER.into()
             }));
         }
         // Never mapped: Kafka shrinks an index when it rolls the segment.
@@ -202,7 +202,7 @@ impl Packer<'_> {
         let bytes = match loaded {
             Err(error) if error.as_permission_denied().is_some() => return Err(error.into()),
             Err(error) => {
-                self.packed.warnings.push(error);
+                self.summary.warnings.push(error);
                 return Ok(self.archive.add_unreadable(name)?);
             }
             Ok(LoadedFile::Other(bytes)) if reveal => bytes,
@@ -280,8 +280,8 @@ impl Packer<'_> {
         for (_, backup) in &dir.recovery_backups {
             let name = name.join(backup.file_name().unwrap_or_default());
             self.archive.add_dir(&name, self.files.permissions(backup))?;
-            if self.files.is_file(&backup.join(UNFINISHED_REPAIR_FILE)) {
-                self.archive.add_file(&name.join(UNFINISHED_REPAIR_FILE), None, &[])?;
+            if self.files.is_file(&backup.join(UNFINISHED_REPAIR_MARKER)) {
+                self.archive.add_file(&name.join(UNFINISHED_REPAIR_MARKER), None, &[])?;
             }
             if let Ok(old) = LogDir::read(&backup.join("old"), &self.options.log) {
                 self.pack_partitions(&old, &name.join("old"))?;
@@ -304,7 +304,7 @@ impl Packer<'_> {
                     if is_on_disk && files.is_missing(&path) && !partition.name.contains(char::REPLACEMENT_CHARACTER) {
                         continue;
                     }
-                    self.packed.warnings.push(Error::io(io::Error::other(reason.clone()), &path));
+                    self.summary.warnings.push(Error::io(io::Error::other(reason.clone()), &path));
                 }
                 let mut partition = partition.clone();
                 partition.bundled_log = Some(Box::new(log));
@@ -312,11 +312,11 @@ impl Packer<'_> {
                 if let TopicIdFile::Malformed(reason) = &mut partition.topic_id
                     && !self.options.reveal
                 {
-                    *reason = String::from_utf8_lossy(PLACEHOLDER).into();
+                    *reason = String::from_utf8_lossy(LEFT_OUT_PLACEHOLDER).into();
                 }
                 serde_json::to_writer(&mut lines, &partition).map_err(io::Error::from)?;
                 lines.push(b'\n');
-                self.packed.partitions += 1;
+                self.summary.partitions += 1;
             }
             self.advance(chunk.len() * PROGRESS_BYTES_PER_PARTITION)?;
         }

@@ -26,7 +26,7 @@ const ROWS_PER_BATCH: usize = 1 << 10;
 /// How many row groups may wait to be written. It limits the memory on machines with many cores.
 const MAX_PENDING_GROUPS: usize = 8;
 /// The end of the year 9999. Spark and DuckDB fail on times near `i64::MAX`, which a token's expiry can be.
-const MAX_TIME: i64 = 253_402_300_799_999;
+const MAX_TIMESTAMP_MS: i64 = 253_402_300_799_999;
 
 /// Writes the table, and reports its rows to `progress`. Secrets are masked unless `reveal` is set.
 pub(crate) fn write_parquet(
@@ -42,7 +42,7 @@ pub(crate) fn write_parquet(
 }
 
 fn write_groups(table: &ExportTable<'_>, reveal: bool, out: impl Write + Send, progress: &dyn Progress) -> Result<()> {
-    let fields: String = table.columns.iter().map(schema_text).collect();
+    let fields: String = table.columns.iter().map(format_column_schema).collect();
     let schema = Arc::new(parse_message_type(&format!("message kraftlens {{ {fields} }}"))?);
     let schema = SchemaDescriptor::new(schema);
     let properties = Arc::new(writer_properties(&schema));
@@ -88,7 +88,7 @@ fn writer_properties(schema: &SchemaDescriptor) -> WriterProperties {
 }
 
 /// A column in Parquet's schema notation. [`ColumnBuffer`] relies on the order of the leaves, and on their levels.
-fn schema_text(&Column(name, kind): &Column) -> String {
+fn format_column_schema(&Column(name, kind): &Column) -> String {
     const RANGE: &str = "required int64 min; required int64 max;";
     const ENDPOINT: &str =
         "required binary host (STRING); required int64 port; optional binary securityProtocol (STRING);";
@@ -125,8 +125,8 @@ fn encode_group(
     let mut batch = RowBatch { columns: table.columns.iter().map(new_column).collect(), rows: 0..0, next_column: 0 };
     let mut writers = Vec::new();
     for (index, (leaf, out)) in schema.columns().iter().zip(&mut pages).enumerate() {
-        let (max_level, is_repeated) = (leaf.max_def_level(), leaf.max_rep_level() > 0);
-        let buffer = LeafBuffer { max_level, is_repeated, ..LeafBuffer::default() };
+        let (max_def_level, is_repeated) = (leaf.max_def_level(), leaf.max_rep_level() > 0);
+        let buffer = LeafBuffer { max_def_level, is_repeated, ..LeafBuffer::default() };
         batch.columns[schema.get_column_root_idx(index)].leaves.push(buffer);
         let out = Box::new(SerializedPageWriter::new(out));
         writers.push(get_column_writer(Arc::clone(leaf), Arc::clone(properties), out));
@@ -162,7 +162,7 @@ impl CellWriter for RowBatch {
     fn write_object(&mut self, row: &ObjectRow<'_, '_>) {
         for (field, column) in row.fields.iter().zip(&mut self.columns) {
             match column.leaves.as_mut_slice() {
-                [leaf] if row.is_same_as_previous(field) && !leaf.is_repeated && !leaf.definitions.is_empty() => {
+                [leaf] if row.is_same_as_previous(field) && !leaf.is_repeated && !leaf.def_levels.is_empty() => {
                     leaf.repeat_last()
                 }
                 _ => column.write(|sink| row.write(field, sink)),
@@ -175,12 +175,12 @@ impl CellWriter for RowBatch {
 #[derive(Default)]
 struct LeafBuffer {
     /// The definition level of a value that is present.
-    max_level: i16,
+    max_def_level: i16,
     is_repeated: bool,
     /// The repetition level of the next value: 1 within a list or map, after its first element.
-    next_repetition: i16,
-    definitions: Vec<i16>,
-    repetitions: Vec<i16>,
+    next_rep_level: i16,
+    def_levels: Vec<i16>,
+    rep_levels: Vec<i16>,
     bools: Vec<bool>,
     ints: Vec<i64>,
     reals: Vec<f64>,
@@ -189,21 +189,21 @@ struct LeafBuffer {
 
 impl LeafBuffer {
     fn push_level(&mut self, definition: i16) {
-        self.definitions.push(definition);
+        self.def_levels.push(definition);
         if self.is_repeated {
-            self.repetitions.push(self.next_repetition);
-            self.next_repetition = i16::from(definition > 1);
+            self.rep_levels.push(self.next_rep_level);
+            self.next_rep_level = i16::from(definition > 1);
         }
     }
 
     /// Counts a value, which the caller adds to the list for its type.
     fn mark_present(&mut self) -> &mut Self {
-        self.push_level(self.max_level);
+        self.push_level(self.max_def_level);
         self
     }
 
     fn repeat_last(&mut self) {
-        if self.definitions.last() != Some(&self.max_level) {
+        if self.def_levels.last() != Some(&self.max_def_level) {
             return self.push_level(0);
         }
         match (self.ints.last(), self.texts.last(), self.bools.last(), self.reals.last()) {
@@ -216,16 +216,16 @@ impl LeafBuffer {
     }
 
     fn flush(&mut self, writer: &mut ColumnWriter<'_>) -> Result<()> {
-        let (definitions, repetitions) = (Some(&*self.definitions), self.is_repeated.then_some(&*self.repetitions));
+        let (def_levels, rep_levels) = (Some(&*self.def_levels), self.is_repeated.then_some(&*self.rep_levels));
         match writer {
-            ColumnWriter::BoolColumnWriter(out) => out.write_batch(&self.bools, definitions, repetitions)?,
-            ColumnWriter::Int64ColumnWriter(out) => out.write_batch(&self.ints, definitions, repetitions)?,
-            ColumnWriter::DoubleColumnWriter(out) => out.write_batch(&self.reals, definitions, repetitions)?,
-            ColumnWriter::ByteArrayColumnWriter(out) => out.write_batch(&self.texts, definitions, repetitions)?,
+            ColumnWriter::BoolColumnWriter(out) => out.write_batch(&self.bools, def_levels, rep_levels)?,
+            ColumnWriter::Int64ColumnWriter(out) => out.write_batch(&self.ints, def_levels, rep_levels)?,
+            ColumnWriter::DoubleColumnWriter(out) => out.write_batch(&self.reals, def_levels, rep_levels)?,
+            ColumnWriter::ByteArrayColumnWriter(out) => out.write_batch(&self.texts, def_levels, rep_levels)?,
             _ => return Err(ParquetError::General("the schema has an unsupported type".to_owned())),
         };
-        self.definitions.clear();
-        self.repetitions.clear();
+        self.def_levels.clear();
+        self.rep_levels.clear();
         self.bools.clear();
         self.ints.clear();
         self.reals.clear();
@@ -273,7 +273,7 @@ impl ValueSink for ColumnBuffer {
             _ if self.kind == T::Text => self.text(&value.format(ValueFormat::MachineReadable)),
             (Value::Bool(flag), _) => self.bool(*flag),
             (Value::Real(number), [leaf]) => leaf.mark_present().reals.push(*number),
-            (Value::Time(time), _) if time.0 >= 0 => self.int(time.0.min(MAX_TIME)),
+            (Value::Time(time), _) if time.0 >= 0 => self.int(time.0.min(MAX_TIMESTAMP_MS)),
             (Value::Int(_) | Value::Count(_) | Value::Size(_), _) => self.int(value.as_i64().unwrap_or(i64::MAX)),
             (Value::Range(min, max), [.., min_leaf, max_leaf]) => {
                 min_leaf.mark_present().ints.push((*min).into());
@@ -284,7 +284,7 @@ impl ValueSink for ColumnBuffer {
                 port_leaf.mark_present().ints.push((*port).into());
                 match protocol.map(|code| codes::SecurityProtocol(code).display_name().to_string()) {
                     Some(name) => protocol_leaf.mark_present().texts.push(name.into_bytes().into()),
-                    None => protocol_leaf.push_level(protocol_leaf.max_level - 1),
+                    None => protocol_leaf.push_level(protocol_leaf.max_def_level - 1),
                 }
             }
             _ => self.null(),
@@ -328,10 +328,10 @@ impl ValueSink for ColumnBuffer {
     fn end_collection(&mut self) {
         for leaf in &mut self.leaves {
             // The collection is empty.
-            if leaf.next_repetition == 0 {
+            if leaf.next_rep_level == 0 {
                 leaf.push_level(1);
             }
-            leaf.next_repetition = 0;
+            leaf.next_rep_level = 0;
         }
     }
 }

@@ -34,7 +34,7 @@ impl NodeExit {
             Self::RunningOrKilled
         } else if has_file_at_end("snapshot") && !has_file_at_end("log") {
             Self::CleanlyStopped
-        } else if is_in_log_dir(log, ".lock") && !has_clean_shutdown_file(log) {
+        } else if log_dir_has_file(log, ".lock") && !has_clean_shutdown_file(log) {
             Self::RunningOrKilled
         } else {
             Self::Unknown
@@ -44,15 +44,15 @@ impl NodeExit {
 
 /// Whether the broker of this node finished its last shutdown.
 pub(crate) fn has_clean_shutdown_file(log: &Log) -> bool {
-    !log.has_records_past_cutoff() && is_in_log_dir(log, CLEAN_SHUTDOWN_FILE)
+    !log.has_records_past_cutoff() && log_dir_has_file(log, CLEAN_SHUTDOWN_FILE)
 }
 
 /// Whether the log directory has files that only a broker writes.
 pub(crate) fn has_broker_files(log: &Log) -> bool {
-    [CLEAN_SHUTDOWN_FILE, "recovery-point-offset-checkpoint"].iter().any(|name| is_in_log_dir(log, name))
+    [CLEAN_SHUTDOWN_FILE, "recovery-point-offset-checkpoint"].iter().any(|name| log_dir_has_file(log, name))
 }
 
-fn is_in_log_dir(log: &Log, name: &str) -> bool {
+fn log_dir_has_file(log: &Log, name: &str) -> bool {
     let log_dir = log.dir().and_then(|dir| log.storage().parent(dir));
     log_dir.is_some_and(|dir| log.storage().is_file(&dir.join(name)))
 }

@@ -77,13 +77,13 @@ impl Flapping {
 impl NodeRegistrations {
     /// Registrations at most ten minutes apart form a run. Restarts for an upgrade or config change cause only short
     /// runs.
-    const MAX_RUN_GAP_MS: i64 = 600_000;
+    const MAX_RESTART_GAP_MS: i64 = 600_000;
     /// The number of restarts in a run that counts as flapping.
     const MIN_FLAPPING_RESTARTS: u64 = 5;
 
     /// The longest abnormal run of registrations; `None` for a healthy node.
     pub(crate) fn flapping(&self) -> Option<Flapping> {
-        let near = |a: &Registration, b: &Registration| b.time.millis_since(a.time) <= Self::MAX_RUN_GAP_MS;
+        let near = |a: &Registration, b: &Registration| b.time.millis_since(a.time) <= Self::MAX_RESTART_GAP_MS;
         let runs = self.registrations.chunk_by(near).map(summarize_run);
         let run = runs
             .flatten()

@@ -45,7 +45,7 @@ pub struct Shutdown {
     /// Milliseconds that the log continued after the last one had left.
     pub trailing_ms: i64,
     /// Whether partition leaders were elected later, which shows that a controller and some brokers kept running.
-    pub has_later_elections: bool,
+    pub has_later_partition_elections: bool,
     /// The election with which the controllers came back after the last broker had left.
     pub controller_restart: Option<(Offset, Timestamp)>,
     /// Like `trailing_ms`, but including the records past the requested moment.
@@ -107,7 +107,7 @@ impl Shutdown {
     pub(crate) const MAX_NODE_STOP_MS: i64 = 60_000;
     /// Detects a shutdown at the end of a log.
     pub(crate) fn detect(log: &Log) -> Option<Self> {
-        let LogTail { recent_events, leader_elected_at, controller_restart } = read_log_tail(log);
+        let LogTail { recent_events, partition_election_time, controller_restart } = read_log_tail(log);
         let mut run: Option<Self> = None;
         // The last controlled shutdown, the last killed broker, and the first registration after them.
         let [mut last_controlled, mut last_killed, mut first_registered] = [None::<&PositionedEvent>; 3];
@@ -137,7 +137,7 @@ impl Shutdown {
                 last_event_time: entry.time,
                 departures: BTreeMap::new(),
                 trailing_ms: entry.trailing_ms,
-                has_later_elections: leader_elected_at
+                has_later_partition_elections: partition_election_time
                     .is_some_and(|time| time.millis_since(entry.time) > MAX_FAILOVER_MS),
                 controller_restart,
                 full_trailing_ms: entry.trailing_ms.saturating_add(millis_after_cutoff(log)),
@@ -189,10 +189,10 @@ impl Shutdown {
             return false;
         }
         if up.all(|broker| self.departures.contains_key(&broker.id)) {
-            return self.is_orderly_end(before);
+            return self.is_orderly(before);
         }
         // A registration or election implies an active controller.
-        let has_kept_running = self.has_later_elections || self.has_reregistered_broker();
+        let has_kept_running = self.has_later_partition_elections || self.has_reregistered_broker();
         if has_kept_running || self.full_trailing_ms > Self::MAX_NODE_STOP_MS || self.has_crashed_broker(before) {
             return false;
         }
@@ -209,7 +209,7 @@ impl Shutdown {
 
     /// Whether the shutdown was controlled, or no broker crashed and the log ends soon after. `image` is the state
     /// before it or, if that is unknown, after it.
-    pub(crate) fn is_orderly_end(&self, image: &Image) -> bool {
+    pub(crate) fn is_orderly(&self, image: &Image) -> bool {
         self.is_controlled() || self.full_trailing_ms <= MAX_DEPARTURE_GAP_MS && !self.has_crashed_broker(image)
     }
 
@@ -274,13 +274,13 @@ struct LogTail {
     /// The broker events since the last unfencing, newest first, up to a gap of more than `MAX_DEPARTURE_GAP_MS`.
     recent_events: Vec<PositionedEvent>,
     /// When a partition got a leader after them.
-    leader_elected_at: Option<Timestamp>,
+    partition_election_time: Option<Timestamp>,
     /// The last election after them that ended a pause.
     controller_restart: Option<(Offset, Timestamp)>,
 }
 
 fn read_log_tail(log: &Log) -> LogTail {
-    let (mut recent_events, mut leader_elected_at, mut controller_restart) = (Vec::new(), None, None);
+    let (mut recent_events, mut partition_election_time, mut controller_restart) = (Vec::new(), None, None);
     // The following batch, the time to the end of the log, and that time for the most recently visited event.
     let mut next_batch: Option<Batch<'_>> = None;
     let (mut elapsed_ms, mut last_event_ms, mut has_seen_no_op) = (0i64, None::<i64>, false);
@@ -301,12 +301,12 @@ fn read_log_tail(log: &Log) -> LogTail {
         if is_before_shutdown || recent_events.len() > MAX_SCANNED_BATCHES {
             break;
         }
-        let needs_election = last_event_ms.is_none() && leader_elected_at.is_none();
+        let needs_election = last_event_ms.is_none() && partition_election_time.is_none();
         for (offset, event) in broker_events(&batch, &mut has_seen_no_op, needs_election).into_iter().rev() {
             match event {
                 E::Unfenced => break 'log,
                 E::LeaderElected => {
-                    leader_elected_at.get_or_insert(time);
+                    partition_election_time.get_or_insert(time);
                     continue;
                 }
                 E::Unregistered(_) => {}
@@ -328,7 +328,7 @@ fn read_log_tail(log: &Log) -> LogTail {
             _ => {}
         }
     }
-    LogTail { recent_events, leader_elected_at, controller_restart }
+    LogTail { recent_events, partition_election_time, controller_restart }
 }
 
 /// Whether the controllers were off between two adjacent batches. A failover takes only a few seconds.

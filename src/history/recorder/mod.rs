@@ -239,12 +239,12 @@ impl HistoryRecorder {
 
     /// The selected objects that a record changed, as events: either its own, or the configs that changed along with
     /// a broker or a topic.
-    fn object_events(&self, record_ref: RecordRef, change: &Change, side_effects: bool) -> Vec<ClusterEvent> {
+    fn object_events(&self, record_ref: RecordRef, change: &Change, wants_side_effects: bool) -> Vec<ClusterEvent> {
         let mut events = Vec::new();
         for_each_difference_in(change, &self.image, &mut |difference, is_side_effect| {
             // Voters that come and go are controller events.
             let has_own_event_kind = difference.kind() == Kind::Voter && difference.action != Action::Changed;
-            if is_side_effect == side_effects && !has_own_event_kind && self.selects_difference(&difference) {
+            if is_side_effect == wants_side_effects && !has_own_event_kind && self.selects_difference(&difference) {
                 let update = Box::new(self.object_update(difference, is_side_effect));
                 events.push(ClusterEvent::new(ClusterEventKind::Object(update), self.point(record_ref)));
             }

@@ -158,7 +158,7 @@ impl HistoryRecorder {
     fn decommission_change(&self, controller: &Controller) -> Option<ControllerChange> {
         let ranges =
             FeatureRangeForm::from_registration(&self.image.records().controller_record(controller.registration)?);
-        let unmarked = (ranges == FeatureRangeForm::Permissive).then_some(ControllerChange::FeatureRangesOpened);
+        let unmarked = (ranges == FeatureRangeForm::Permissive).then_some(ControllerChange::DecommissionedUnmarked);
         if controller.decommission.is_some() { Some(ControllerChange::Decommissioned(ranges)) } else { unmarked }
     }
 

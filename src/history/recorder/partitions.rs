@@ -18,23 +18,23 @@ use std::sync::Arc;
 /// A cause and its effects are at most this many milliseconds apart.
 const MAX_CAUSE_DELAY_MS: i64 = 2_000;
 /// How many of the latest events are searched for a cause.
-const MAX_CAUSES: usize = 16;
+const MAX_CANDIDATE_CAUSES: usize = 16;
 
 #[derive(Debug, Default)]
 pub(super) struct PartitionTracker {
-    topics: HashMap<Uuid, Arc<str>>,
+    topic_names: HashMap<Uuid, Arc<str>>,
     /// The changes whose cause is not known yet, in log order.
     transitions: Vec<PartitionTransition>,
     /// The batch of the first of them.
     pending_since: Option<LogPoint>,
     /// The offline partitions, each with its index in `outages`.
-    offline: HashMap<(Uuid, i32), usize>,
+    outage_by_partition: HashMap<(Uuid, i32), usize>,
     outages: Vec<Outage>,
     offline_counts: Vec<(LogPoint, u64)>,
     /// How many partitions have replicas out of sync.
     out_of_sync: u64,
     /// The lowest such count so far: these have been out of sync since before the log begins.
-    initial_out_of_sync: u64,
+    initial_out_of_sync_count: u64,
     /// The open intervals for the preexisting ones, and for those beyond them.
     initial_out_of_sync_interval: Option<usize>,
     out_of_sync_interval: Option<usize>,
@@ -49,7 +49,7 @@ struct PartitionTransition {
     old_leader: NodeId,
     new_leader: NodeId,
     is_unclean: bool,
-    has_lost_replica: bool,
+    has_isr_shrunk: bool,
     /// Whether a reassignment began or ended, if either.
     began_reassignment: Option<bool>,
 }
@@ -85,7 +85,7 @@ impl CandidateCause {
             B::Up | B::UpAgain => has_new_leader && change.new_leader == self.broker,
             B::Registered | B::Started | B::UnknownIdUnregistered => false,
             _ if has_new_leader => change.old_leader == self.broker,
-            _ => change.has_lost_replica,
+            _ => change.has_isr_shrunk,
         }
     }
 }
@@ -97,13 +97,13 @@ impl PartitionTracker {
     }
 
     fn topic_name(&self, topic: Uuid) -> Arc<str> {
-        self.topics.get(&topic).cloned().unwrap_or_else(|| topic.to_string().into())
+        self.topic_names.get(&topic).cloned().unwrap_or_else(|| topic.to_string().into())
     }
 }
 
 impl HistoryRecorder {
     fn subject(&self, id: Id) -> RecordSubject<'_> {
-        let name = id.topic().and_then(|topic| self.partitions.topics.get(&topic));
+        let name = id.topic().and_then(|topic| self.partitions.topic_names.get(&topic));
         let topic = name.map(|name| Text::new(name.as_bytes()));
         RecordSubject { kind: Some(id.kind()), id: Some(id), topic, ..RecordSubject::default() }
     }
@@ -132,7 +132,7 @@ impl HistoryRecorder {
     }
 
     pub(super) fn topic_created(&mut self, record: RecordRef, topic: &Topic) {
-        self.partitions.topics.insert(topic.id(), topic.name().clone());
+        self.partitions.topic_names.insert(topic.id(), topic.name().clone());
         if !self.is_initial_state {
             self.attribute_transitions();
             let kind = self.topic_event_kind(TopicChange::Created, topic.id(), 0);
@@ -148,7 +148,7 @@ impl HistoryRecorder {
             is_selected = is_selected || self.selects_with_topic_name(Id::Partition(id, partition.id()));
             self.mark_online(id, partition.id(), point);
             if partition.is_under_replicated() && self.selected_fields(id, partition.id()).isr {
-                self.count_out_of_sync(true, false, record);
+                self.track_out_of_sync(true, false, record);
             }
         }
         self.record_offline_count(point);
@@ -160,11 +160,11 @@ impl HistoryRecorder {
     }
 
     pub(super) fn partitions_created(&mut self, topic: Uuid, partitions: &[Partition]) {
-        let event = (!self.is_initial_state).then(|| self.add_partitions(topic, partitions)).flatten();
+        let event = (!self.is_initial_state).then(|| self.record_new_partitions(topic, partitions)).flatten();
         for partition in partitions.iter().filter(|new| new.is_offline() || new.is_under_replicated()) {
             let selected = self.selected_fields(topic, partition.id());
             let is_out_of_sync = selected.isr && partition.is_under_replicated();
-            self.count_out_of_sync(false, is_out_of_sync, partition.creation_record());
+            self.track_out_of_sync(false, is_out_of_sync, partition.creation_record());
             if selected.leader && partition.is_offline() {
                 self.mark_offline(topic, partition.id(), event);
                 self.record_offline_count(self.point(partition.creation_record()));
@@ -173,7 +173,7 @@ impl HistoryRecorder {
     }
 
     /// Counts new partitions under the creation of their topic, or as an event of their own. Returns the event.
-    fn add_partitions(&mut self, id: Uuid, partitions: &[Partition]) -> Option<usize> {
+    fn record_new_partitions(&mut self, id: Uuid, partitions: &[Partition]) -> Option<usize> {
         self.attribute_transitions();
         let (first, last) = (partitions.first()?.creation_record(), self.point(partitions.last()?.creation_record()));
         let continues = self.last_event().is_some_and(|event| {
@@ -205,13 +205,13 @@ impl HistoryRecorder {
             old_leader: if selected.leader { before.leader() } else { after.leader() },
             new_leader: after.leader(),
             is_unclean: selected.leader && after.is_recovering() && !before.is_recovering(),
-            has_lost_replica: selected.isr && keeps_replicas && after.isr_count() < before.isr_count(),
+            has_isr_shrunk: selected.isr && keeps_replicas && after.isr_count() < before.isr_count(),
             began_reassignment: (selected.replicas && !keeps_replicas).then_some(after.is_reassigning()),
         };
         if selected.isr {
-            self.count_out_of_sync(before.is_under_replicated(), after.is_under_replicated(), change.record);
+            self.track_out_of_sync(before.is_under_replicated(), after.is_under_replicated(), change.record);
         }
-        if change.old_leader != change.new_leader || change.has_lost_replica || change.began_reassignment.is_some() {
+        if change.old_leader != change.new_leader || change.has_isr_shrunk || change.began_reassignment.is_some() {
             self.partitions.transitions.push(change);
             self.partitions.pending_since = self.partitions.pending_since.or(self.current_batch_end);
         }
@@ -221,7 +221,7 @@ impl HistoryRecorder {
     pub(super) fn attribute_transitions(&mut self) {
         let since = self.partitions.pending_since.take().unwrap_or(self.history_start);
         let Some(first) = self.partitions.transitions.first().map(|first| self.point(first.record)) else { return };
-        let recent = self.events.iter().enumerate().skip(self.emitted_event_count).rev().take(MAX_CAUSES);
+        let recent = self.events.iter().enumerate().skip(self.emitted_event_count).rev().take(MAX_CANDIDATE_CAUSES);
         let causes = recent.filter_map(|(event, recent)| match recent.kind {
             _ if since.millis_since(recent.end) > MAX_CAUSE_DELAY_MS => None,
             ClusterEventKind::Broker(_, BrokerChange::ShuttingDown) if recent.start > first => None,
@@ -262,7 +262,7 @@ impl HistoryRecorder {
                 _ => {}
             }
             effects.unclean_elections += u64::from(change.is_unclean);
-            effects.out_of_sync += u64::from(change.has_lost_replica && !has_cause);
+            effects.out_of_sync += u64::from(change.has_isr_shrunk && !has_cause);
             effects.reassignments_begun += u64::from(change.began_reassignment == Some(true));
             effects.reassignments_ended += u64::from(change.began_reassignment == Some(false));
         }
@@ -285,7 +285,7 @@ impl HistoryRecorder {
         }
         let state = &mut self.partitions;
         let outage = state.outages.len() - 1;
-        state.offline.insert((topic, partition), outage);
+        state.outage_by_partition.insert((topic, partition), outage);
         state.outages[outage].still_offline += 1;
         let add = |count: &mut u64, names: &mut Vec<String>| {
             *count += 1;
@@ -304,7 +304,7 @@ impl HistoryRecorder {
     }
 
     fn mark_online(&mut self, topic: Uuid, partition: i32, point: LogPoint) {
-        let Some(index) = self.partitions.offline.remove(&(topic, partition)) else { return };
+        let Some(index) = self.partitions.outage_by_partition.remove(&(topic, partition)) else { return };
         let outage = &mut self.partitions.outages[index];
         outage.still_offline -= 1;
         if let Outage { event_index: event, interval_index: interval, still_offline: 0 } = *outage {
@@ -321,7 +321,7 @@ impl HistoryRecorder {
     }
 
     fn record_offline_count(&mut self, point: LogPoint) {
-        let (counts, count) = (&mut self.partitions.offline_counts, self.partitions.offline.len() as u64);
+        let (counts, count) = (&mut self.partitions.offline_counts, self.partitions.outage_by_partition.len() as u64);
         counts.pop_if(|(last, _)| *last == point);
         if counts.last().map_or(0, |(_, last)| *last) != count {
             counts.push((point, count));
@@ -331,18 +331,18 @@ impl HistoryRecorder {
     /// Opens the interval of the partitions that are out of sync where the log begins.
     pub(super) fn open_initial_out_of_sync(&mut self) {
         let peak = self.partitions.out_of_sync;
-        self.partitions.initial_out_of_sync = peak;
+        self.partitions.initial_out_of_sync_count = peak;
         self.partitions.initial_out_of_sync_interval =
             (peak > 0).then(|| self.open_interval(IntervalKind::OutOfSync { peak }, self.history_start));
     }
 
-    fn count_out_of_sync(&mut self, was_out_of_sync: bool, is_out_of_sync: bool, record: RecordRef) {
+    fn track_out_of_sync(&mut self, was_out_of_sync: bool, is_out_of_sync: bool, record: RecordRef) {
         let count = (self.partitions.out_of_sync + u64::from(is_out_of_sync)).saturating_sub(was_out_of_sync.into());
         self.partitions.out_of_sync = count;
         if was_out_of_sync == is_out_of_sync || self.is_initial_state {
             return;
         }
-        if count > self.partitions.initial_out_of_sync {
+        if count > self.partitions.initial_out_of_sync_count {
             let open = self.partitions.out_of_sync_interval;
             let index =
                 open.unwrap_or_else(|| self.open_interval(IntervalKind::OutOfSync { peak: 0 }, self.point(record)));
@@ -353,7 +353,7 @@ impl HistoryRecorder {
             return;
         }
         let state = &mut self.partitions;
-        state.initial_out_of_sync = count;
+        state.initial_out_of_sync_count = count;
         for index in [state.out_of_sync_interval.take(), state.initial_out_of_sync_interval.take_if(|_| count == 0)] {
             index.into_iter().for_each(|index| self.close_interval(index, self.point(record)));
         }

@@ -37,7 +37,7 @@ fn open_transaction_defect(image: &Image, open: &Transaction) -> Defect {
     let message =
         format!("transaction {name} is open, with {} pending", counted(open.record_count, "record", "records"));
     let defect = Defect::new(Code::OpenTransaction, record_location(image.log(), open.begin_record), message);
-    if image.features().metadata_version().is_none_or(|(level, _)| level >= levels::TRANSACTIONS) {
+    if image.features().metadata_version().is_none_or(|(level, _)| level >= levels::METADATA_TRANSACTIONS) {
         return defect.kafka_behavior("the next controller aborts it when it becomes active");
     }
     defect

@@ -16,7 +16,7 @@ use std::sync::Arc;
 pub(crate) fn refine_defects(defects: &mut Defects, image: &Image) {
     let log = image.log();
     annotate_removed_topics(defects, log);
-    link_to_damage(defects, log);
+    link_conflicts_to_damage(defects, log);
     mark_unreachable(defects, log);
     update_loads_if_record_skipped(defects, image);
 }
@@ -191,7 +191,7 @@ impl MissingObject {
             Code::UnknownAcl => Self::Acl,
             Code::DuplicateTopicName | Code::DuplicateTopicId => Self::TopicRemoval,
             Code::BadTransaction => Self::Transaction,
-            Code::RemovesNothing => Self::RemovalTarget,
+            Code::RemovesAbsentObject => Self::RemovalTarget,
             _ => return None,
         })
     }
@@ -269,7 +269,7 @@ struct SkippedRange {
 const MAX_LINKED_DEFECTS: usize = 1000;
 
 /// Links records that cannot be applied to the damage that caused the failure.
-fn link_to_damage(defects: &mut Defects, log: &Log) {
+fn link_conflicts_to_damage(defects: &mut Defects, log: &Log) {
     let conflicts =
         |defect: &Defect| MissingObject::from_code(defect.code).is_some() && defect.loads_if_record_skipped.is_some();
     if !defects.stored().iter().any(conflicts) {
@@ -281,7 +281,7 @@ fn link_to_damage(defects: &mut Defects, log: &Log) {
         return;
     }
     skipped.sort_by_key(|range| range.position);
-    let untrusted_objects = untrusted_objects(log);
+    let objects_in_skipped_batches = objects_in_skipped_batches(log);
     let mut left = MAX_LINKED_DEFECTS;
     defects.update_each(|defect| {
         let Some(missing) = MissingObject::from_code(defect.code).filter(|_| defect.loads_if_record_skipped.is_some())
@@ -297,7 +297,7 @@ fn link_to_damage(defects: &mut Defects, log: &Log) {
         left -= 1;
         let exact = record_at(log, &defect.location)
             .and_then(|record| required_object(missing, &record))
-            .and_then(|key| untrusted_objects.get(&key))
+            .and_then(|key| objects_in_skipped_batches.get(&key))
             .filter(|found| found.0 < here);
         let because = match exact {
             Some((_, location, type_name)) => {
@@ -330,7 +330,7 @@ fn skipped_range(defect: &Defect, log: &Log) -> Option<SkippedRange> {
             | Code::OffsetGap
             | Code::EmptySnapshot
             | Code::NoFooter
-            | Code::StateBeforeUnknown
+            | Code::NoBaseSnapshot
     );
     // Records beyond the header's count are skipped. If there are too few, nothing is lost.
     let skips_rest = defect.code == Code::RecordCountMismatch && defect.lost.is_some();
@@ -362,7 +362,7 @@ fn skipped_range(defect: &Defect, log: &Log) -> Option<SkippedRange> {
 }
 
 /// The objects that skipped batches would create, each with the location where it first appears.
-fn untrusted_objects(log: &Log) -> BTreeMap<ObjectKey, (ReadPosition, Location, &'static str)> {
+fn objects_in_skipped_batches(log: &Log) -> BTreeMap<ObjectKey, (ReadPosition, Location, &'static str)> {
     let mut found = BTreeMap::new();
     for batch in log.batches() {
         if batch.may_be_applied() || batch.is_trusted() || batch.header.is_control() {

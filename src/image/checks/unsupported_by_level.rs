@@ -45,9 +45,9 @@ fn unsupported_broker(image: &Image, level: i16) -> FirstUnsupportedObject {
     }
     let mut views = image.cluster().brokers().values().filter_map(|broker| image.broker_view(broker));
     views.find_map(|view| {
-        let description = if level < levels::MIGRATION && view.registration.is_migrating_zk_broker.value() {
+        let description = if level < levels::ZK_MIGRATION && view.registration.is_migrating_zk_broker.value() {
             "brokers that migrate from ZooKeeper"
-        } else if level < levels::DIRECTORIES && !view.log_dirs.is_empty() {
+        } else if level < levels::DIRECTORY_ASSIGNMENT && !view.log_dirs.is_empty() {
             "log directories of brokers"
         } else if view.cordoned_dirs.is_some() {
             "cordoned log directories"
@@ -68,7 +68,7 @@ fn unsupported_records(image: &Image, level: i16) -> impl Iterator<Item = (&'sta
 }
 
 fn unsupported_partition(image: &Image, level: i16) -> FirstUnsupportedObject {
-    if level >= levels::DIRECTORIES {
+    if level >= levels::DIRECTORY_ASSIGNMENT {
         return None;
     }
     let mut all = image.topics().iter().flat_map(|topic| topic.partitions());
@@ -85,7 +85,7 @@ fn lists_directories(image: &Image, partition: &Partition) -> bool {
 }
 
 fn unsupported_mirror(image: &Image, level: i16) -> FirstUnsupportedObject {
-    if level >= levels::MIRRORS {
+    if level >= levels::CLUSTER_MIRRORS {
         return None;
     }
     let first = image.topics().iter().find_map(|topic| topic.mirror_record())?;

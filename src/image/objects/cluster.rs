@@ -206,7 +206,7 @@ impl Cluster {
         let conflict = match &before {
             None => {
                 let message = format!("broker {id} is unregistered but was never registered");
-                Some(Conflict::new(Code::RemovesNothing, handle, message).mark_applied())
+                Some(Conflict::new(Code::RemovesAbsentObject, handle, message).mark_applied())
             }
             Some(broker) if broker.epoch != epoch => Some(epoch_conflict(handle, broker, epoch).mark_applied()),
             Some(_) => None,
@@ -316,7 +316,7 @@ impl Cluster {
         let before = self.controllers.remove(&id);
         let conflict = before.is_none().then(|| {
             let message = format!("controller {id} is unregistered but was never registered");
-            Conflict::new(Code::RemovesNothing, handle, message).mark_applied()
+            Conflict::new(Code::RemovesAbsentObject, handle, message).mark_applied()
         });
         (Change::Controller { id, before, after: None }, conflict)
     }

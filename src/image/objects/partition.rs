@@ -312,7 +312,7 @@ impl Partition {
             self.leader_epoch = epoch;
         }
         self.store_list_summary(&summary);
-        self.record_change(handle, origins);
+        self.finish_change(handle, origins);
         Ok(())
     }
 
@@ -335,12 +335,12 @@ impl Partition {
     pub(crate) fn clear_elr(&mut self, handle: RecordRef) {
         let origins = FieldOrigins { elr: handle, last_known_elr: handle, ..self.origins() };
         self.flags &= !HAS_ELR;
-        self.record_change(handle, origins);
+        self.finish_change(handle, origins);
     }
 
     /// Bumps the partition epoch, and stores the changing record and the new field origins.
     #[inline(always)]
-    fn record_change(&mut self, handle: RecordRef, origins: FieldOrigins) {
+    fn finish_change(&mut self, handle: RecordRef, origins: FieldOrigins) {
         self.partition_epoch = self.partition_epoch.wrapping_add(1);
         let origins = FieldOrigins { last: handle, ..origins };
         self.flags = self.flags & !ISR_CHANGED_LAST | if origins.isr == handle { ISR_CHANGED_LAST } else { 0 };

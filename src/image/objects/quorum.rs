@@ -83,7 +83,7 @@ pub(crate) enum QuorumKind {
 #[derive(Clone, Debug, Default)]
 pub struct Quorum {
     kraft_version: Option<(i16, RecordRef)>,
-    voters: Vec<Arc<VoterSet>>,
+    voter_history: Vec<Arc<VoterSet>>,
     /// Voters and endpoints in all sets.
     entry_count: usize,
     leaders: Vec<Arc<EpochLeader>>,
@@ -106,7 +106,7 @@ impl Quorum {
 
     /// The current voters; `None` in a static quorum.
     pub fn voters(&self) -> Option<&Arc<VoterSet>> {
-        self.voters.last()
+        self.voter_history.last()
     }
 
     /// The current voter ids. In a static quorum, they come from the last leader change, or from quorum-state if
@@ -121,7 +121,7 @@ impl Quorum {
 
     /// All voter sets seen, ending with the current one. The oldest are dropped if the history grows too long.
     pub(crate) fn voter_history(&self) -> &[Arc<VoterSet>] {
-        &self.voters
+        &self.voter_history
     }
 
     /// Leaders in the order of the log.
@@ -165,20 +165,20 @@ impl Quorum {
                 ),
             })
             .collect();
-        let before = self.voters.last().cloned();
+        let before = self.voter_history.last().cloned();
         let after = Arc::new(VoterSet { record: handle, voters });
         self.entry_count += after.entry_count();
         if self.entry_count > VoterSet::MAX_ENTRIES {
-            self.drop_oldest_half();
+            self.drop_older_voter_sets();
         }
-        self.voters.push(after.clone());
+        self.voter_history.push(after.clone());
         Change::Voters { before, after }
     }
 
     /// Drops the older half of the history.
-    fn drop_oldest_half(&mut self) {
-        let half = self.voters.len().div_ceil(2);
-        for set in self.voters.drain(..half) {
+    fn drop_older_voter_sets(&mut self) {
+        let half = self.voter_history.len().div_ceil(2);
+        for set in self.voter_history.drain(..half) {
             self.entry_count -= set.entry_count();
         }
     }

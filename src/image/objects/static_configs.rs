@@ -9,17 +9,17 @@ use std::ops::Range;
 use std::sync::{Arc, OnceLock};
 
 /// The bytes of a key and of its value, within the value of the record.
-type Entry = (Range<usize>, Option<Range<usize>>);
+type KeyValueRanges = (Range<usize>, Option<Range<usize>>);
 
 /// A registration has hundreds of configs, and each is an object of its own, so it is decoded once, on first use.
 #[derive(Clone, Debug, Default)]
-pub(super) struct StaticConfigIndex(Arc<OnceLock<Option<Vec<Entry>>>>);
+pub(super) struct StaticConfigIndex(Arc<OnceLock<Option<Vec<KeyValueRanges>>>>);
 
 /// The static configs of one broker. If a key is repeated, the first one counts.
 #[derive(Clone, Copy)]
 pub(crate) struct StaticConfigs<'a> {
     record: &'a [u8],
-    entries: &'a [Entry],
+    entries: &'a [KeyValueRanges],
 }
 
 impl<'a> StaticConfigs<'a> {

@@ -98,9 +98,9 @@ pub struct Topics {
     by_id: Arc<HashMap<Uuid, Slot>>,
     by_name: Arc<HashMap<Arc<str>, Slot>>,
     /// The ids of topics that had the same name at the same time. Empty for a valid log.
-    duplicate_names: Arc<HashMap<Arc<str>, BTreeSet<Uuid>>>,
+    ids_by_duplicate_name: Arc<HashMap<Arc<str>, BTreeSet<Uuid>>>,
     /// All topics sorted by name, computed lazily.
-    sorted: Arc<OnceLock<Vec<Slot>>>,
+    slots_in_name_order: Arc<OnceLock<Vec<Slot>>>,
     partition_counts: PartitionCounts,
     /// The topic that partitions were last added to: in a snapshot they follow their topic.
     last_appended_topic: Option<(Uuid, Slot)>,
@@ -200,7 +200,7 @@ impl Topics {
 
     /// All topics with this name, in arbitrary order. A valid log has at most one.
     pub(crate) fn all_with_name(&self, name: &str) -> impl Iterator<Item = &Arc<Topic>> {
-        let duplicate = self.duplicate_names.get(name);
+        let duplicate = self.ids_by_duplicate_name.get(name);
         let one = duplicate.is_none().then(|| self.by_name(name)).flatten();
         let all = duplicate.into_iter().flatten();
         let all = all.filter_map(|id| self.by_id(*id));
@@ -215,7 +215,7 @@ impl Topics {
     /// All topics sorted by name as in Kafka's shell, then by id. The order is computed on first use and shared by all
     /// clones until a topic is created or removed.
     pub fn sorted_by_name(&self) -> impl Iterator<Item = &Arc<Topic>> {
-        let sorted = self.sorted.get_or_init(|| {
+        let slots_in_name_order = self.slots_in_name_order.get_or_init(|| {
             let slots = (0..).zip(&self.topics.slots);
             let named = slots.filter_map(|(slot, topic)| topic.as_ref().map(|topic| (&*topic.name, topic.id, slot)));
             let mut all: Vec<_> = named.collect();
@@ -228,14 +228,14 @@ impl Topics {
             all.par_sort_unstable_by(|(a, x, _), (b, y, _)| java_cmp(a, b).then_with(|| x.java_cmp(y)));
             all.into_iter().map(|(.., slot)| slot).collect()
         });
-        sorted.iter().filter_map(|slot| self.topics.get(*slot))
+        slots_in_name_order.iter().filter_map(|slot| self.topics.get(*slot))
     }
 
     /// Invalidates the cached order when a topic is created or removed.
     fn invalidate_order(&mut self) {
-        match Arc::get_mut(&mut self.sorted) {
-            Some(sorted) => drop(sorted.take()),
-            None => self.sorted = Arc::default(),
+        match Arc::get_mut(&mut self.slots_in_name_order) {
+            Some(slots_in_name_order) => drop(slots_in_name_order.take()),
+            None => self.slots_in_name_order = Arc::default(),
         }
     }
 
@@ -289,7 +289,7 @@ impl Topics {
             .filter(|&holder| holder != slot)
             .and_then(|holder| self.topics.get(holder))
             .inspect(|other| {
-                let ids = Arc::make_mut(&mut self.duplicate_names).entry(name.clone());
+                let ids = Arc::make_mut(&mut self.ids_by_duplicate_name).entry(name.clone());
                 ids.or_default().extend([other.id, id]);
             })
             .map(|other| {
@@ -482,8 +482,8 @@ fn apply_deferred(
     records: RecordResolver<'_>,
 ) -> (PartitionCounts, Vec<(u32, NotableChange)>) {
     /// This many records fit in one core's cache.
-    const MAX_SEQUENTIAL: usize = 1 << 10;
-    if deferred.len() > MAX_SEQUENTIAL && slots.len() > 1 {
+    const MAX_SEQUENTIAL_CHANGES: usize = 1 << 10;
+    if deferred.len() > MAX_SEQUENTIAL_CHANGES && slots.len() > 1 {
         let (low, high) = slots.split_at_mut(slots.len() / 2);
         let middle = first + low.len();
         let mut count = 0;

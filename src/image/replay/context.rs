@@ -33,7 +33,7 @@ pub(crate) struct ReplayResult {
     /// Whether a record that may set that level was not understood.
     pub(super) may_have_missed_level: bool,
     /// The (type, version, level) combinations already reported as too new for the level.
-    pub(super) reported_versions: BTreeSet<(i16, i16, i16)>,
+    pub(super) reported_too_new_versions: BTreeSet<(i16, i16, i16)>,
     /// Decides whether a decoded record is applied.
     pub(crate) filter: fn(&ParsedRecord<'_>) -> bool,
 }
@@ -49,7 +49,7 @@ impl ReplayResult {
             history_start: history_start(log),
             metadata_version: None,
             may_have_missed_level: damage_may_hide_metadata_version(log),
-            reported_versions: BTreeSet::new(),
+            reported_too_new_versions: BTreeSet::new(),
             filter,
         }
     }
@@ -63,7 +63,7 @@ impl ReplayResult {
 impl ReplayContext<'_> {
     /// Reports a record that cannot be applied, or is applied with a warning.
     pub(crate) fn report_conflict(&mut self, conflict: Conflict) {
-        let history_start = self.result.history_start.filter(|_| conflict.may_be_missing_history());
+        let history_start = self.result.history_start.filter(|_| conflict.may_be_due_to_missing_history());
         let (handle, applied) = (conflict.record(), conflict.is_applied());
         let mut defect = conflict.into_defect(self.log);
         if let Some(start) = history_start {
@@ -88,6 +88,6 @@ fn damage_may_hide_metadata_version(log: &Log) -> bool {
 
 /// The first offset in the files, if earlier records are missing.
 fn history_start(log: &Log) -> Option<Offset> {
-    let missing = |defect: &&Defect| matches!(defect.code, Code::HistoryMissing | Code::StateBeforeUnknown);
+    let missing = |defect: &&Defect| matches!(defect.code, Code::LoneSegment | Code::NoBaseSnapshot);
     log.defects().stored().iter().find(missing)?.location.offset
 }

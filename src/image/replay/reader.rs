@@ -206,7 +206,7 @@ impl<'a> ReplayContext<'a> {
     fn check_version(&mut self, handle: RecordRef, api_key: i16, version: i16, replay: &mut Replay) {
         if levels::is_draft_record(api_key, version)
             && version <= highest_version(api_key)
-            && self.result.reported_versions.insert((api_key, version, i16::MAX))
+            && self.result.reported_too_new_versions.insert((api_key, version, i16::MAX))
         {
             let message =
                 format!("{} of version {version}, a draft that no release up to 4.4 reads", type_name(api_key));
@@ -221,7 +221,7 @@ impl<'a> ReplayContext<'a> {
             return;
         };
         if levels::level_writes_record(level, api_key, version)
-            || !self.result.reported_versions.insert((api_key, version, level))
+            || !self.result.reported_too_new_versions.insert((api_key, version, level))
         {
             return;
         }

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 pub struct Tally {
     metadata: BTreeMap<i16, TypeTally>,
     control: BTreeMap<i16, TypeTally>,
-    low_api_keys: [TypeTally; Self::LOW_API_KEY_LIMIT],
+    by_low_api_key: [TypeTally; Self::LOW_API_KEY_LIMIT],
     /// Records whose type is unreadable.
     pub(crate) unknown_type: TypeTally,
     batches: u64,
@@ -54,7 +54,7 @@ impl Tally {
 
     /// Metadata records by apiKey.
     pub fn metadata(&self) -> impl Iterator<Item = (i16, TypeTally)> {
-        let frequent = self.low_api_keys.iter().zip(0i16..).map(|(&tally, key)| (key, tally));
+        let frequent = self.by_low_api_key.iter().zip(0i16..).map(|(&tally, key)| (key, tally));
         frequent.filter(|(_, tally)| tally.records > 0).chain(self.metadata.iter().map(|(&key, &tally)| (key, tally)))
     }
 
@@ -78,7 +78,7 @@ impl Tally {
         if control {
             return self.control.entry(key).or_default().merge(records);
         }
-        match usize::try_from(key).ok().and_then(|key| self.low_api_keys.get_mut(key)) {
+        match usize::try_from(key).ok().and_then(|key| self.by_low_api_key.get_mut(key)) {
             Some(tally) => tally.merge(records),
             None => self.metadata.entry(key).or_default().merge(records),
         }

@@ -26,7 +26,7 @@ pub(crate) struct Replay {
     deferred: Vec<DeferredChange>,
     open_transaction: Option<OpenTransaction>,
     closed_transactions: Vec<Transaction>,
-    aborted_in_batch: Option<usize>,
+    transaction_aborted_in_batch: Option<usize>,
 }
 
 #[derive(Clone, Debug)]
@@ -44,7 +44,7 @@ impl Replay {
             deferred: Vec::new(),
             open_transaction: None,
             closed_transactions: Vec::new(),
-            aborted_in_batch: None,
+            transaction_aborted_in_batch: None,
         }
     }
 
@@ -78,7 +78,7 @@ impl Replay {
 
     /// Signals the start of a batch.
     pub(crate) fn begin_batch(&mut self) {
-        self.aborted_in_batch = None;
+        self.transaction_aborted_in_batch = None;
     }
 
     /// Updates the image's provenance, unless a transaction is open.
@@ -126,7 +126,7 @@ impl Replay {
             R::AbortTransaction(abort) => match self.open_transaction.take() {
                 Some(open) => {
                     if !open.pending_records.is_empty() {
-                        self.aborted_in_batch = Some(self.closed_transactions.len());
+                        self.transaction_aborted_in_batch = Some(self.closed_transactions.len());
                     }
                     let reason = abort.reason.value().map(|text| text.to_str().into_owned());
                     let end = TransactionEnd::Aborted { record: handle, reason };
@@ -189,7 +189,7 @@ impl Replay {
         context: &mut ReplayContext<'_>,
     ) -> Vec<Partition> {
         self.flush_deferred(context);
-        if self.open_transaction.is_some() || self.aborted_in_batch.is_some() {
+        if self.open_transaction.is_some() || self.transaction_aborted_in_batch.is_some() {
             return partitions;
         }
         self.image
@@ -315,12 +315,12 @@ impl Replay {
     // follows before its next flush.
     #[inline(always)]
     fn report_records_after_abort(&mut self, handle: RecordRef, context: &mut ReplayContext<'_>) {
-        let Some(aborted) = self.aborted_in_batch.take() else { return };
+        let Some(aborted) = self.transaction_aborted_in_batch.take() else { return };
         let transaction = &self.closed_transactions[aborted];
         let count = transaction.record_count;
         let message = format!("records follow an abort in one batch; its {count} aborted records are not applied here");
         context.report_conflict(
-            Conflict::new(Code::AbortedTransactionReturns, handle, message)
+            Conflict::new(Code::RecordsAfterAbort, handle, message)
                 .conflicts_with(transaction.begin_record, "start of the aborted transaction")
                 .kafka_behavior("controllers revert the aborted records; brokers apply them")
                 .mark_applied()

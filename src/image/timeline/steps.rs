@@ -22,7 +22,7 @@ impl Timeline {
         let ends = ranges.iter().flat_map(|range| [range.first, range.last]);
         let ends = ends.chain(self.last_offset().filter(|_| forward));
         let is_available = |offset: &Offset| ranges.iter().any(|range| (range.first..=range.last).contains(offset));
-        let found = find_next_record(log, from, step_size, forward, progress)?;
+        let found = find_step_offset(log, from, step_size, forward, progress)?;
         // The start and end of an available range are always valid stops.
         let edge = nearest(from, forward, ends);
         match (found.filter(is_available), edge) {
@@ -40,7 +40,7 @@ fn nearest(from: Offset, forward: bool, moments: impl Iterator<Item = Offset>) -
 
 /// Finds the next record other than a NoOpRecord, or the end of the next batch that has one. Returns `Some(None)` if
 /// there is none, and `None` if cancelled.
-fn find_next_record(
+fn find_step_offset(
     log: &Log,
     from: Offset,
     step_size: StepSize,

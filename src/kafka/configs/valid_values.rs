@@ -75,7 +75,7 @@ pub(crate) fn topic_value_error(key: &str, value: &str) -> Option<String> {
             "Kafka 4.1 and later require at least {MIN_SEGMENT_BYTES} (earlier releases: {OLD_MIN_SEGMENT_BYTES})"
         ));
     }
-    check(definition, value, &Validator::for_topic(key))
+    find_value_error(definition, value, &Validator::for_topic(key))
 }
 
 /// Returns why a node of `release` does not start with this value in its `server.properties`, or `None` if it does.
@@ -85,15 +85,15 @@ pub(crate) fn static_value_error(definition: &Config, value: &str, release: Rele
     if !definition.exists_in_release(release) || value.contains("${") {
         return None;
     }
-    check(definition, value, &Validator::for_broker(definition.name, Some(release)))
+    find_value_error(definition, value, &Validator::for_broker(definition.name, Some(release)))
 }
 
 /// Like [`topic_value_error`], for a dynamic broker config.
 pub(super) fn dynamic_value_error(definition: &Config, value: &str) -> Option<String> {
-    check(definition, value, &Validator::for_broker(definition.name, None))
+    find_value_error(definition, value, &Validator::for_broker(definition.name, None))
 }
 
-fn check(definition: &Config, value: &str, validator: &Validator) -> Option<String> {
+fn find_value_error(definition: &Config, value: &str, validator: &Validator) -> Option<String> {
     // Java trims every character up to the space.
     let value = value.trim_matches(|c| c <= ' ');
     let integer =

@@ -32,8 +32,8 @@ pub(crate) fn is_masked_value(value: impl AsRef<[u8]>) -> bool {
 /// text under a broker key that Kafka does not define.
 pub(crate) fn should_mask_config(resource: ConfigResourceType, key: &str, value: &str) -> bool {
     /// Kafka's authorizer and drafts define these, outside the broker's own list.
-    const OTHER_KEYS: [&str; 2] = ["super.users", "client.configs.policy.class.name"];
-    let is_known = configs::definition(resource, key).is_some() || OTHER_KEYS.contains(&key);
+    const EXTRA_KNOWN_KEYS: [&str; 2] = ["super.users", "client.configs.policy.class.name"];
+    let is_known = configs::definition(resource, key).is_some() || EXTRA_KNOWN_KEYS.contains(&key);
     let is_scalar = value.parse::<bool>().is_ok() || value.parse::<i64>().is_ok();
     is_secret_config(resource, key, value) || resource == ConfigResourceType::BROKER && !is_known && !is_scalar
 }

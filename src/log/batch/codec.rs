@@ -7,7 +7,7 @@ use std::fmt;
 use std::io::{self, Read};
 
 /// Windows above 8 MiB are refused, as Kafka's own reader refuses them.
-const ZSTD_WINDOW_LOG: u32 = 23;
+const MAX_ZSTD_WINDOW_LOG: u32 = 23;
 
 /// Why records could not be decompressed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -34,7 +34,7 @@ pub fn decompress(codec: Codec, bytes: &[u8], limit: u64) -> Result<Vec<u8>, Dec
         Codec::Gzip => read_limited(|| Ok(flate2::read::MultiGzDecoder::new(bytes)), limit),
         Codec::Snappy => {
             let mut out = Vec::new();
-            snappy(bytes, limit, &mut out)?;
+            decompress_snappy(bytes, limit, &mut out)?;
             Ok(out)
         }
         Codec::Lz4 => read_limited(|| Lz4FrameReader::new(bytes), limit),
@@ -49,7 +49,7 @@ fn corrupt(error: impl fmt::Display) -> DecompressError {
 
 fn zstd(bytes: &[u8]) -> io::Result<zstd::stream::read::Decoder<'_, &[u8]>> {
     let mut decoder = zstd::stream::read::Decoder::with_buffer(bytes)?;
-    decoder.window_log_max(ZSTD_WINDOW_LOG)?;
+    decoder.window_log_max(MAX_ZSTD_WINDOW_LOG)?;
     Ok(decoder)
 }
 
@@ -81,27 +81,27 @@ fn read_limited<R: Read>(open: impl Fn() -> io::Result<R>, limit: u64) -> Result
 
 const XERIAL_MAGIC: [u8; 8] = [0x82, b'S', b'N', b'A', b'P', b'P', b'Y', 0];
 /// The magic, the version and the oldest version that can read it.
-const XERIAL_HEADER: usize = 16;
+const XERIAL_HEADER_SIZE: usize = 16;
 
 // Kafka: SnappyInputStream of snappy-java treats unframed input as one raw block, and concatenated streams as one.
-fn snappy(bytes: &[u8], limit: u64, out: &mut Vec<u8>) -> Result<(), DecompressError> {
+fn decompress_snappy(bytes: &[u8], limit: u64, out: &mut Vec<u8>) -> Result<(), DecompressError> {
     if !bytes.starts_with(&XERIAL_MAGIC) {
-        return snappy_block(bytes, limit, out);
+        return decompress_snappy_block(bytes, limit, out);
     }
     let mut cursor = Cursor::new(bytes);
     while cursor.remaining() > 0 {
         if cursor.rest().starts_with(&XERIAL_MAGIC) {
-            cursor.take(XERIAL_HEADER).map_err(corrupt)?;
+            cursor.take(XERIAL_HEADER_SIZE).map_err(corrupt)?;
             continue;
         }
         let length = cursor.i32().map_err(corrupt)?;
         let length = usize::try_from(length).map_err(corrupt)?;
-        snappy_block(cursor.take(length).map_err(corrupt)?, limit, out)?;
+        decompress_snappy_block(cursor.take(length).map_err(corrupt)?, limit, out)?;
     }
     Ok(())
 }
 
-fn snappy_block(block: &[u8], limit: u64, out: &mut Vec<u8>) -> Result<(), DecompressError> {
+fn decompress_snappy_block(block: &[u8], limit: u64, out: &mut Vec<u8>) -> Result<(), DecompressError> {
     let length = snap::raw::decompress_len(block).map_err(corrupt)?;
     if (out.len() as u64).saturating_add(length as u64) > limit {
         return Err(DecompressError::TooLarge(limit));

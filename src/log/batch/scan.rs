@@ -53,7 +53,7 @@ pub(crate) struct ScannedFile {
     pub(crate) has_footer: bool,
 }
 
-const KAFKA_TRUNCATES: &str = "truncates the segment here and deletes all later segments";
+const TRUNCATION_MESSAGE: &str = "truncates the segment here and deletes all later segments";
 
 impl ScannedFile {
     /// Scans a buffer from position `from`. `previous` is the batch that ends there.
@@ -86,7 +86,7 @@ impl ScannedFile {
                 Ok(found) => found,
                 Err(tail) => break tail,
             };
-            if !limits.charge_uncompressed_batch(|| measure_records(batch, buffer)) {
+            if !limits.charge_uncompressed_batch(|| measure_image_records(batch, buffer)) {
                 file.report_over_budget(header.base_offset, rest.len() as u64);
                 break Tail::None;
             }
@@ -129,7 +129,7 @@ impl ScannedFile {
             entry.flags |= BatchEntry::UNSUPPORTED_MAGIC;
             let defect =
                 defect(Code::UnsupportedMagic, format!("a batch of magic {magic}; metadata logs have 2"), batch);
-            let kafka = if is_valid { "its Raft reader stops here" } else { KAFKA_TRUNCATES };
+            let kafka = if is_valid { "its Raft reader stops here" } else { TRUNCATION_MESSAGE };
             self.defects.push(defect.expected_found(2, magic).kafka_behavior(kafka));
         } else if !is_valid {
             let subject = if first == last {
@@ -141,7 +141,7 @@ impl ScannedFile {
                 format!("at offset {first}")
             };
             let defect = defect(Code::CrcMismatch, format!("the batch {subject} is damaged: its CRC is wrong"), batch);
-            self.defects.push(defect.expected_found(computed, header.crc).kafka_behavior(KAFKA_TRUNCATES));
+            self.defects.push(defect.expected_found(computed, header.crc).kafka_behavior(TRUNCATION_MESSAGE));
         }
         if magic == 2 && header.codec() != Codec::None {
             let records = batch.get(HEADER_SIZE..).unwrap_or_default();
@@ -283,7 +283,7 @@ fn end_of_records(bytes: &[u8], buffer: BufferId) -> Option<Position> {
 
 /// The count and bytes of the uncompressed records that can add to the image. Five records about partitions count as
 /// one, since they have no name and need a fifth of the memory at most.
-fn measure_records(batch: &[u8], buffer: BufferId) -> (u64, u64) {
+fn measure_image_records(batch: &[u8], buffer: BufferId) -> (u64, u64) {
     let records =
         uncompressed_records(batch, buffer).into_iter().flat_map(|(_, records)| records.map_while(Result::ok));
     let (fifths, bytes) = records.fold((0u64, 0u64), |(fifths, bytes), record| {

@@ -48,16 +48,16 @@ struct MisplacedBatch<'a> {
 }
 
 /// Reports continuity defects. Returns the files whose first batch has a wrong base offset.
-/// `after` is the batch that the files continue from, if any.
+/// `previous_batch` is the batch that the files continue from, if any.
 pub(crate) fn check_continuity<'a>(
-    after: Option<&BatchEntry>,
+    previous_batch: Option<&BatchEntry>,
     files: &'a [ScannedFile],
     defects: &mut Defects,
 ) -> BTreeSet<&'a Path> {
-    let after = after.filter(|entry| entry.is_trusted());
+    let previous_batch = previous_batch.filter(|entry| entry.is_trusted());
     let mut checker = ContinuityChecker {
-        next_offset: after.map(BatchEntry::next_offset),
-        epoch: after.map(|entry| entry.epoch),
+        next_offset: previous_batch.map(BatchEntry::next_offset),
+        epoch: previous_batch.map(|entry| entry.epoch),
         ..ContinuityChecker::default()
     };
     for (index, file) in files.iter().enumerate() {
@@ -101,7 +101,7 @@ pub(crate) fn check_continuity<'a>(
 
 /// What Kafka does with a batch that is before its segment's base offset or too far past it.
 // Kafka: LogSegment.recover throws there, and LogLoader splits a segment only when its last offset is too great.
-pub(crate) const REFUSES_DISTANT_OFFSET: &str = "refuses to start: the offset is too far from those of its segment";
+pub(crate) const DISTANT_OFFSET_MESSAGE: &str = "refuses to start: the offset is too far from those of its segment";
 
 impl<'a> ContinuityChecker<'a> {
     /// Maximum number of entries in `inferred_ranges`.
@@ -152,7 +152,7 @@ impl<'a> ContinuityChecker<'a> {
         defects.push(if file.kind.can_hold_offset(before.last_offset()) {
             defect.kafka_behavior("opens the log without an error, and reads these records at the wrong offsets")
         } else {
-            defect.startup_effect(StartupEffect::Refuses, REFUSES_DISTANT_OFFSET)
+            defect.startup_effect(StartupEffect::Refuses, DISTANT_OFFSET_MESSAGE)
         });
     }
 
@@ -218,7 +218,7 @@ impl<'a> ContinuityChecker<'a> {
                 if fits_segment {
                     defect.kafka_behavior("opens the log without an error and reads these offsets again")
                 } else {
-                    defect.startup_effect(StartupEffect::Refuses, REFUSES_DISTANT_OFFSET)
+                    defect.startup_effect(StartupEffect::Refuses, DISTANT_OFFSET_MESSAGE)
                 }
             }
         };

@@ -119,7 +119,7 @@ fn check_swap_files(paths: &[PathBuf], defects: &mut Defects) {
 // Kafka: KafkaRaftServer.initializeLogDirs: "No readable meta.properties files found".
 pub(crate) fn check_missing_meta_properties(storage: &Storage, dir: &Path) -> Option<Defect> {
     /// Files that a log directory has but a metadata-only copy would not.
-    const MARKERS: [&str; 4] =
+    const LOG_DIR_MARKER_FILES: [&str; 4] =
         [".lock", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint", "bootstrap.checkpoint"];
     let log_dir = storage.parent(dir)?;
     let has = |dir: &Path, name: &str| storage.is_file(&dir.join(name));
@@ -136,7 +136,7 @@ pub(crate) fn check_missing_meta_properties(storage: &Storage, dir: &Path) -> Op
     };
     let shows_partitions = |sibling: &PathBuf| sibling.ends_with(BUNDLED_PARTITIONS_DIR) || is_partition(sibling);
     let partitions = || storage.list(&log_dir).ok()?.iter().any(shows_partitions).then_some("partitions of topics");
-    let found = MARKERS.into_iter().find(|name| has(&log_dir, name)).or_else(partitions)?;
+    let found = LOG_DIR_MARKER_FILES.into_iter().find(|name| has(&log_dir, name)).or_else(partitions)?;
     let message = format!("the log directory has no meta.properties, but it has {found}");
     Some(
         Defect::new(Code::NoIdentity, Location::file(log_dir.join("meta.properties")), message)

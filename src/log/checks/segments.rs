@@ -1,6 +1,6 @@
 //! Checks the names of the segments: against their batches, and for missing offsets at both ends of the log.
 
-use super::continuity::{REFUSES_DISTANT_OFFSET, check_continuity};
+use super::continuity::{DISTANT_OFFSET_MESSAGE, check_continuity};
 use crate::base::error::Location;
 use crate::base::ids::{Offset, Position};
 use crate::base::problem::{Code, DataLoss, Defect, Defects, StartupEffect};
@@ -14,14 +14,14 @@ pub(crate) fn check_segments(segments: &[ScannedFile], defects: &mut Defects) {
         let named = file.kind.base_offset().zip(file.entries.first());
         let Some((base, first)) = named.filter(|(base, first)| first.base_offset != *base) else { continue };
         let message = format!("the segment is named {base} but begins at offset {}", first.base_offset);
-        let defect = Defect::new(Code::NameMismatch, file.batch_location(first), message)
+        let defect = Defect::new(Code::SegmentNameMismatch, file.batch_location(first), message)
             .expected_found(base, first.base_offset);
         defects.push(if file.kind.can_hold_offset(first.last_offset()) {
             defect.kafka_behavior("opens the log without an error, and uses the name")
         } else {
             // Kafka: LogLoader.splitOverflowedSegment, which metadata logs do not allow.
             let is_taken = segments.iter().any(|other| other.kind.base_offset() == Some(first.base_offset));
-            let defect = defect.startup_effect(StartupEffect::Refuses, REFUSES_DISTANT_OFFSET);
+            let defect = defect.startup_effect(StartupEffect::Refuses, DISTANT_OFFSET_MESSAGE);
             if is_taken { defect } else { defect.suggest_rename(&file.path, &segment_name(first.base_offset)) }
         });
     }
@@ -59,7 +59,7 @@ pub(crate) fn check_empty_last_segment(snapshot_end: Option<Offset>, segments: &
 
 /// Reports the offsets before the first segment that no snapshot covers. Unless a whole directory was read, they may
 /// only have been left out.
-pub(crate) fn check_log_start(first: &ScannedFile, snapshot_end: Option<Offset>, is_full_dir: bool) -> Option<Defect> {
+pub(crate) fn check_log_start(first: &ScannedFile, snapshot_end: Option<Offset>, is_whole_dir: bool) -> Option<Defect> {
     let from = snapshot_end.unwrap_or_default();
     let start = first.kind.base_offset().filter(|start| *start > from)?;
     let defect = |code, message: String| {
@@ -68,12 +68,12 @@ pub(crate) fn check_log_start(first: &ScannedFile, snapshot_end: Option<Offset>,
     };
     Some(if from > Offset(0) {
         let message = format!("offsets {from} to {} are missing between the snapshot and the log", start.plus(-1));
-        defect(Code::StateBeforeUnknown, message)
+        defect(Code::NoBaseSnapshot, message)
             .kafka_behavior("ignores this snapshot and refuses to start: no snapshot covers the log's start")
-    } else if is_full_dir {
+    } else if is_whole_dir {
         let message = format!("state before offset {start} is unknown: no snapshot covers the log's start");
-        defect(Code::StateBeforeUnknown, message).kafka_behavior("refuses to start")
+        defect(Code::NoBaseSnapshot, message).kafka_behavior("refuses to start")
     } else {
-        defect(Code::HistoryMissing, format!("history before offset {start} is missing: this is one segment of a log"))
+        defect(Code::LoneSegment, format!("history before offset {start} is missing: this is one segment of a log"))
     })
 }

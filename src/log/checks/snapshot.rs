@@ -44,8 +44,8 @@ pub(crate) fn check_snapshot(file: &ScannedFile, defects: &mut Defects) {
     defects.extend(in_batches);
 }
 
-/// The defect for a snapshot without a footer. `ending` completes its summary.
-pub(crate) fn no_footer_defect(file: &ScannedFile, ending: &str) -> Defect {
+/// The defect for a snapshot without a footer. `summary_suffix` completes its summary.
+pub(crate) fn no_footer_defect(file: &ScannedFile, summary_suffix: &str) -> Defect {
     let state = match file.tail {
         _ if file.size == 0 => "is empty (0 bytes)",
         Tail::Zeros if file.entries.is_empty() => "holds only zero bytes",
@@ -53,7 +53,7 @@ pub(crate) fn no_footer_defect(file: &ScannedFile, ending: &str) -> Defect {
         _ => "has no footer",
     };
     let location = file.location().with_position(file.tail_start);
-    Defect::new(Code::NoFooter, location, format!("the snapshot {state}{ending}"))
+    Defect::new(Code::NoFooter, location, format!("the snapshot {state}{summary_suffix}"))
         .kafka_behavior(describe_kafka_loading(file))
 }
 

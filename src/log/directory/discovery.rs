@@ -66,7 +66,7 @@ pub(crate) struct DiscoveredDirs {
     /// Files that are named like archives. They were not searched.
     pub archives: Vec<PathBuf>,
     /// Files named `server.properties`.
-    pub configs: Vec<PathBuf>,
+    pub server_properties_files: Vec<PathBuf>,
     /// The manifests of bundles.
     pub manifests: Vec<PathBuf>,
     /// Directories that the current user cannot list, which may contain more.
@@ -81,7 +81,7 @@ impl DiscoveredDirs {
             &mut self.log_dirs,
             &mut self.standalone_snapshots,
             &mut self.archives,
-            &mut self.configs,
+            &mut self.server_properties_files,
             &mut self.manifests,
             &mut self.unreadable_dirs,
         ]
@@ -141,7 +141,7 @@ impl DiscoveredDirs {
         for entry in files {
             let name = file_name(&entry.path);
             if name == "server.properties" {
-                self.configs.push(entry.path);
+                self.server_properties_files.push(entry.path);
             } else if name == BUNDLE_MANIFEST {
                 self.manifests.push(entry.path);
             } else if !is_log_dir

@@ -13,9 +13,9 @@ use crate::record::Frame;
 use crate::source::{RetainDecision, Storage};
 use std::path::Path;
 
-pub(crate) const ZIP: &str = "a zip archive";
-pub(crate) const XZ: &str = "an xz archive";
-pub(crate) const BZIP2: &str = "a bzip2 archive";
+pub(crate) const ZIP_DESCRIPTION: &str = "a zip archive";
+pub(crate) const XZ_DESCRIPTION: &str = "an xz archive";
+pub(crate) const BZIP2_DESCRIPTION: &str = "a bzip2 archive";
 
 /// What a file turned out to be.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -150,10 +150,10 @@ fn classify_by_signature(bytes: &[u8]) -> Option<FileContent> {
         (b"\x7fELF", Other("a program")),
         (b"SQLite format 3\0", Other("an SQLite database")),
         (b"\x1f\x8b", Archive("a gzip archive")),
-        (b"PK\x03\x04", Archive(ZIP)),
-        (b"\xfd7zXZ\0", Archive(XZ)),
+        (b"PK\x03\x04", Archive(ZIP_DESCRIPTION)),
+        (b"\xfd7zXZ\0", Archive(XZ_DESCRIPTION)),
         (b"\x28\xb5\x2f\xfd", Archive("a zstd archive")),
-        (b"BZh", Archive(BZIP2)),
+        (b"BZh", Archive(BZIP2_DESCRIPTION)),
     ];
     if let Some((_, content)) = SIGNATURES.iter().find(|(magic, _)| bytes.starts_with(magic)) {
         return Some(*content);

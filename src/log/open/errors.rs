@@ -4,14 +4,16 @@ use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::text::shell_quote;
 use crate::log::IgnoredFile;
 use crate::log::directory::discovery::contains_metadata;
-use crate::log::directory::file_type::{BZIP2, FileContent, XZ, ZIP, sniff_content};
+use crate::log::directory::file_type::{
+    BZIP2_DESCRIPTION, FileContent, XZ_DESCRIPTION, ZIP_DESCRIPTION, sniff_content,
+};
 use crate::log::file::METADATA_DIR;
 use crate::source::{Archive, Storage, TOPIC_DATA_REASON};
 use std::path::{Path, PathBuf};
 
 /// The error for a file or directory that holds something else.
 pub(super) fn not_metadata_error(storage: &Storage, path: &Path, content: FileContent) -> Error {
-    let (what, hint) = (content.description().to_owned(), open_hint(storage, path, content));
+    let (what, hint) = (content.description().to_owned(), suggest_path_to_open(storage, path, content));
     Error::new(ErrorKind::NotMetadata { what, hint }, Location::file(path))
 }
 
@@ -26,24 +28,24 @@ pub(super) fn no_usable_files(storage: &Storage, dir: &Path, rejected: &[Ignored
     let hint = if !first.is_snapshot() && matches!(sniff_content(storage, &first.path), Ok(FileContent::Snapshot)) {
         format!("it has the name of a segment: open {} by itself", first.path.display())
     } else {
-        open_hint(storage, dir, FileContent::Unknown)
+        suggest_path_to_open(storage, dir, FileContent::Unknown)
     };
     let what = format!("a directory without a usable segment or snapshot ({})", first.reason);
     Error::new(ErrorKind::NotMetadata { what, hint }, Location::file(dir))
 }
 
 /// The error for an archive that has these files, no metadata directory, and not exactly one metadata file.
-pub(super) fn no_metadata_dir(archive: &Archive, path: &Path, files: &[PathBuf], metadata: &[&PathBuf]) -> Error {
+pub(super) fn no_metadata_dir(archive: &Archive, path: &Path, files: &[PathBuf], metadata_files: &[&PathBuf]) -> Error {
     const MAX_LISTED: usize = 5;
-    const ARCHIVES: [&str; 6] = [".tar", ".gz", ".tgz", ".zip", ".xz", ".zst"];
+    const ARCHIVE_SUFFIXES: [&str; 6] = [".tar", ".gz", ".tgz", ".zip", ".xz", ".zst"];
     let list = |paths: &[&PathBuf]| {
         let names: Vec<_> = paths.iter().take(MAX_LISTED).map(|path| path.to_string_lossy()).collect();
         names.join(", ") + if paths.len() > MAX_LISTED { ", ..." } else { "" }
     };
-    let is_archive = |file: &&PathBuf| ARCHIVES.iter().any(|suffix| file.to_string_lossy().ends_with(suffix));
+    let is_archive = |file: &&PathBuf| ARCHIVE_SUFFIXES.iter().any(|suffix| file.to_string_lossy().ends_with(suffix));
     let nested: Vec<_> = files.iter().filter(is_archive).collect();
-    let hint = if !metadata.is_empty() {
-        format!("name one of the files in it: {}", list(metadata))
+    let hint = if !metadata_files.is_empty() {
+        format!("name one of the files in it: {}", list(metadata_files))
     } else if !nested.is_empty() {
         format!("archives inside archives are not read: unpack {}", list(&nested))
     } else {
@@ -53,14 +55,14 @@ pub(super) fn no_metadata_dir(archive: &Archive, path: &Path, files: &[PathBuf],
     Error::new(ErrorKind::NotMetadata { what, hint }, Location::file(path))
 }
 
-fn open_hint(storage: &Storage, path: &Path, content: FileContent) -> String {
+fn suggest_path_to_open(storage: &Storage, path: &Path, content: FileContent) -> String {
     /// Larger archives are not searched for a suggestion, since the search repeats for each file that fails to open.
     const MAX_SEARCHED_FILES: usize = 1000;
     if let FileContent::Archive(format) = content {
         let tool = match format {
-            XZ => "xz",
-            BZIP2 => "bzip2",
-            ZIP if storage.archive().is_some_and(Archive::is_piped_file) => {
+            XZ_DESCRIPTION => "xz",
+            BZIP2_DESCRIPTION => "bzip2",
+            ZIP_DESCRIPTION if storage.archive().is_some_and(Archive::is_piped_file) => {
                 return "a zip cannot be read from a pipe: save it to a file first".into();
             }
             _ => return "unpack it and open the metadata directory in it".into(),

@@ -7,7 +7,7 @@ use crate::log::batch::chunked_list::ChunkedList;
 use crate::log::batch::decompression_limits::DecompressionLimits;
 use crate::log::batch::entry::BatchEntry;
 use crate::log::batch::scan::{ScannedFile, scannable_length};
-use crate::log::checks::continuity::REFUSES_DISTANT_OFFSET;
+use crate::log::checks::continuity::DISTANT_OFFSET_MESSAGE;
 use crate::log::checks::file_names::check_missing_meta_properties;
 use crate::log::checks::segments::{check_empty_last_segment, check_log_start, check_segments};
 use crate::log::checks::snapshot::{check_against_log, check_snapshot};
@@ -51,10 +51,10 @@ impl LogLoader {
             buffer_owners: ChunkedList::new(),
             ignored_files: Vec::new(),
             first_applied_offset: Offset(0),
-            until: None,
+            cutoff: None,
             options: options.clone(),
             truncation: None,
-            snapshot_note: None,
+            snapshot_damage_note: None,
             reencoded: Arc::default(),
             record_cache: Arc::default(),
             unreadable_dirs: Vec::new(),
@@ -132,7 +132,7 @@ impl LogLoader {
             FileContent::Snapshot if fits_name() => {
                 defect.kafka_behavior("opens it, and reads its records as the first offsets of the log")
             }
-            FileContent::Snapshot => defect.startup_effect(StartupEffect::Refuses, REFUSES_DISTANT_OFFSET),
+            FileContent::Snapshot => defect.startup_effect(StartupEffect::Refuses, DISTANT_OFFSET_MESSAGE),
             _ => defect.startup_effect(
                 StartupEffect::Truncates,
                 "truncates the whole segment at start and deletes all later segments",
@@ -164,7 +164,7 @@ impl LogLoader {
 
     /// Adds what the other files mean for offsets that are missing before the log.
     fn explain_missing_start(&self, mut defect: Defect) -> Defect {
-        let Some(start) = defect.location.offset.filter(|_| defect.code == Code::StateBeforeUnknown) else {
+        let Some(start) = defect.location.offset.filter(|_| defect.code == Code::NoBaseSnapshot) else {
             return defect;
         };
         if self.log.options.at.is_some() {
@@ -209,9 +209,9 @@ impl LogLoader {
         };
         exclude_unreachable_batches(&mut segments, log.first_applied_offset);
         if let Some(moment) = log.options.at {
-            let until = moment.resolve(snapshot.as_ref(), &segments);
-            log.until =
-                Some(until.map_err(|message| {
+            let cutoff = moment.resolve(snapshot.as_ref(), &segments);
+            log.cutoff =
+                Some(cutoff.map_err(|message| {
                     Error::new(ErrorKind::MomentUnavailable(message), Location::file(&*log.path))
                 })?);
         }

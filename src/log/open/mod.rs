@@ -32,7 +32,7 @@ impl Log {
     /// keeps changing.
     pub fn open(path: &Path, options: &LogOptions) -> Result<Self> {
         let storage = options.open_storage(path)?;
-        open_in(&storage, path, options).map_err(|error| {
+        open_in_storage(&storage, path, options).map_err(|error| {
             match storage.defects(path).stored().iter().find(|defect| defect.severity == Severity::Error) {
                 Some(damage) => error.with_hint(format!("{}; the log may be in what is missing", damage.summary)),
                 None => error,
@@ -58,7 +58,7 @@ pub(crate) fn scan_file(storage: &Storage, path: &Path, options: &LogOptions) ->
         .read(path, false)
 }
 
-fn open_in(storage: &Storage, path: &Path, options: &LogOptions) -> Result<Log> {
+fn open_in_storage(storage: &Storage, path: &Path, options: &LogOptions) -> Result<Log> {
     if !storage.is_dir(path) {
         return open_file(storage, path, options);
     }

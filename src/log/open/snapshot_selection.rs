@@ -100,11 +100,11 @@ fn pick_damaged_or_fallback(
             Some(intact) => format!("{} and the log after it, which have", file_name(&intact.path)),
             None => "the log, which has".to_owned(),
         };
-        loader.log.snapshot_note =
+        loader.log.snapshot_damage_note =
             Some(format!("{name} is damaged and not used; the state comes from {source} all of it"));
         "it is damaged, and the other files give the same state"
     } else {
-        loader.log.snapshot_note = Some(format!(
+        loader.log.snapshot_damage_note = Some(format!(
             "{name} is damaged, and no older snapshot can replace it, so objects are missing; --untrusted applies what \
              is readable, and another node may have a complete copy"
         ));
@@ -143,7 +143,7 @@ fn fall_back_to_incomplete(
                 Some(name) => format!("{name} may have it: in a copy of the directory remove .deleted from its name"),
                 None => "another node may have a complete copy".to_owned(),
             };
-            loader.log.snapshot_note = Some(format!(
+            loader.log.snapshot_damage_note = Some(format!(
                 "{} is incomplete, and no other snapshot has the state before offset {start}, so objects may be \
                  missing; {hint}",
                 file_name(&file.path)

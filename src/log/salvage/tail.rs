@@ -63,10 +63,10 @@ fn salvageable_batch(position: Position, header: &BatchHeader, crc: Option<u32>)
     SalvageableBatch { position, bytes: header.length.into(), offsets, epoch: header.epoch, records, crc }
 }
 
-/// Reports the tail of a file. `is_last` means that no segment follows; `expected` is the offset that should come next.
-pub(crate) fn tail_defect(file: &ScannedFile, is_last: bool, expected: Option<Offset>) -> Option<Defect> {
+/// Reports the tail of a file. `is_last` means that no segment follows; `next_offset` is the offset expected next.
+pub(crate) fn tail_defect(file: &ScannedFile, is_last: bool, next_offset: Option<Offset>) -> Option<Defect> {
     let bytes = file.tail_bytes().len() as u64;
-    let location = Location { offset: expected, ..file.location().with_position(file.tail_start) };
+    let location = Location { offset: next_offset, ..file.location().with_position(file.tail_start) };
     let is_applied = file.entries.last().is_some_and(|entry| entry.has_flag(BatchEntry::SALVAGED));
     let applied = if is_applied { "applied" } else { "not applied" };
     let mut defect = match &file.tail {

@@ -41,19 +41,20 @@ pub(crate) fn mark_applicable_in_file(file: &mut ScannedFile, trust: TrustMode, 
     has_stopped || file.tail != Tail::None
 }
 
-/// Marks the log batches that may be applied, and returns where Kafka would truncate. `invalid` is the first file that
-/// is named like a segment but is not one, with the number of segments before it.
+/// Marks the log batches that may be applied, and returns where Kafka would truncate. `first_invalid` is the first
+/// file that is named like a segment but is not one, with the number of segments before it.
 pub(crate) fn mark_applicable_in_log(
     segments: &mut [ScannedFile],
-    invalid: Option<(usize, Location)>,
+    first_invalid: Option<(usize, Location)>,
     trust: TrustMode,
 ) -> Option<Truncation> {
     let mut has_stopped = false;
     for (index, file) in segments.iter_mut().enumerate() {
-        has_stopped |= invalid.as_ref().is_some_and(|(before, _)| *before == index);
+        has_stopped |= first_invalid.as_ref().is_some_and(|(before, _)| *before == index);
         has_stopped = mark_applicable_in_file(file, trust, has_stopped);
     }
-    let (kept, location) = find_first_damage(segments).into_iter().chain(invalid).min_by_key(|(kept, _)| *kept)?;
+    let (kept, location) =
+        find_first_damage(segments).into_iter().chain(first_invalid).min_by_key(|(kept, _)| *kept)?;
     Some(Truncation { location, deleted_segments: segments.len().saturating_sub(kept) })
 }
 
@@ -61,7 +62,7 @@ impl Log {
     /// Describes how the log was read, if that was unusual.
     pub fn trust_note(&self) -> Option<String> {
         match self.options.trust {
-            TrustMode::VerifiedOnly => self.snapshot_note.clone(),
+            TrustMode::VerifiedOnly => self.snapshot_damage_note.clone(),
             TrustMode::AllReadable => {
                 Some(match self.batches().filter(|b| b.may_be_applied() && !b.is_trusted()).count() {
                     0 => "untrusted: no damaged batch needed to be applied".to_owned(),

@@ -41,7 +41,7 @@ fn wrong_base_offset_is_detected_in_first_batch() {
     }
     // A renamed segment is not a misnumbered batch.
     let renamed = TestDir::new().segment(0, segment(2, 1)).open();
-    assert_eq!(codes(&renamed), [Code::NameMismatch]);
+    assert_eq!(codes(&renamed), [Code::SegmentNameMismatch]);
 }
 
 #[test]

@@ -68,14 +68,14 @@ fn bootstrap_snapshot_is_used_only_while_log_has_no_data() {
 fn log_starting_above_zero_needs_covering_snapshot() {
     let alone = TestDir::new().segment(10, segment(10, 1));
     let unknown = only_defect(&alone.open());
-    assert_eq!(unknown.code, Code::StateBeforeUnknown);
+    assert_eq!(unknown.code, Code::NoBaseSnapshot);
     assert_eq!(unknown.lost.unwrap().records, Some(10));
     let file = alone.path().join(segment_name(Offset(10)));
     let one = only_defect(&Log::open(&file, &LogOptions::default()).unwrap());
-    assert_eq!((one.code, one.severity), (Code::HistoryMissing, Severity::Warning));
+    assert_eq!((one.code, one.severity), (Code::LoneSegment, Severity::Warning));
     let between = alone.snapshot(4, 1, snapshot(1).finish());
     let gap = only_defect(&between.open());
-    assert_eq!(gap.code, Code::StateBeforeUnknown);
+    assert_eq!(gap.code, Code::NoBaseSnapshot);
     assert_eq!(gap.lost.unwrap().offsets, Some((Offset(4), Offset(9))));
     let covered = between.snapshot(10, 1, snapshot(1).finish()).open();
     assert!(covered.defects().is_empty(), "old segments are deleted");
@@ -121,7 +121,7 @@ fn deleted_snapshot_is_suggested() {
         .put("00000000000000000006-0000000000.checkpoint.deleted", "")
         .open();
     let defect = only_defect(&log);
-    assert_eq!(defect.code, Code::StateBeforeUnknown);
+    assert_eq!(defect.code, Code::NoBaseSnapshot);
     let name = "00000000000000000006-0000000001.checkpoint.deleted".to_owned();
     assert_eq!(defect.detail, Some(crate::base::problem::DefectDetail::DeletedSnapshot(name)));
 }
@@ -131,7 +131,7 @@ fn rename_to_existing_segment_is_not_suggested() {
     let own = TestDir::new().segment(0, segment(0, 1));
     let foreign = own.segment(6, segment(0, 1)).open();
     let defects = foreign.defects().stored();
-    let misnamed = defects.iter().find(|defect| defect.code == Code::NameMismatch);
+    let misnamed = defects.iter().find(|defect| defect.code == Code::SegmentNameMismatch);
     assert_eq!(misnamed.map(|defect| &defect.suggested_rename), Some(&None), "{defects:?}");
 }
 

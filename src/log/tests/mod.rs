@@ -1,7 +1,7 @@
 //! Batches and records, with helpers for the tests below this module.
 
 /// The footer batch of a real snapshot.
-pub(super) const FOOTER: [u8; 75] = [
+pub(super) const FOOTER_BATCH: [u8; 75] = [
     0, 0, 0, 0, 0, 0, 0, 10, // base offset
     0, 0, 0, 63, // size
     0, 0, 0, 0, // epoch
@@ -110,7 +110,7 @@ fn batch_entry_takes_40_bytes() {
 
 #[test]
 fn header_fields_are_parsed() {
-    let header = BatchHeader::parse(&FOOTER).unwrap();
+    let header = BatchHeader::parse(&FOOTER_BATCH).unwrap();
     assert_eq!(header.base_offset, Offset(10));
     assert_eq!(header.last_offset(), Offset(10));
     assert_eq!(header.length, 75);
@@ -126,7 +126,7 @@ fn header_fields_are_parsed() {
 
 #[test]
 fn sequences_wrap_to_zero() {
-    let mut header = BatchHeader::parse(&FOOTER).unwrap();
+    let mut header = BatchHeader::parse(&FOOTER_BATCH).unwrap();
     header.base_sequence = i32::MAX - 1;
     header.last_offset_delta = 3;
     assert_eq!(header.last_sequence(), 1);
@@ -374,7 +374,7 @@ fn gaps_overlaps_epochs_and_names_are_checked() {
     let missing = TestDir::new().segment(0, segment(0, 1)).segment(8, segment(8, 1)).open();
     assert_eq!(codes(&missing), [Code::OffsetGap]);
     let name = TestDir::new().segment(0, segment(2, 1)).open();
-    assert_eq!(codes(&name), [Code::NameMismatch]);
+    assert_eq!(codes(&name), [Code::SegmentNameMismatch]);
 }
 
 #[test]

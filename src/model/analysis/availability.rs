@@ -17,7 +17,7 @@ pub(crate) const MIN_ISR: &str = "min.insync.replicas";
 pub struct MinIsr<'a> {
     image: &'a Image,
     has_topic_overrides: bool,
-    by_leader: HashMap<i32, (i32, ConfigSource), foldhash::fast::RandomState>,
+    broker_overrides: HashMap<i32, (i32, ConfigSource), foldhash::fast::RandomState>,
     cluster_fallback: (i32, ConfigSource),
 }
 
@@ -36,7 +36,7 @@ impl<'a> MinIsr<'a> {
             numbers.next().unwrap_or((1, ConfigSource::Default))
         };
         let mut has_topic_overrides = false;
-        let mut by_leader: HashMap<_, _, _> =
+        let mut broker_overrides: HashMap<_, _, _> =
             image.cluster().brokers().keys().map(|&id| (id, for_leader(id))).collect();
         for (resource, configs) in image.configs().iter() {
             match ConfigResourceType(resource.kind) {
@@ -44,15 +44,15 @@ impl<'a> MinIsr<'a> {
                 // A broker's configs can outlive its registration.
                 ConfigResourceType::BROKER => {
                     if let Ok(id) = resource.name.parse() {
-                        by_leader.entry(id).or_insert_with(|| for_leader(id));
+                        broker_overrides.entry(id).or_insert_with(|| for_leader(id));
                     }
                 }
                 _ => {}
             }
         }
         let fallback = for_leader(-1);
-        by_leader.retain(|_, own| *own != fallback);
-        Self { image, has_topic_overrides, by_leader, cluster_fallback: fallback }
+        broker_overrides.retain(|_, own| *own != fallback);
+        Self { image, has_topic_overrides, broker_overrides, cluster_fallback: fallback }
     }
 
     /// The topic's own override, if any.
@@ -65,7 +65,7 @@ impl<'a> MinIsr<'a> {
     pub fn resolve(&self, topic_override: Option<i32>, leader: i32) -> (i32, ConfigSource) {
         match topic_override {
             Some(value) => (value, ConfigSource::Topic),
-            None => *self.by_leader.get(&leader).unwrap_or(&self.cluster_fallback),
+            None => *self.broker_overrides.get(&leader).unwrap_or(&self.cluster_fallback),
         }
     }
 

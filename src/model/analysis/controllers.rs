@@ -112,7 +112,7 @@ impl ControllerLifecycle {
                 max_metadata_version: registration
                     .as_ref()
                     .and_then(max_metadata_version)
-                    .or_else(|| history.self_reported_max_level(id)),
+                    .or_else(|| history.self_reported_max_metadata_version(id)),
                 can_unregister: level >= Some(CONTROLLER_UNREGISTRATION),
             }
         };

@@ -21,11 +21,11 @@ impl LeaderCandidates {
     /// Classifies the replicas of a partition. `is_active` says whether a broker is neither fenced nor in controlled
     /// shutdown, `is_elr_enabled` whether eligible leader replicas are enabled.
     pub(crate) fn new(view: &PartitionView<'_>, is_elr_enabled: bool, is_active: impl Fn(i32) -> bool) -> Self {
-        Self::with_failures(view, is_elr_enabled, is_active, |_| false)
+        Self::with_failed_brokers(view, is_elr_enabled, is_active, |_| false)
     }
 
     /// Like [`Self::new`], but assumes that the failed replicas have left the ISR.
-    pub(crate) fn with_failures(
+    pub(crate) fn with_failed_brokers(
         view: &PartitionView<'_>,
         is_elr_enabled: bool,
         is_active: impl Fn(i32) -> bool,

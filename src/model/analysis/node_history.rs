@@ -142,7 +142,7 @@ impl NodeHistory {
     }
 
     /// The highest metadata.version that a controller supported when it last registered by itself.
-    pub(super) fn self_reported_max_level(&self, controller: i32) -> Option<i16> {
+    pub(super) fn self_reported_max_metadata_version(&self, controller: i32) -> Option<i16> {
         max_metadata_version(
             &RecordResolver::from_log(&self.log).controller_record(*self.self_registrations.get(&controller)?)?,
         )

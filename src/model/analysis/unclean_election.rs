@@ -6,10 +6,10 @@ use crate::image::{Image, Topic};
 use crate::kafka::levels::METADATA_VERSION;
 
 /// The config key, which is the same for topics and brokers.
-const UNCLEAN_ELECTION_ENABLE: &str = "unclean.leader.election.enable";
+const UNCLEAN_ELECTION_KEY: &str = "unclean.leader.election.enable";
 
 /// The newest level that 3.9 knows. Earlier releases leave this config to the brokers, which do not elect leaders.
-const HONORS_CONFIG_SINCE: i16 = 21;
+const MIN_LEVEL_HONORING_CONFIG: i16 = 21;
 
 /// The topics for which unclean leader election is enabled.
 // Kafka: ConfigurationControlManager.uncleanLeaderElectionEnabledForTopic.
@@ -26,11 +26,11 @@ impl<'a> UncleanElectionPolicy<'a> {
     pub(crate) fn new(configs: EffectiveConfigs<'a>) -> Self {
         let image = configs.image();
         let leader = image.quorum().leaders().last().map_or(-1, |last| last.leader.0);
-        let first = configs.inherited_topic_settings(leader, UNCLEAN_ELECTION_ENABLE).into_iter().next();
+        let first = configs.inherited_topic_settings(leader, UNCLEAN_ELECTION_KEY).into_iter().next();
         let source = first.as_ref().map(|setting| setting.source);
         Self {
             image,
-            is_supported: max_metadata_version(image, leader).is_none_or(|level| level >= HONORS_CONFIG_SINCE),
+            is_supported: max_metadata_version(image, leader).is_none_or(|level| level >= MIN_LEVEL_HONORING_CONFIG),
             enabled_by_default: first.is_some_and(|setting| setting.value.is_some_and(|v| is_true(&v))),
             is_default_known: source != Some(ConfigSource::Default) || configs.knows_static_configs(leader),
         }
@@ -48,7 +48,7 @@ impl<'a> UncleanElectionPolicy<'a> {
     }
 
     fn topic_override(&self, topic: &Topic) -> Option<bool> {
-        topic_config(self.image, topic, UNCLEAN_ELECTION_ENABLE).map(|value| is_true(&value))
+        topic_config(self.image, topic, UNCLEAN_ELECTION_KEY).map(|value| is_true(&value))
     }
 }
 

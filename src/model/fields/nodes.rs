@@ -4,7 +4,7 @@ use super::{Field, FieldType as T};
 use crate::base::ids::{NodeId, Uuid};
 use crate::base::text::ByteSize;
 use crate::image::{Broker, Controller, METADATA_VERSION};
-use crate::kafka::decommission::{DECOMMISSIONED_FEATURE, DECOMMISSIONED_RANGE};
+use crate::kafka::decommission::{DECOMMISSIONED_FEATURE, DECOMMISSIONED_VERSIONS};
 use crate::kafka::levels;
 use crate::model::analysis::{ControllerLifecycle, ControllerState, EventTime, FeatureRangeForm};
 use crate::model::value::DirectoryId;
@@ -165,7 +165,7 @@ fn decommissioned_at(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<
 /// Leaves out the decommission entry with its usual range, which is shown as a separate field.
 fn write_features(object: &Object<'_>, to: &mut dyn ValueSink) {
     let mut ranges = object.feature_ranges();
-    ranges.retain(|&(name, min, max)| !(name == *DECOMMISSIONED_FEATURE && (min, max) == DECOMMISSIONED_RANGE));
+    ranges.retain(|&(name, min, max)| !(name == *DECOMMISSIONED_FEATURE && (min, max) == DECOMMISSIONED_VERSIONS));
     to.put_named(ranges.into_iter().map(|(name, min, max)| (name.to_str(), Value::Range(min, max))));
 }
 

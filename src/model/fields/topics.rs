@@ -139,7 +139,7 @@ fn is_under_min_isr(partition: &Partition, min: i32) -> bool {
 #[inline(always)]
 fn min_isr<'a>(object: &Object<'a>, derived: &DerivedState<'a>) -> Option<(i32, ConfigSource, &'a Partition)> {
     let (topic, partition) = (object.topic()?, object.partition()?);
-    let topic_override = *object.topic_min_isr.get_or_init(|| derived.min_isr().topic_override(topic));
+    let topic_override = *object.topic_min_isr_override.get_or_init(|| derived.min_isr().topic_override(topic));
     let (min, source) = derived.min_isr().resolve(topic_override, partition.leader().0);
     Some((min, source, partition))
 }

@@ -119,7 +119,7 @@ pub(super) fn alter_configs_step(
     target: &[(&'static str, Option<String>)],
     ConfigEdits { set, delete, may_delete_records }: &ConfigEdits,
 ) -> RestoreStep {
-    let file = (!set.values().all(|value| fits_add_config(value))).then(|| format_properties(set));
+    let file = (!set.values().all(|value| fits_add_config_option(value))).then(|| format_properties(set));
     let change = ConfigChange {
         entity: target.to_vec(),
         set: set.iter().filter(|_| file.is_none()).map(|(key, value)| (key.to_string(), value.clone())).collect(),
@@ -137,7 +137,7 @@ pub(super) fn alter_configs_step(
 /// Whether `--add-config` preserves a value. It splits at commas and equals signs, strips brackets and trims
 /// whitespace.
 // Kafka: ConfigCommand.parseConfigsToBeAdded.
-fn fits_add_config(value: &str) -> bool {
+fn fits_add_config_option(value: &str) -> bool {
     let plain = |b: u8| b.is_ascii_alphanumeric() || b",.-_:;/*+@".contains(&b);
     value.bytes().all(plain) && !value.starts_with(',') && !value.ends_with(',')
 }

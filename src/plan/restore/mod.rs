@@ -155,13 +155,13 @@ impl<'a> RestorePlanner<'a> {
         for ((phase, target), keys) in std::mem::take(&mut self.config_edits) {
             self.add_step(phase, configs::alter_configs_step(&target, &keys));
         }
-        self.steps.values_mut().flatten().for_each(to_note_if_has_nul);
+        self.steps.values_mut().flatten().for_each(replace_nul_command_with_note);
         self.steps
     }
 }
 
 /// Replaces a command with a note if it contains NUL, which program arguments cannot.
-fn to_note_if_has_nul(step: &mut RestoreStep) {
+fn replace_nul_command_with_note(step: &mut RestoreStep) {
     let RestoreStep::Run(command) = step else { return };
     let argv = command.admin.argv(&[]);
     if argv.iter().any(|word| word.contains('\0')) {

@@ -19,7 +19,7 @@ const INTERNAL_TOPICS: [&str; 3] = ["__consumer_offsets", "__transaction_state",
 pub(super) struct TopicChanges {
     by_name: BTreeMap<String, TopicChange>,
     /// Paths of topics that are not reachable by name.
-    ambiguous_paths: BTreeSet<String>,
+    ambiguous_topic_paths: BTreeSet<String>,
     /// Whether any partition differs.
     has_partition_changes: bool,
 }
@@ -33,7 +33,7 @@ struct TopicChange {
     has_removed_partitions: bool,
     added_partitions: usize,
     moved: BTreeSet<i32>,
-    leader_changed: BTreeSet<i32>,
+    partitions_with_new_leader: BTreeSet<i32>,
 }
 
 /// Longer replica assignments are passed in a file, because the OS limits argument length.
@@ -42,7 +42,7 @@ const MAX_ARGUMENT_LEN: usize = 100_000;
 impl TopicChanges {
     fn entry(&mut self, difference: &Difference, topic: Uuid) -> Option<&mut TopicChange> {
         let Some(name) = &difference.topic else {
-            self.ambiguous_paths.insert(Id::Topic(topic).path(None));
+            self.ambiguous_topic_paths.insert(Id::Topic(topic).path(None));
             return None;
         };
         Some(self.by_name.entry(name.clone()).or_default())
@@ -63,7 +63,7 @@ impl TopicChanges {
             Action::Added => change.added_partitions += 1,
             _ => {
                 change.moved.extend(differs(&["replicas", "addingReplicas", "removingReplicas"]).then_some(number));
-                change.leader_changed.extend(differs(&["leader"]).then_some(number));
+                change.partitions_with_new_leader.extend(differs(&["leader"]).then_some(number));
             }
         }
     }
@@ -94,8 +94,8 @@ impl PartitionsFile {
 
 impl RestorePlanner<'_> {
     pub(super) fn restore_topics(&mut self) {
-        let TopicChanges { by_name, ambiguous_paths, has_partition_changes } = std::mem::take(&mut self.topics);
-        for path in ambiguous_paths {
+        let TopicChanges { by_name, ambiguous_topic_paths, has_partition_changes } = std::mem::take(&mut self.topics);
+        for path in ambiguous_topic_paths {
             self.add_unrestorable_note(&path, "two topics share this name, and Kafka's tools can address only one");
         }
         let (mut moves, mut elections) = (PartitionsFile::new("\"version\":1,"), PartitionsFile::new(""));
@@ -121,7 +121,7 @@ impl RestorePlanner<'_> {
                 None => self.add_destructive(DeleteTopics, AdminCommand::DeleteTopic(name)),
             }
         }
-        if let Some(step) = moves.into_step(AdminCommand::Reassign) {
+        if let Some(step) = moves.into_step(AdminCommand::ReassignPartitions) {
             self.add_step(MoveReplicas, step);
         }
         if let Some(step) = elections.into_step(AdminCommand::ElectPreferred) {
@@ -177,7 +177,7 @@ impl RestorePlanner<'_> {
     ) {
         let name = old.name();
         let (mut not_preferred, mut out_of_sync) = (Vec::new(), Vec::new());
-        for &number in &change.leader_changed {
+        for &number in &change.partitions_with_new_leader {
             let Some((old, current)) = old.partition(number).zip(current.partition(number)) else { continue };
             if old.is_offline() {
                 continue;

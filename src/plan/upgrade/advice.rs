@@ -20,13 +20,13 @@ enum NodeTask {
     Upgrade,
     StartOnceToReregister,
     StartToRegister,
-    RemoveBroker,
-    RemoveController,
+    UnregisterBroker,
+    UnregisterController,
     Decommission,
     LeaveStaticVoters,
 }
 
-fn level_text(feature: &str, level: i16) -> String {
+fn format_level(feature: &str, level: i16) -> String {
     if feature == METADATA_VERSION { MetadataVersionText(level).to_string() } else { level.to_string() }
 }
 
@@ -34,7 +34,7 @@ impl FeatureVerdict {
     /// Why the change is refused whatever the nodes run, as a clause; `None` if only nodes block it.
     pub(crate) fn describe_refusal(&self) -> Option<String> {
         let feature = self.change.feature.as_str();
-        let (from, to) = (level_text(feature, self.from), level_text(feature, self.change.level));
+        let (from, to) = (format_level(feature, self.from), format_level(feature, self.change.level));
         let draft = features::feature(feature).is_some_and(|known| !known.is_released());
         if draft && self.refusals.iter().any(Refusal::is_about_node) {
             return Some(format!("no release of Kafka supports {feature} {to} yet"));
@@ -56,8 +56,8 @@ impl FeatureVerdict {
             Refusal::NotAFeature => format!("Kafka has no feature {feature}"),
             Refusal::Requires { feature: other, level, has } => format!(
                 "{feature} {to} needs {other} {} or later, which is at {}",
-                level_text(other, *level),
-                level_text(other, *has)
+                format_level(other, *level),
+                format_level(other, *has)
             ),
             Refusal::Unsupported { .. } | Refusal::NotRegistered { .. } | Refusal::VoterTooOld { .. } => return None,
         })
@@ -113,7 +113,7 @@ impl Adviser<'_> {
                 RemedyAction::RunRelease { node, release } => {
                     needed_release = format!("Kafka {release} or later");
                     match *node {
-                        BlockingNode::ActiveController if cluster.is_leader_already_checked() => {}
+                        BlockingNode::ActiveController if cluster.is_leader_checked_via_registration() => {}
                         BlockingNode::Controller(_) if cluster.registered_node(*node).is_none() => {
                             add(NodeTask::StartToRegister, *node)
                         }
@@ -123,9 +123,9 @@ impl Adviser<'_> {
                         _ => add(NodeTask::Upgrade, *node),
                     }
                 }
-                RemedyAction::UnregisterBroker { id } => add(NodeTask::RemoveBroker, BlockingNode::Broker(*id)),
+                RemedyAction::UnregisterBroker { id } => add(NodeTask::UnregisterBroker, BlockingNode::Broker(*id)),
                 RemedyAction::UnregisterController { id } => {
-                    add(NodeTask::RemoveController, BlockingNode::Controller(*id))
+                    add(NodeTask::UnregisterController, BlockingNode::Controller(*id))
                 }
                 RemedyAction::Decommission { id } => add(NodeTask::Decommission, BlockingNode::Controller(*id)),
                 RemedyAction::LeaveStaticVoters { id } => {
@@ -149,7 +149,7 @@ impl Adviser<'_> {
                 }
                 RemedyAction::ChangeUpgradeType { .. } => {}
                 RemedyAction::AddFeature { feature, level } => {
-                    fixes.push(Fix::new(format!("raise {feature} to {} as well", level_text(feature, *level))));
+                    fixes.push(Fix::new(format!("raise {feature} to {} as well", format_level(feature, *level))));
                 }
                 RemedyAction::DropFeature { feature } => {
                     let verdict = verdicts.iter().find(|verdict| verdict.change.feature == *feature);
@@ -172,7 +172,7 @@ impl Adviser<'_> {
             }
             NodeTask::StartToRegister => format!("start {names} on {release}, so that {registers}"),
             NodeTask::LeaveStaticVoters => format!("take {names} out of controller.quorum.voters on every node"),
-            NodeTask::RemoveBroker | NodeTask::RemoveController | NodeTask::Decommission => {
+            NodeTask::UnregisterBroker | NodeTask::UnregisterController | NodeTask::Decommission => {
                 return self.removal_fixes(task, nodes);
             }
         };
@@ -184,7 +184,7 @@ impl Adviser<'_> {
         const MAX_COMMANDS: usize = 3;
         let (first, others) = nodes.split_at(nodes.len().min(MAX_COMMANDS));
         let fixes = first.iter().filter_map(|node| node.id()).map(|id| match task {
-            NodeTask::RemoveBroker => {
+            NodeTask::UnregisterBroker => {
                 let remove = match self.count_replicas(id) {
                     0 => "remove it (no replica is there)".to_owned(),
                     replicas => format!("move {} away and remove it", counted(replicas, "replica", "replicas")),
@@ -196,7 +196,7 @@ impl Adviser<'_> {
             _ => self.retirement_fix(RetirementKind::Unregister, id),
         });
         let more = (!others.is_empty()).then(|| {
-            let replicas = if task == NodeTask::RemoveBroker { ", after moving any replicas away" } else { "" };
+            let replicas = if task == NodeTask::UnregisterBroker { ", after moving any replicas away" } else { "" };
             Fix::new(format!("do the same for {}{replicas}", format_nodes(others)))
         });
         fixes.chain(more).collect()

@@ -16,7 +16,7 @@ use crate::model::analysis::admin_endpoints;
 use crate::predict::upgrade::{
     Blocker, ClusterFeatures, ClusterOverrides, DowngradeLoss, FIRST_KRAFT_UPGRADE_RELEASE, FeatureChange,
     FeatureVerdict, KafkaVariant, Note, Request, Retirement, StaticConfigCheck, UpgradeType, collect_notes,
-    decide_updates, find_blockers, find_losses,
+    decide_updates, find_blockers, find_downgrade_losses,
 };
 use advice::Adviser;
 use remedy::{Remedy, find_remedy};
@@ -130,7 +130,7 @@ pub(crate) fn preflight(
 
     let accepted = retirements.iter().all(Retirement::is_accepted) && variants.first().is_none_or(|a| a.accepted);
     let safe = configs.refused.is_empty() && !retirements.iter().any(Retirement::is_unsafe);
-    let losses = find_losses(image, &cluster, &request);
+    let losses = find_downgrade_losses(image, &cluster, &request);
     let mut preflight =
         Preflight { accepted: None, safe, request, cluster, retirements, variants, configs, losses, notes, steps };
     let accepted = accepted && !preflight.has_no_effect();

@@ -73,11 +73,11 @@ pub(crate) fn find_remedy(cluster: &ClusterFeatures, request: &Request, variant:
     let (mut cluster, mut changes) = (start.clone(), request.changes.clone());
     let mut actions = Vec::new();
     let upgrades = changes.iter().filter(|change| change.kind == UpgradeType::Upgrade);
-    let first = upgrades.filter_map(FeatureChange::first_release).max();
-    if cluster.has_unfinished_migration && first.is_some_and(|release| release.major >= 4) {
+    let needed_release = upgrades.filter_map(FeatureChange::first_release).max();
+    if cluster.has_unfinished_migration && needed_release.is_some_and(|release| release.major >= 4) {
         actions.push(RemedyAction::FinishMigration);
     }
-    if let Some(action) = find_intermediate_upgrade(&cluster, first) {
+    if let Some(action) = find_intermediate_upgrade(&cluster, needed_release) {
         action.apply(&mut cluster, &mut changes);
         actions.push(action);
     }
@@ -108,12 +108,12 @@ pub(crate) fn find_remedy(cluster: &ClusterFeatures, request: &Request, variant:
 }
 
 /// The intermediate upgrade for a cluster that is too old for 4.x to start on.
-fn find_intermediate_upgrade(cluster: &ClusterFeatures, first: Option<Release>) -> Option<RemedyAction> {
+fn find_intermediate_upgrade(cluster: &ClusterFeatures, needed_release: Option<Release>) -> Option<RemedyAction> {
     let is_old = cluster.metadata_version.is_some_and(|level| level < levels::MIN_LEVEL_FOR_4X);
     let (release, level) = levels::releases().filter(|(release, _)| release.major < 4).last()?;
     let lacks = |node: &RegisteredNode| node.range(METADATA_VERSION).1 < level;
     let is_newer = cluster.active_controller.release < Some(release) || cluster.brokers.values().any(lacks);
-    (is_old && first > Some(release)).then_some(RemedyAction::IntermediateUpgrade { release, is_newer })
+    (is_old && needed_release > Some(release)).then_some(RemedyAction::IntermediateUpgrade { release, is_newer })
 }
 
 /// Removes request edits that the node actions make unnecessary: upgraded software may support a dropped feature.

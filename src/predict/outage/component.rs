@@ -25,15 +25,14 @@ pub enum Component {
 /// The error for an invalid or unknown part.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
-pub struct InvalidComponent(String);
+pub struct ComponentError(String);
 
 impl FromStr for Component {
-    type Err = InvalidComponent;
+    type Err = ComponentError;
 
     /// Parses `3` (a node), `broker:3`, `controller:3001`, `rack:a` or `directory:ID`.
-    fn from_str(text: &str) -> Result<Self, InvalidComponent> {
-        let invalid =
-            || InvalidComponent("expected ID, broker:ID, controller:ID, rack:NAME or directory:ID".to_owned());
+    fn from_str(text: &str) -> Result<Self, ComponentError> {
+        let invalid = || ComponentError("expected ID, broker:ID, controller:ID, rack:NAME or directory:ID".to_owned());
         let id = |text: &str| text.parse().ok().filter(|id| *id >= 0).ok_or_else(invalid);
         match text.split_once(':') {
             None => id(text).map(Self::Node),
@@ -84,7 +83,7 @@ impl FailedComponents {
     ///
     /// # Errors
     /// If a part does not exist. The message lists those that do.
-    pub fn resolve(image: &Image, components: &[Component]) -> Result<Self, InvalidComponent> {
+    pub fn resolve(image: &Image, components: &[Component]) -> Result<Self, ComponentError> {
         let mut failed = Self { components: components.iter().map(ToString::to_string).collect(), ..Self::default() };
         let voters: BTreeSet<i32> = voters(image).into_iter().collect();
         let cluster = image.cluster();
@@ -125,7 +124,7 @@ impl FailedComponents {
                 }
             };
             if !found {
-                return Err(InvalidComponent(format!(
+                return Err(ComponentError(format!(
                     "there is no {component}{}",
                     list_known_components(image, component)
                 )));

@@ -6,7 +6,7 @@
 
 mod component;
 
-pub(crate) use component::InvalidComponent;
+pub(crate) use component::ComponentError;
 pub use component::{Component, FailedComponents};
 
 use crate::image::{Image, Partition, PartitionView, Topic};
@@ -93,7 +93,7 @@ pub struct Outage<'a> {
     min_isr: MinIsr<'a>,
     /// Which topics allow unclean leader election.
     #[serde(skip)]
-    pub unclean_elections: UncleanElectionPolicy<'a>,
+    pub unclean_policy: UncleanElectionPolicy<'a>,
     #[serde(skip)]
     elr_enabled: bool,
     /// What fails.
@@ -159,7 +159,7 @@ impl<'a> Outage<'a> {
         Self {
             image,
             min_isr: MinIsr::from_configs(configs),
-            unclean_elections: UncleanElectionPolicy::new(configs),
+            unclean_policy: UncleanElectionPolicy::new(configs),
             elr_enabled: image.features().level(ELR_VERSION) > 0,
             touched: 0,
             already_offline: 0,
@@ -177,7 +177,7 @@ impl<'a> Outage<'a> {
             return;
         }
         self.touched += 1;
-        let outcome = self.elect(topic, view);
+        let outcome = self.elect_leader(topic, view);
         let min_isr = self.min_isr.value(topic, partition);
         let is_under_min_isr = |count: usize| i32::try_from(count).unwrap_or(i32::MAX) < min_isr.0;
         let leader = outcome.leader;
@@ -230,11 +230,11 @@ impl<'a> Outage<'a> {
 
     /// Simulates the leader election for a partition.
     pub fn predict_election(&self, topic: &Topic, partition: &'a Partition) -> ElectionOutcome {
-        self.elect(topic, &self.image.partition_view(partition))
+        self.elect_leader(topic, &self.image.partition_view(partition))
     }
 
     // Kafka: ReplicationControlManager.generateLeaderAndIsrUpdates and PartitionChangeBuilder.tryElection.
-    fn elect(&self, topic: &Topic, view: &PartitionView<'a>) -> ElectionOutcome {
+    fn elect_leader(&self, topic: &Topic, view: &PartitionView<'a>) -> ElectionOutcome {
         let left = self.replica_failures(view).filter(|(_, lost)| !lost);
         let left: Vec<i32> = left.map(|(id, _)| id).collect();
         // Only a malicious log has this many replicas.
@@ -245,11 +245,11 @@ impl<'a> Outage<'a> {
         };
         let brokers = self.image.cluster().brokers();
         let active = |id| is_left(id) && brokers.get(&id).is_some_and(|b| !b.fenced && !b.in_controlled_shutdown);
-        let candidates = LeaderCandidates::with_failures(view, self.elr_enabled, active, |id| !is_left(id));
+        let candidates = LeaderCandidates::with_failed_brokers(view, self.elr_enabled, active, |id| !is_left(id));
         let before = view.partition.leader().0;
         let clean = if is_left(before) { Some(before) } else { candidates.electable.first().copied() };
         let unclean = candidates.unclean.first().copied();
-        let unclean = unclean.filter(|_| clean.is_none() && self.unclean_elections.is_enabled(topic));
+        let unclean = unclean.filter(|_| clean.is_none() && self.unclean_policy.is_enabled(topic));
         let in_sync = ReplicaSet::new(view.isr);
         let mut isr: Vec<i32> = left.into_iter().filter(|id| in_sync.contains(*id)).collect();
         // A leader elected from outside the ISR becomes its only member.

@@ -38,35 +38,35 @@ pub enum ElectionRisk {
 #[derive(Debug)]
 pub(super) struct BrokerRestart<'a> {
     image: &'a Image,
-    node: i32,
+    broker_id: i32,
     has_elr: bool,
     was_clean_shutdown: bool,
-    unclean_elections: UncleanElectionPolicy<'a>,
+    unclean_policy: UncleanElectionPolicy<'a>,
 }
 
 impl<'a> BrokerRestart<'a> {
-    pub(super) fn new(image: &'a Image, node: i32, dirs: &[LogDir]) -> Self {
+    pub(super) fn new(image: &'a Image, broker_id: i32, dirs: &[LogDir]) -> Self {
         // Kafka: ClusterControlManager.registerBroker checks the previous broker epoch, which
         // LogManager.readBrokerEpochFromCleanShutdownFiles returns only if all log directories have it.
-        let epoch = image.cluster().brokers().get(&node).map(|b| b.epoch);
+        let epoch = image.cluster().brokers().get(&broker_id).map(|b| b.epoch);
         let clean = |dir: &LogDir| dir.clean_shutdown_epoch.is_some() && dir.clean_shutdown_epoch == epoch;
         Self {
             image,
-            node,
+            broker_id,
             has_elr: image.features().level(ELR_VERSION) > 0,
             was_clean_shutdown: dirs.iter().all(clean),
-            unclean_elections: UncleanElectionPolicy::new(EffectiveConfigs::new(image, None)),
+            unclean_policy: UncleanElectionPolicy::new(EffectiveConfigs::new(image, None)),
         }
     }
 
     // Kafka: ReplicationControlManager.handleBrokerShutdown when it registers, handleBrokerUnfenced when it is up.
     pub(super) fn predict_recovery(&self, topic: &Topic, view: &PartitionView<'_>) -> ReplicaRecovery {
         let leader = view.partition.leader().0;
-        if leader != -1 && leader != self.node {
+        if leader != -1 && leader != self.broker_id {
             return ReplicaRecovery::Copied;
         }
-        let others = |all: Array<'_, i32>| -> Vec<i32> { all.iter().filter(|id| *id != self.node).collect() };
-        let has = |all: Array<'_, i32>| all.iter().any(|id| id == self.node);
+        let others = |all: Array<'_, i32>| -> Vec<i32> { all.iter().filter(|id| *id != self.broker_id).collect() };
+        let has = |all: Array<'_, i32>| all.iter().any(|id| id == self.broker_id);
         // The broker leaves the ISR when it registers, unless it is the last member and ELR is off.
         let in_sync = others(view.isr);
         let (stays_eligible, holders) = match (in_sync.is_empty(), self.has_elr) {
@@ -89,7 +89,7 @@ impl<'a> BrokerRestart<'a> {
             ReplicaRecovery::Lost
         } else if stays_eligible {
             ReplicaRecovery::DependsOnStartOrder(sources, ElectionRisk::CleanShutdown)
-        } else if self.unclean_elections.is_enabled(topic) {
+        } else if self.unclean_policy.is_enabled(topic) {
             ReplicaRecovery::DependsOnStartOrder(sources, ElectionRisk::UncleanElection)
         } else {
             ReplicaRecovery::Later(sources)

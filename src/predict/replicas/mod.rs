@@ -85,7 +85,7 @@ pub struct DirClassification {
     /// How it fits the metadata.
     pub class: DirClass,
     /// What the broker does with it.
-    pub fate: DirStartupAction,
+    pub action: DirStartupAction,
     /// The id that the metadata expects: the current id of the topic with this name, or the assigned directory.
     pub expected_topic_or_dir_id: Option<Uuid>,
 }
@@ -139,15 +139,15 @@ pub struct ReplicaInventory {
     pub lost_last_replicas: Vec<(Uuid, i32)>,
 }
 
-const fn classification(class: DirClass, fate: DirStartupAction) -> DirClassification {
-    DirClassification { class, fate, expected_topic_or_dir_id: None }
+const fn classification(class: DirClass, action: DirStartupAction) -> DirClassification {
+    DirClassification { class, action, expected_topic_or_dir_id: None }
 }
 
 const UNCLASSIFIED: DirClassification = classification(DirClass::Unclassified, DirStartupAction::Unknown);
 
 /// Classifies a directory without the metadata, if possible.
 fn classify_without_metadata(partition_dir: &PartitionDir) -> Option<DirClassification> {
-    let (class, fate) = match (&partition_dir.topic_id, partition_dir.suffix) {
+    let (class, action) = match (&partition_dir.topic_id, partition_dir.suffix) {
         (TopicIdFile::Unreadable(_), _) => (DirClass::Unread, DirStartupAction::Unknown),
         // Kafka: UnifiedLog.initializePartitionMetadata reads the file in every kind of directory. An empty file stops
         // the broker.
@@ -162,7 +162,7 @@ fn classify_without_metadata(partition_dir: &PartitionDir) -> Option<DirClassifi
         (TopicIdFile::Missing, None) => (DirClass::NoTopicId, DirStartupAction::RenamesToStray),
         (TopicIdFile::Valid(_), _) => return None,
     };
-    Some(classification(class, fate))
+    Some(classification(class, action))
 }
 
 fn classify(partition_dir: &PartitionDir, directory: Option<Uuid>, image: &Image, node: i32) -> DirClassification {
@@ -180,7 +180,7 @@ fn classify(partition_dir: &PartitionDir, directory: Option<Uuid>, image: &Image
     // Kafka: LogManager.isStrayReplica uses the topic id, not the name.
     let stray = |class, expected_id| DirClassification {
         class: if is_future { DirClass::Future } else { class },
-        fate: DirStartupAction::RenamesToStray,
+        action: DirStartupAction::RenamesToStray,
         expected_topic_or_dir_id: expected_id,
     };
     let Some(topic) = image.topics().by_id(id) else {
@@ -198,8 +198,8 @@ fn classify(partition_dir: &PartitionDir, directory: Option<Uuid>, image: &Image
     };
     let here = directory == Some(assigned);
     if is_future {
-        let fate = if here { DirStartupAction::Promotes } else { DirStartupAction::ContinuesCopying };
-        return classification(DirClass::Future, fate);
+        let action = if here { DirStartupAction::Promotes } else { DirStartupAction::ContinuesCopying };
+        return classification(DirClass::Future, action);
     }
     if **topic.name() != *partition_dir.topic() {
         return classification(DirClass::Misnamed, DirStartupAction::Opens);
@@ -276,9 +276,9 @@ impl ReplicaInventory {
     // Kafka: LogDirFailureChannel, ReplicaManager.handleLogDirFailure.
     fn mark_failed_log_dirs(&mut self) {
         for all in &mut self.classifications {
-            let fails = |classified: &DirClassification| classified.fate == DirStartupAction::FailsDirectory;
+            let fails = |classified: &DirClassification| classified.action == DirStartupAction::FailsDirectory;
             if all.iter().any(fails) {
-                all.iter_mut().for_each(|classified| classified.fate = DirStartupAction::FailsDirectory);
+                all.iter_mut().for_each(|classified| classified.action = DirStartupAction::FailsDirectory);
             }
         }
     }
@@ -290,7 +290,7 @@ impl ReplicaInventory {
         for (dir, all) in dirs.iter().zip(&mut self.classifications) {
             for (partition_dir, classified) in dir.partitions.iter().zip(all) {
                 let opened = matches!(
-                    classified.fate,
+                    classified.action,
                     DirStartupAction::Opens | DirStartupAction::Promotes | DirStartupAction::ContinuesCopying
                 );
                 if !opened {
@@ -299,7 +299,7 @@ impl ReplicaInventory {
                 let key = (partition_dir.topic(), partition_dir.partition, partition_dir.suffix);
                 let mark = |classified: &mut DirClassification| {
                     classified.class = DirClass::Duplicate;
-                    classified.fate = DirStartupAction::RefusesToStart;
+                    classified.action = DirStartupAction::RefusesToStart;
                 };
                 if let Some(first) = seen.get_mut(&key) {
                     mark(first);
@@ -328,7 +328,7 @@ impl ReplicaInventory {
                     let set = if partition_dir.has_lost_messages { &mut incomplete } else { &mut present };
                     set.insert((*id, partition_dir.partition));
                 }
-                (TopicIdFile::Valid(id), DirClass::Future) if classified.fate == DirStartupAction::Promotes => {
+                (TopicIdFile::Valid(id), DirClass::Future) if classified.action == DirStartupAction::Promotes => {
                     futures.insert((*id, partition_dir.partition));
                 }
                 // Counts as present by name; its problem is reported separately.

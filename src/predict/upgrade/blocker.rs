@@ -72,7 +72,7 @@ pub(crate) fn find_blockers(
     for (verdict, refusal) in verdicts.iter().flat_map(|v| v.refusals.iter().map(move |refusal| (v, refusal))) {
         let (refused_by, cause) = match *refusal {
             Refusal::Unsupported { node: BlockingNode::ActiveController, .. }
-                if cluster.is_leader_already_checked() =>
+                if cluster.is_leader_checked_via_registration() =>
             {
                 continue;
             }

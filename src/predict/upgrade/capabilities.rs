@@ -28,7 +28,7 @@ pub(crate) struct LostObjects {
 }
 
 /// What each level introduced, for features other than metadata.version.
-const FEATURE_GATES: &[(&str, i16, &str)] = &[
+const CAPABILITY_BY_LEVEL: &[(&str, i16, &str)] = &[
     (ELR_VERSION, 1, "eligible leader replicas (KIP-966)"),
     ("group.version", 1, "the consumer group protocol of KIP-848"),
     ("share.version", 1, "share groups (KIP-932)"),
@@ -39,7 +39,7 @@ const FEATURE_GATES: &[(&str, i16, &str)] = &[
 ];
 
 /// Returns the loss for each change that lowers a feature.
-pub(crate) fn find_losses(image: &Image, cluster: &ClusterFeatures, request: &Request) -> Vec<DowngradeLoss> {
+pub(crate) fn find_downgrade_losses(image: &Image, cluster: &ClusterFeatures, request: &Request) -> Vec<DowngradeLoss> {
     let lowered = request.changes.iter().filter(|change| (0..cluster.level(&change.feature)).contains(&change.level));
     let loss = |FeatureChange { feature, level: target, .. }: &FeatureChange| {
         let is_lost = |level: i16| *target < level && level <= cluster.level(feature);
@@ -47,7 +47,7 @@ pub(crate) fn find_losses(image: &Image, cluster: &ClusterFeatures, request: &Re
             let lost = levels::LEVELS.iter().rev().filter(|row| is_lost(row.level));
             lost.map(|row| row.description).filter(|text| !text.starts_with("nothing")).collect()
         } else {
-            let lost = FEATURE_GATES.iter().rev().filter(|(name, level, _)| name == feature && is_lost(*level));
+            let lost = CAPABILITY_BY_LEVEL.iter().rev().filter(|(name, level, _)| name == feature && is_lost(*level));
             lost.map(|&(.., text)| text).collect()
         };
         let objects = if feature == ELR_VERSION { find_lost_elrs(image) } else { None };
@@ -82,6 +82,6 @@ pub(crate) fn gained_capabilities(cluster: &ClusterFeatures, request: &Request) 
         cluster.level(feature) < level
             && request.changes.iter().any(|change| *change.feature == *feature && change.level >= level)
     };
-    let gates = metadata_gates.chain(FEATURE_GATES.iter().copied());
+    let gates = metadata_gates.chain(CAPABILITY_BY_LEVEL.iter().copied());
     gates.filter(|(feature, level, _)| is_reached(feature, *level)).map(|(.., what)| what).collect()
 }

@@ -244,7 +244,7 @@ impl ClusterFeatures {
 
     /// Whether the active controller's ranges are borrowed from a registration that is checked anyway: its own as a
     /// broker, or that of a voter when it is unknown which one leads.
-    pub(crate) fn is_leader_already_checked(&self) -> bool {
+    pub(crate) fn is_leader_checked_via_registration(&self) -> bool {
         match (self.active_controller.source, self.active_controller.id()) {
             (RangeSource::Brokers, Some(id)) => self.brokers.contains_key(&id),
             (RangeSource::Controllers, None) => self.checks_controllers(),

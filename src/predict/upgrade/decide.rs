@@ -230,7 +230,7 @@ fn check_kraft_version(
 fn check_other_feature(
     cluster: &ClusterFeatures,
     change: &FeatureChange,
-    all: &[FeatureChange],
+    all_changes: &[FeatureChange],
     refusals: &mut Vec<Refusal>,
 ) {
     let Some(feature) = features::feature(&change.feature) else {
@@ -245,7 +245,7 @@ fn check_other_feature(
         return;
     };
     let proposed = |name: &str| {
-        let asked = all.iter().find(|c| *c.feature == *name);
+        let asked = all_changes.iter().find(|c| *c.feature == *name);
         asked.map_or_else(|| cluster.level(name), |c| c.level)
     };
     // Kafka: any level above 0 requires at least the lowest metadata.version that 4.x supports.

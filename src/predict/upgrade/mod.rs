@@ -21,7 +21,7 @@ pub(crate) mod tests;
 
 pub use crate::kafka::admin_commands::UpgradeType;
 pub(crate) use blocker::{Blocker, BlockerCause, NodeStatus, find_blockers};
-pub(crate) use capabilities::{DowngradeLoss, find_losses, gained_capabilities};
+pub(crate) use capabilities::{DowngradeLoss, find_downgrade_losses, gained_capabilities};
 pub(crate) use cluster_features::FIRST_KRAFT_UPGRADE_RELEASE;
 pub use cluster_features::{ClusterFeatures, ClusterOverrides, RangeSource, VoterSource};
 pub(crate) use decide::Condition;

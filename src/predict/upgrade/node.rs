@@ -47,7 +47,7 @@ impl RegisteredNode {
         let (_, max) = self.range(METADATA_VERSION);
         // The upcoming release shares its first levels with the previous one, where they are unstable.
         levels::first_production_release(max)
-            .filter(|&release| release != levels::NEXT_RELEASE.0 || levels::first_release_knowing(max) == Some(release))
+            .filter(|&release| release != levels::NEXT_RELEASE || levels::first_release_knowing(max) == Some(release))
     }
 }
 

@@ -181,6 +181,6 @@ fn describe_candidate_levels(cluster: &ClusterFeatures, request: &Request, varia
     });
     let others: Vec<_> = others.collect();
     let message =
-        format!("Kafka {} is not released, and its level may change: {}", levels::NEXT_RELEASE.0, others.join(", "));
+        format!("Kafka {} is not released, and its level may change: {}", levels::NEXT_RELEASE, others.join(", "));
     (!others.is_empty()).then_some(Note { name: "level-open", message })
 }

@@ -82,7 +82,7 @@ impl Request {
             }
             let mut request = parse_release(arg).map(|level| Self::for_release(level, kind))?;
             request.release_as_typed = Some(arg.clone());
-            let (next, levels) = levels::NEXT_RELEASE;
+            let (next, levels) = (levels::NEXT_RELEASE, levels::NEXT_RELEASE_CANDIDATES);
             if arg.parse() == Ok(next) && levels::level_by_name(arg).is_none() {
                 request.candidate_levels = levels;
             }
@@ -100,8 +100,8 @@ impl Request {
     }
 
     /// The request as `kafka-features.sh` would send it to an active controller of this release.
-    pub(crate) fn adjust_for_cli(mut self, running: Option<Release>) -> Self {
-        if self.uses_pre_4_0_cli(running) {
+    pub(crate) fn adjust_for_cli(mut self, running_release: Option<Release>) -> Self {
+        if self.uses_pre_4_0_cli(running_release) {
             self.changes.retain(|change| change.feature == METADATA_VERSION);
         }
         self
@@ -110,9 +110,9 @@ impl Request {
     /// Whether a release is requested with tools before 4.0, whose `upgrade --metadata` sets only metadata.version. The
     /// tools are assumed to be of the running or the requested release, whichever is newer.
     // Kafka: FeatureCommand of 3.9; KIP-1022 brought --release-version.
-    pub(crate) fn uses_pre_4_0_cli(&self, running: Option<Release>) -> bool {
-        let (Some(level), Some(_)) = (self.release, running) else { return false };
-        running.max(levels::first_production_release(level.level)) < Some(RELEASE_VERSION_OPTION_SINCE)
+    pub(crate) fn uses_pre_4_0_cli(&self, running_release: Option<Release>) -> bool {
+        let (Some(level), Some(_)) = (self.release, running_release) else { return false };
+        running_release.max(levels::first_production_release(level.level)) < Some(RELEASE_VERSION_OPTION_SINCE)
     }
 
     /// The request that `kafka-features.sh` sends for a release.

@@ -249,7 +249,7 @@ fn release_4_5_checks_live_voters() {
     cluster.static_voters.ids = vec![1, 2, 9];
     let missing = |id| [Refusal::NotRegistered { id, decommissioned: false }];
     assert_eq!(refusals(&cluster, &upgrade(MV, 33), KafkaVariant::Stock), missing(9));
-    cluster.active_controller.release = Some(crate::kafka::levels::NEXT_RELEASE.0);
+    cluster.active_controller.release = Some(crate::kafka::levels::NEXT_RELEASE);
     assert_eq!(refusals(&cluster, &upgrade(MV, 33), KafkaVariant::Stock), NO_REFUSALS);
     cluster.controllers.remove(&3);
     assert_eq!(refusals(&cluster, &upgrade(MV, 33), KafkaVariant::Stock), missing(3));

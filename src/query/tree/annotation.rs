@@ -132,7 +132,7 @@ impl Tree<'_> {
                 1 => Annotation::plain("1 broker"),
                 n => Annotation::plain(format!("{} brokers", thousands(n))),
             },
-            Node::Version => Annotation::plain(env!("CARGO_PKG_VERSION")),
+            Node::ProgramVersion => Annotation::plain(env!("CARGO_PKG_VERSION")),
             Node::Root | Node::Image | Node::Local | Node::Quorum | Node::ProducerIds => Annotation::default(),
             Node::TopicField(..) => Annotation::plain(self.kafka_text(node).unwrap_or_default()),
             Node::Partition(..) | Node::DecommissionedController(_) | Node::Object(_) => {

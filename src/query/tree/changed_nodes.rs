@@ -8,15 +8,15 @@ use std::collections::HashSet;
 
 impl Tree<'_> {
     /// The nodes that were created, changed or removed, and all their ancestors except the root.
-    pub(crate) fn changed_nodes(&self, all: &[(RecordRef, Change)]) -> HashSet<Node> {
+    pub(crate) fn changed_nodes(&self, changes: &[(RecordRef, Change)]) -> HashSet<Node> {
         let mut seen = HashSet::new();
         let records = self.state.image().records();
-        for (_, change) in all {
+        for (_, change) in changes {
             for_each_change(change, records, &mut |change| {
                 if change.is_side_effect {
                     return;
                 }
-                for mut node in nodes_for(change.id) {
+                for mut node in nodes_showing_object(change.id) {
                     while node != Node::Root {
                         let parent = self.parent(&node);
                         // If a node is already in the set, so are its ancestors.
@@ -33,7 +33,7 @@ impl Tree<'_> {
 }
 
 /// All nodes at which an object can appear.
-fn nodes_for(id: Id) -> Vec<Node> {
+fn nodes_showing_object(id: Id) -> Vec<Node> {
     let both = [TopicsBy::Name, TopicsBy::Id];
     match id {
         Id::Topic(id) => both.map(|by| Node::Topic(by, id)).into(),

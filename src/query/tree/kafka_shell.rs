@@ -13,7 +13,7 @@ use crate::record::{MetadataRecord, ParsedRecord};
 use std::sync::Arc;
 
 /// The emulated release: the newest with a published shell.
-const SHELL_RELEASE: Release = Release::new(4, 3);
+const EMULATED_RELEASE: Release = Release::new(4, 3);
 
 /// The tree as kafka-metadata-shell shows it.
 #[derive(Clone, Copy, Debug)]
@@ -61,7 +61,7 @@ pub fn read_as_kafka_shell(log: Arc<Log>) -> State {
 fn is_readable_by_shell(parsed: &ParsedRecord<'_>) -> bool {
     let (api_key, version) = (parsed.frame.api_key, parsed.frame.version);
     let is_known =
-        |first: &Level| levels::first_release_knowing(first.level).is_some_and(|release| release <= SHELL_RELEASE);
+        |first: &Level| levels::first_release_knowing(first.level).is_some_and(|release| release <= EMULATED_RELEASE);
     !levels::is_draft_record(api_key, version) && levels::first_level_writing(api_key, version).is_none_or(is_known)
 }
 
@@ -71,12 +71,12 @@ fn is_applied_by_shell(record: &MetadataRecord<'_>) -> bool {
         // Kafka: SupportedConfigChecker, in ConfigurationsDelta.replay.
         MetadataRecord::Config(r) => {
             let resource = codes::ConfigResourceType(r.resource_type);
-            configs::survives_replay_in(SHELL_RELEASE, resource, &r.name.to_str())
+            configs::survives_replay_in(EMULATED_RELEASE, resource, &r.name.to_str())
         }
         // Kafka: MetadataVersion.fromFeatureLevel rejects levels that the release does not define.
         MetadataRecord::FeatureLevel(r) if r.name == METADATA_VERSION => {
-            r.feature_level >= levels::lowest_supported_level(SHELL_RELEASE)
-                && levels::first_release_knowing(r.feature_level).is_some_and(|first| first <= SHELL_RELEASE)
+            r.feature_level >= levels::lowest_supported_level(EMULATED_RELEASE)
+                && levels::first_release_knowing(r.feature_level).is_some_and(|first| first <= EMULATED_RELEASE)
         }
         _ => true,
     }
@@ -120,7 +120,7 @@ impl<'a> KafkaShellTree<'a> {
         let known = |name: &str, node| (name.to_owned(), ShellNode::Node(node));
         match node {
             Node::Root => vec![known("image", Node::Image), known("local", Node::Local)],
-            Node::Local => vec![("commitId".to_owned(), ShellNode::CommitId), known("version", Node::Version)],
+            Node::Local => vec![("commitId".to_owned(), ShellNode::CommitId), known("version", Node::ProgramVersion)],
             _ => {
                 let children = self.tree.kafka_children(node).into_iter();
                 children.map(|(name, child)| (name, child.map_or(ShellNode::Unresolvable, ShellNode::Node))).collect()
@@ -156,7 +156,7 @@ impl<'a> KafkaShellTree<'a> {
     pub fn text(&self, node: &ShellNode) -> String {
         match node {
             ShellNode::Node(Node::Object(Id::Provenance)) => super::kafka_text::provenance_text(self.provenance),
-            ShellNode::Node(Node::Version) => env!("CARGO_PKG_VERSION").to_owned(),
+            ShellNode::Node(Node::ProgramVersion) => env!("CARGO_PKG_VERSION").to_owned(),
             ShellNode::Node(node) => self.tree.kafka_text(node).unwrap_or_default(),
             // Kafka: AppInfoParser reports this for a build without a commit id.
             ShellNode::CommitId => "unknown".to_owned(),
@@ -164,12 +164,12 @@ impl<'a> KafkaShellTree<'a> {
         }
     }
 
-    /// Resolves `path` against the working directory `from` and returns the matches in listing order. There is no
+    /// Resolves `path` against the working directory `cwd` and returns the matches in listing order. There is no
     /// quoting: the path is split only at slashes (`CommandUtils.splitPath`), and components without wildcards are
     /// literal (`GlobVisitor`).
-    pub fn find(&self, from: &[String], path: &str) -> Vec<ShellEntry> {
+    pub fn find(&self, cwd: &[String], path: &str) -> Vec<ShellEntry> {
         let mut found = vec![ShellEntry { path: Vec::new(), node: ShellNode::Node(Node::Root) }];
-        for component in resolve_path(from, path) {
+        for component in resolve_path(cwd, path) {
             let pattern = GlobPattern::new(&component);
             let matching_children = |entry: &ShellEntry| {
                 let children: Vec<_> = match &pattern {
@@ -188,8 +188,8 @@ impl<'a> KafkaShellTree<'a> {
 }
 
 /// Splits a path, resolving `.` and `..` before any lookup (`CommandUtils.stripDotPathComponents`).
-fn resolve_path(from: &[String], path: &str) -> Vec<String> {
-    let mut components = if path.starts_with('/') { Vec::new() } else { from.to_vec() };
+fn resolve_path(cwd: &[String], path: &str) -> Vec<String> {
+    let mut components = if path.starts_with('/') { Vec::new() } else { cwd.to_vec() };
     for component in path.split('/') {
         match component {
             "" | "." => {}

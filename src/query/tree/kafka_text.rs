@@ -6,7 +6,7 @@ use crate::base::text::{Hex, JavaDouble, JavaTime, java_cmp};
 use crate::image::{BrokerView, KRAFT_VERSION, METADATA_VERSION, Provenance};
 use crate::kafka::codes;
 use crate::kafka::secrets::REDACTED;
-use crate::model::{Id, Object, ObjectData, Value, version_range};
+use crate::model::{Id, Object, ObjectData, Value, format_version_range};
 use crate::record::{MetadataRecord, Text};
 use itertools::Itertools;
 use std::collections::BTreeMap;
@@ -40,8 +40,8 @@ impl Tree<'_> {
                     controller.id,
                     r.incarnation_id,
                     r.zk_migration_ready,
-                    listeners(&object),
-                    supported_features(&object),
+                    listeners_text(&object),
+                    supported_features_text(&object),
                 )
             }
             (ObjectData::Partition(_, partition), _) => {
@@ -123,8 +123,8 @@ fn broker_text(object: &Object<'_>, view: &BrokerView<'_>) -> String {
         broker.id,
         broker.epoch,
         broker.incarnation,
-        listeners(object),
-        supported_features(object),
+        listeners_text(object),
+        supported_features_text(object),
         java_optional(r.rack.map(Text::to_str)),
         broker.fenced,
         broker.in_controlled_shutdown,
@@ -140,16 +140,16 @@ fn join_map<'a>(entries: impl Iterator<Item = (Text<'a>, String)>) -> String {
     by_name.into_iter().sorted_by(|a, b| java_cmp(&a.0, &b.0)).map(|(_, text)| text).join(", ")
 }
 
-fn listeners(node: &Object<'_>) -> String {
+fn listeners_text(node: &Object<'_>) -> String {
     join_map(node.endpoints().into_iter().map(|(key, host, port, protocol)| {
         let (name, host, protocol) = (key.to_str(), host.to_str(), codes::SecurityProtocol(protocol));
         (key, format!("Endpoint(listenerName='{name}', securityProtocol={protocol}, host='{host}', port={port})"))
     }))
 }
 
-fn supported_features(node: &Object<'_>) -> String {
+fn supported_features_text(node: &Object<'_>) -> String {
     let ranges = node.feature_ranges().into_iter();
-    join_map(ranges.map(|(name, min, max)| (name, format!("{}: {}", name.to_str(), version_range(min, max)))))
+    join_map(ranges.map(|(name, min, max)| (name, format!("{}: {}", name.to_str(), format_version_range(min, max)))))
 }
 
 /// Java's `Optional.toString`.

@@ -85,7 +85,7 @@ static FIXED_NODES: &[(Node, &str, Node)] = {
         (N::Topics, "byName", N::TopicsBy(TopicsBy::Name)),
         (N::ProducerIds, "nextProducerId", N::Object(Id::ProducerIds)),
         (N::Acls, "byId", N::Objects(Kind::Acl)),
-        (N::Local, "version", N::Version),
+        (N::Local, "version", N::ProgramVersion),
         (N::Quorum, "voters", N::Objects(Kind::Voter)),
         (N::Quorum, "epoch-leaders", N::Objects(Kind::EpochLeader)),
         (N::Quorum, "zk-migration", N::Object(Id::ZkMigration)),
@@ -318,7 +318,7 @@ impl<'a> Tree<'a> {
     /// are included, and masked on output unless the tree reveals them.
     pub fn fields(&self, node: &Node, derived: &DerivedState<'a>) -> Fields {
         let fields = match node {
-            Node::Version => Fields::new().with("version", env!("CARGO_PKG_VERSION")),
+            Node::ProgramVersion => Fields::new().with("version", env!("CARGO_PKG_VERSION")),
             Node::Object(Id::SideFile(file)) => file.content(self.state.image().log().side_files()).unwrap_or_default(),
             Node::ConfigResource(_) | Node::QuotaEntity(_) | Node::BrokerStaticConfigs(_) => {
                 let entry = |Child { name, node }| {

@@ -53,7 +53,7 @@ pub enum Node {
     /// `/local`: this program.
     Local,
     /// `/local/version`.
-    Version,
+    ProgramVersion,
     /// `/quorum`: the state from control records.
     Quorum,
     /// `/static-configs`: the brokers that reported them (KIP-1326).
@@ -87,7 +87,7 @@ impl Node {
             Self::Object(_)
                 | Self::Partition(..)
                 | Self::TopicField(..)
-                | Self::Version
+                | Self::ProgramVersion
                 | Self::DecommissionedController(_)
         )
     }

@@ -59,10 +59,10 @@ pub(super) fn decode_body<'a>(
     schema: &'a Record,
     frame: Frame<'a>,
     value: &'a [u8],
-    rules: Strictness,
+    strictness: Strictness,
 ) -> Result<DynamicRecord<'a>, ParseError<'a>> {
     let mut cursor = Cursor::at(value, frame.body_start);
-    let data = Reader::new(schema, frame.version, rules)
+    let data = Reader::new(schema, frame.version, strictness)
         .read_struct(&schema.layout, &mut cursor, value)
         .map_err(|error| ParseError::MalformedBody(frame, error))?;
     Ok(DynamicRecord { frame, schema, data, leftover: cursor.rest() })

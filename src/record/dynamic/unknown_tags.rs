@@ -13,7 +13,7 @@ pub(crate) struct StructPath<'a> {
 }
 
 impl StructPath<'_> {
-    pub(crate) fn is_record(&self) -> bool {
+    pub(crate) fn is_root(&self) -> bool {
         self.parent.is_none()
     }
 }
@@ -24,7 +24,7 @@ impl fmt::Display for StructPath<'_> {
             return Ok(());
         };
         parent.fmt(f)?;
-        let separator = if parent.is_record() { "" } else { "." };
+        let separator = if parent.is_root() { "" } else { "." };
         write!(f, "{separator}{}", self.name)?;
         match self.index {
             Some(index) => write!(f, "[{index}]"),

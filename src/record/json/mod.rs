@@ -27,7 +27,7 @@ pub struct JsonWriter {
 impl JsonWriter {
     /// A metadata record: `{"type":"TOPIC_RECORD","version":0,"data":{...}}`.
     pub(crate) fn record(self, record: &DynamicRecord<'_>, out: &mut String) {
-        begin_record(record.schema, record.frame.version, out);
+        write_record_prefix(record.schema, record.frame.version, out);
         self.fields(&record.data, out);
         out.push('}');
     }
@@ -80,7 +80,7 @@ impl JsonWriter {
 }
 
 /// Adds what comes before the fields of a record in Kafka's JSON.
-pub(crate) fn begin_record(schema: &Record, version: i16, out: &mut String) {
+pub(crate) fn write_record_prefix(schema: &Record, version: i16, out: &mut String) {
     out.add("{\"type\":\"").add(schema.kafka_name()).add("\",\"version\":").number(version).add(",\"data\":");
 }
 

@@ -53,21 +53,21 @@ impl Schemas {
 
     /// The schema of a metadata record regardless of version, preferring a user-supplied one.
     pub fn metadata(&self, api_key: i16) -> Option<&Arc<Record>> {
-        find(&self.supplied, api_key).or_else(|| find(&self.metadata, api_key))
+        find_by_key(&self.supplied, api_key).or_else(|| find_by_key(&self.metadata, api_key))
     }
 
     /// The schema that decodes this version of a metadata record.
     pub fn metadata_for_version(&self, api_key: i16, version: i16) -> Option<&Arc<Record>> {
         [&self.supplied, &self.metadata]
             .into_iter()
-            .filter_map(|records| find(records, api_key))
+            .filter_map(|records| find_by_key(records, api_key))
             .find(|record| record.versions.contains(version))
     }
 
     /// The schema that knows the highest version of a metadata record.
-    pub(crate) fn newest(&self, api_key: i16) -> Option<&Arc<Record>> {
+    pub(crate) fn newest_metadata(&self, api_key: i16) -> Option<&Arc<Record>> {
         // Of two that go equally far, the last one is returned.
-        [self.builtin_metadata(api_key), find(&self.supplied, api_key)]
+        [self.builtin_metadata(api_key), find_by_key(&self.supplied, api_key)]
             .into_iter()
             .flatten()
             .max_by_key(|record| record.versions.highest())
@@ -75,7 +75,7 @@ impl Schemas {
 
     /// The built-in schema of a metadata record.
     pub(crate) fn builtin_metadata(&self, api_key: i16) -> Option<&Arc<Record>> {
-        find(&self.metadata, api_key)
+        find_by_key(&self.metadata, api_key)
     }
 
     /// Whether this record version is built in and not overridden by a different user-supplied schema.
@@ -96,7 +96,7 @@ impl Schemas {
 
     /// The schema of a control record: types 2 to 6 have one, ABORT and COMMIT have none.
     pub(crate) fn control(&self, type_id: i16) -> Option<&Arc<Record>> {
-        find(&self.control, type_id)
+        find_by_key(&self.control, type_id)
     }
 
     /// The user-supplied schemas, sorted by apiKey.
@@ -120,7 +120,7 @@ impl Schemas {
     }
 }
 
-fn find(records: &[Arc<Record>], key: i16) -> Option<&Arc<Record>> {
+fn find_by_key(records: &[Arc<Record>], key: i16) -> Option<&Arc<Record>> {
     let index = records.binary_search_by_key(&key, |r| r.key).ok()?;
     records.get(index)
 }

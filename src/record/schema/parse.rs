@@ -51,12 +51,12 @@ pub(super) type SchemaResult<T> = Result<T, SchemaError>;
 
 /// A single value as text, because Kafka accepts numbers and booleans with or without quotes.
 #[derive(Clone, Debug)]
-pub(super) struct Token {
+pub(super) struct RawScalar {
     pub(super) position: TextPosition,
     pub(super) text: String,
 }
 
-impl Token {
+impl RawScalar {
     /// The number that is the value of `key`.
     pub(super) fn number<T: std::str::FromStr>(&self, key: &str) -> SchemaResult<T> {
         let message = || format!("{key:?} is {:?}, which is not a valid number here", self.text);
@@ -64,7 +64,7 @@ impl Token {
     }
 }
 
-impl<'de> Deserialize<'de> for Token {
+impl<'de> Deserialize<'de> for RawScalar {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let json = <&RawValue>::deserialize(deserializer)?.get();
         let text = match json.as_bytes() {
@@ -80,10 +80,10 @@ impl<'de> Deserialize<'de> for Token {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase", expecting = "a record")]
 pub(super) struct RawRecord {
-    pub(super) api_key: Token,
-    pub(super) name: Token,
-    pub(super) valid_versions: Token,
-    pub(super) flexible_versions: Token,
+    pub(super) api_key: RawScalar,
+    pub(super) name: RawScalar,
+    pub(super) valid_versions: RawScalar,
+    pub(super) flexible_versions: RawScalar,
     #[serde(default)]
     pub(super) fields: Vec<RawField>,
     #[serde(default)]
@@ -99,7 +99,7 @@ pub(super) struct RawRecord {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase", expecting = "a struct")]
 pub(super) struct RawStruct {
-    pub(super) name: Token,
+    pub(super) name: RawScalar,
     #[serde(default)]
     pub(super) fields: Vec<RawField>,
     _about: Option<IgnoredAny>,
@@ -111,15 +111,15 @@ pub(super) struct RawStruct {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase", expecting = "a field")]
 pub(super) struct RawField {
-    pub(super) name: Token,
+    pub(super) name: RawScalar,
     #[serde(rename = "type")]
-    pub(super) kind: Token,
-    pub(super) versions: Token,
-    pub(super) nullable_versions: Option<Token>,
-    pub(super) tagged_versions: Option<Token>,
-    pub(super) flexible_versions: Option<Token>,
-    pub(super) tag: Option<Token>,
-    pub(super) default: Option<Token>,
+    pub(super) kind: RawScalar,
+    pub(super) versions: RawScalar,
+    pub(super) nullable_versions: Option<RawScalar>,
+    pub(super) tagged_versions: Option<RawScalar>,
+    pub(super) flexible_versions: Option<RawScalar>,
+    pub(super) tag: Option<RawScalar>,
+    pub(super) default: Option<RawScalar>,
     #[serde(default)]
     pub(super) fields: Vec<RawField>,
     _about: Option<IgnoredAny>,

@@ -1,7 +1,9 @@
 //! Builds and validates record schemas from their notation, so that later code can trust them. The input is untrusted,
 //! so its depth, size and field count are limited.
 
-use super::parse::{self, Document, RawField, RawRecord, RawStruct, SchemaError, SchemaResult, TextPosition, Token};
+use super::parse::{
+    self, Document, RawField, RawRecord, RawScalar, RawStruct, SchemaError, SchemaResult, TextPosition,
+};
 use super::{DefaultValue, Field, Record, Struct, Type, Versions, kafka_name};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Uuid;
@@ -94,7 +96,7 @@ struct LayoutBuilder<'r> {
 }
 
 impl LayoutBuilder<'_> {
-    fn layout(&mut self, name: &Token, path: &str, raw: &[RawField], depth: usize) -> SchemaResult<Struct> {
+    fn layout(&mut self, name: &RawScalar, path: &str, raw: &[RawField], depth: usize) -> SchemaResult<Struct> {
         check_name(name, path)?;
         if depth > MAX_DEPTH {
             let message = format!("{path} is nested deeper than {MAX_DEPTH}, or in itself");
@@ -129,7 +131,7 @@ impl LayoutBuilder<'_> {
     /// Builds a field. Returns `None` if no version of the record has it.
     fn field(&mut self, raw: &RawField, path: &str, depth: usize) -> SchemaResult<Option<Field>> {
         check_name(&raw.name, path)?;
-        let optional = |token: &Option<Token>| match token {
+        let optional = |token: &Option<RawScalar>| match token {
             Some(token) => parse_versions(token, path),
             None => Ok(Versions::NONE),
         };
@@ -182,7 +184,7 @@ impl LayoutBuilder<'_> {
 
     fn parse_type(
         &mut self,
-        token: &Token,
+        token: &RawScalar,
         text: &str,
         fields: &[RawField],
         path: &str,
@@ -223,7 +225,7 @@ impl LayoutBuilder<'_> {
                     (None, fields) => fields,
                 };
                 let text = name.to_owned();
-                let nested = self.layout(&Token { position, text }, path, fields, depth.saturating_add(1))?;
+                let nested = self.layout(&RawScalar { position, text }, path, fields, depth.saturating_add(1))?;
                 return Ok(Type::Struct(Arc::new(nested)));
             }
             _ => return error(format!("has the type {text:?}")),
@@ -232,7 +234,7 @@ impl LayoutBuilder<'_> {
     }
 }
 
-fn check_name(name: &Token, path: &str) -> SchemaResult<()> {
+fn check_name(name: &RawScalar, path: &str) -> SchemaResult<()> {
     let chars = name.text.bytes().all(|b| b.is_ascii_alphanumeric());
     if chars && name.text.starts_with(|c: char| c.is_ascii_alphabetic()) {
         Ok(())
@@ -241,7 +243,7 @@ fn check_name(name: &Token, path: &str) -> SchemaResult<()> {
     }
 }
 
-fn parse_versions(token: &Token, path: &str) -> SchemaResult<Versions> {
+fn parse_versions(token: &RawScalar, path: &str) -> SchemaResult<Versions> {
     let text = token.text.as_str();
     let number = |text: &str| text.parse::<i16>().ok().filter(|&n| n >= 0);
     let range = if text == "none" {
@@ -257,7 +259,7 @@ fn parse_versions(token: &Token, path: &str) -> SchemaResult<Versions> {
 }
 
 // Kafka: FieldSpec.fieldDefault. An empty string means the type's zero value.
-fn parse_default(token: &Token, kind: &Type, path: &str) -> SchemaResult<DefaultValue> {
+fn parse_default(token: &RawScalar, kind: &Type, path: &str) -> SchemaResult<DefaultValue> {
     let number = |text: &str, low: i64, high: i64| {
         let parsed = match text.strip_prefix("0x") {
             Some(digits) => i64::from_str_radix(digits, 16),

@@ -25,9 +25,9 @@ fn truncate_rows(rows: &mut Vec<Row>, max: usize) {
 }
 
 impl Page {
-    /// One cluster in `lines` lines, before wrapping. They go to the steps first, then to the facts, other problems,
+    /// One cluster in `max_lines`, before wrapping. They go to the steps first, then to the facts, other problems,
     /// and the evidence. `notes` are further rows that must not be missed.
-    pub(crate) fn summary(&mut self, assessment: &Assessment, mut notes: Vec<Row>, lines: usize) {
+    pub(crate) fn summary(&mut self, assessment: &Assessment, mut notes: Vec<Row>, max_lines: usize) {
         let Assessment { cluster, diagnosis, plan } = assessment;
         self.line(
             assessment.headline(),
@@ -38,7 +38,7 @@ impl Page {
         self.optional_line(next.clone(), None);
         let mut loss = loss_rows(assessment);
         // The headline and two empty lines.
-        let room = lines.saturating_sub(3 + usize::from(next.is_some()) + loss.len());
+        let room = max_lines.saturating_sub(3 + usize::from(next.is_some()) + loss.len());
         // Half a plan is worse than none.
         if steps.len() > room.saturating_sub(1) {
             steps = vec![Row::new("plan", format!("{} steps: `kraftlens audit` shows them", plan.steps.len()))];
@@ -73,7 +73,7 @@ impl Page {
         all: &[Assessment],
         collisions: &[IdCollision],
         mut notes: Vec<Row>,
-        lines: usize,
+        max_lines: usize,
     ) {
         let mut sorted: Vec<&Assessment> = all.iter().collect();
         sorted.sort_by_key(|assessment| Reverse(assessment.diagnosis.worst_severity()));
@@ -93,7 +93,7 @@ impl Page {
                 .into_iter()
                 .map(|text| Row::new("note", text).with_tone(Tone::Warning)),
         );
-        truncate_rows(&mut notes, lines / 3);
+        truncate_rows(&mut notes, max_lines / 3);
         let row = |assessment: &&Assessment| {
             let nodes = assessment.cluster.nodes.len();
             let nodes = if nodes > 1 { format!(" ({nodes} nodes)") } else { String::new() };
@@ -101,7 +101,7 @@ impl Page {
                 .with_tone(assessment.diagnosis.worst_severity().and_then(Tone::from_severity))
         };
         let mut rows: Vec<Row> = sorted.iter().map(row).collect();
-        truncate_rows(&mut rows, lines.saturating_sub(2 + notes.len()));
+        truncate_rows(&mut rows, max_lines.saturating_sub(2 + notes.len()));
         self.rows([rows, notes].concat());
     }
 
@@ -179,7 +179,7 @@ fn describe_outlook(assessment: &Assessment) -> Option<String> {
     match diagnosis.situation {
         Situation::NeverStarted | Situation::AwaitingLeader | Situation::BootstrapFileOnly => {
             let state = cluster.best_node().state();
-            let mut records = vec![format!("metadata.version {}", level_name(bootstrap_level(state)?))];
+            let mut records = vec![format!("metadata.version {}", level_name(bootstrap_metadata_version(state)?))];
             let bootstrap = state.image().log().open_bootstrap().map(|log| State::read(Arc::new(log)));
             let credentials =
                 [Some(state), bootstrap.as_ref()].into_iter().flatten().flat_map(|state| state.image().scram().iter());
@@ -208,13 +208,13 @@ fn describe_outlook(assessment: &Assessment) -> Option<String> {
 }
 
 /// The metadata.version that formatting chose, for a state without records.
-pub(crate) fn bootstrap_level(state: &State) -> Option<i16> {
+pub(crate) fn bootstrap_metadata_version(state: &State) -> Option<i16> {
     let level = |state: &State| state.image().features().metadata_version().map(|(level, _)| level);
     level(state).or_else(|| level(&State::read(Arc::new(state.image().log().open_bootstrap()?))))
 }
 
-/// At most `room` rows about the cluster. The least important go first.
-pub(crate) fn fact_rows(assessment: &Assessment, room: usize) -> Vec<Row> {
+/// At most `max_rows` rows about the cluster. The least important go first.
+pub(crate) fn fact_rows(assessment: &Assessment, max_rows: usize) -> Vec<Row> {
     let Assessment { cluster, diagnosis, .. } = assessment;
     let (best, image) = (cluster.best_node(), cluster.best_node().state().image());
     let id = match cluster.id() {
@@ -229,9 +229,9 @@ pub(crate) fn fact_rows(assessment: &Assessment, room: usize) -> Vec<Row> {
         let audited_image = diagnosis.audited_state.image();
         state = vec![
             (3, Row::new("quorum", describe_quorum(image))),
-            (2, Row::new("brokers", brokers(audited_image, &diagnosis.situation))),
+            (2, Row::new("brokers", describe_brokers(audited_image, &diagnosis.situation))),
         ];
-        state.push((4, Row::new("topics", topics(audited_image, &diagnosis.situation))));
+        state.push((4, Row::new("topics", describe_topics(audited_image, &diagnosis.situation))));
     }
     state.extend(
         evidence_gaps_row(assessment)
@@ -239,7 +239,7 @@ pub(crate) fn fact_rows(assessment: &Assessment, room: usize) -> Vec<Row> {
     );
     if cluster.nodes.len() == 1 {
         rows.push((1, Row::new("this copy", describe_node(best, image))));
-    } else if 1 + cluster.nodes.len() + state.len() <= room {
+    } else if 1 + cluster.nodes.len() + state.len() <= max_rows {
         rows.extend(
             cluster
                 .node_indexes()
@@ -250,7 +250,7 @@ pub(crate) fn fact_rows(assessment: &Assessment, room: usize) -> Vec<Row> {
         rows.push((1, Row::new("nodes", text)));
     }
     rows.append(&mut state);
-    while rows.len() > room {
+    while rows.len() > max_rows {
         let least = (0..rows.len()).max_by_key(|&index| rows[index].0).unwrap_or(0);
         rows.remove(least);
     }
@@ -318,7 +318,7 @@ fn is_all_stopped(image: &Image, situation: &Situation) -> bool {
     matches!(situation, Situation::Stopped { .. }) && image.cluster().brokers().values().all(|broker| broker.fenced)
 }
 
-fn brokers(image: &Image, situation: &Situation) -> String {
+fn describe_brokers(image: &Image, situation: &Situation) -> String {
     let brokers = image.cluster().brokers();
     let down: Vec<i32> = brokers.values().filter(|broker| broker.fenced).map(|broker| broker.id).collect();
     let until = match situation {
@@ -336,7 +336,7 @@ fn brokers(image: &Image, situation: &Situation) -> String {
     }
 }
 
-fn topics(image: &Image, situation: &Situation) -> String {
+fn describe_topics(image: &Image, situation: &Situation) -> String {
     let (topics, offline) = (image.topics(), image.topics().partition_counts().offline as u64);
     let partitions = counted(Thousands(topics.partition_count() as u64), "partition", "partitions");
     match Thousands(topics.len() as u64) {

@@ -1,6 +1,6 @@
 //! What `info -v` adds: each node's files, and what the state holds.
 
-use super::info::bootstrap_level;
+use super::info::bootstrap_metadata_version;
 use crate::base::ids::Timestamp;
 use crate::base::problem::Code;
 use crate::base::text::{ByteSize, Thousands, Utc, counted, join_and};
@@ -201,7 +201,7 @@ fn describe_features(state: &State) -> String {
     let level = |level: i16| format!("{} ({level})", level_name(level));
     let is_missing = state.defects().counts().any(|(code, ..)| code == Code::NoMetadataVersion);
     let has_data = [state.snapshot_tally(), state.log_tally()].iter().any(|tally| tally.metadata().next().is_some());
-    let formatted = bootstrap_level(state).filter(|_| !has_data && !state.defects().has_damage_errors());
+    let formatted = bootstrap_metadata_version(state).filter(|_| !has_data && !state.defects().has_damage_errors());
     let version = match (features.metadata_version(), formatted) {
         (Some((own, _)), _) => level(own),
         _ if is_missing => "not recorded: Kafka 3.x assumes 3.0-IV1 (1), a controller of 4.x stops on it".to_owned(),
@@ -252,7 +252,7 @@ fn object_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
         (image.configs().iter().map(|(_, configs)| configs.len()).sum(), "config"),
         (image.acls().len(), "ACL"),
         (image.scram().len(), "SCRAM credential"),
-        (image.tokens().len(), "delegation token"),
+        (image.delegation_tokens().len(), "delegation token"),
         (image.quotas().iter().map(|(_, quotas)| quotas.len()).sum(), "quota"),
         (ends().filter(|end| matches!(end, TransactionEnd::Committed(_))).count(), "committed transaction"),
         (ends().filter(|end| matches!(end, TransactionEnd::Aborted { .. })).count(), "aborted transaction"),

@@ -54,7 +54,7 @@ impl Page {
         for (index, node) in cluster.nodes.iter().enumerate() {
             let files = node.log.files().len() + node.log.snapshot_paths().count()
                 - usize::from(node.snapshot_end().is_some_and(|end| end.0 > 0));
-            let size = ByteSize(crate::evidence::checks::total_size(&node.log));
+            let size = ByteSize(crate::evidence::checks::log_and_snapshots_size(&node.log));
             let batches = counted(Thousands(node.log.batch_count() as u64), "batch", "batches");
             let checked = format!("{}, {size:#}; the state has {batches}", counted(files, "file", "files"));
             let mut rows = vec![Row::new("checked", checked)];
@@ -71,7 +71,7 @@ impl Page {
                 };
                 rows.push(Row::new("at start", format!("Kafka loads everything{needs}")));
             }
-            for (dir, classifications) in node.log_dirs.iter().zip(&diagnosis.disk_reports[index].classifications) {
+            for (dir, classifications) in node.log_dirs.iter().zip(&diagnosis.inventories[index].classifications) {
                 let mut classes: BTreeMap<DirClass, u64> = BTreeMap::new();
                 classifications
                     .iter()

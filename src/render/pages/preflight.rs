@@ -78,7 +78,7 @@ impl PreflightPage<'_> {
             )
         } else if let Some(obstacle) = self.unconditional_refusal() {
             format!("No: {obstacle}.")
-        } else if !preflight.configs.refused.is_empty() && answer.blockers.iter().all(is_only_outdated) {
+        } else if !preflight.configs.refused.is_empty() && answer.blockers.iter().all(only_needs_upgrade) {
             let refused: Vec<_> = preflight.configs.refused.iter().collect();
             let release = refused.iter().map(|problem| problem.release.to_string()).next().unwrap_or_default();
             format!("No: {} would not start on Kafka {release}.", format_config_owners(&refused))
@@ -128,7 +128,7 @@ impl PreflightPage<'_> {
         let releases: Option<Vec<_>> =
             self.deciding_answer.remedy.iter().flat_map(|r| &r.actions).map(release).collect();
         match releases.and_then(|releases| releases.into_iter().max()) {
-            Some(needed) if self.preflight.request.release.is_some() && blockers.iter().all(is_only_outdated) => {
+            Some(needed) if self.preflight.request.release.is_some() && blockers.iter().all(only_needs_upgrade) => {
                 format!("Not yet: first run Kafka {needed} on {nodes}, then raise the cluster to {target}.")
             }
             _ => format!("No: {nodes} {} {target}.", if blockers.len() == 1 { "blocks" } else { "block" }),
@@ -352,7 +352,7 @@ fn format_config_owners(problems: &[&ConfigProblem]) -> String {
 }
 
 /// Whether a node is in use and merely runs an older release.
-fn is_only_outdated(blocker: &Blocker) -> bool {
+fn only_needs_upgrade(blocker: &Blocker) -> bool {
     blocker.status.is_none()
         && matches!(blocker.cause, BlockerCause::Registration | BlockerCause::Software | BlockerCause::TooOld)
 }

@@ -49,14 +49,14 @@ impl Page {
         self.indented_rows(SEVERITY_WIDTH, rows);
     }
 
-    fn add_heading(&mut self, severity: Severity, summary: &str, name: &'static str) {
+    fn add_heading(&mut self, severity: Severity, summary: &str, code: &'static str) {
         let label = match severity {
             Severity::Error => "ERROR",
             Severity::Warning => "WARN",
             Severity::Info => "INFO",
         };
         let row = Row::new(label, capitalize(summary)).with_tone(Tone::from_severity(severity));
-        self.blocks.push(Block::Headline(row, name));
+        self.blocks.push(Block::Headline(row, code));
     }
 }
 

@@ -2,7 +2,7 @@
 
 use crate::base::text::{Thousands, Utc, counted, join_and};
 use crate::kafka::levels::MetadataVersionText;
-use crate::recover::{Alternative, Note, NoteSection, Recovery, RecoveryPlan};
+use crate::recover::{Note, NoteSection, Recovery, RecoveryPlan, SimplerRepair};
 use crate::render::{Page, Row, Tone};
 use itertools::Itertools as _;
 
@@ -33,20 +33,22 @@ fn node_ids(plan: &RecoveryPlan) -> String {
     plan.disks.iter().map(|disk| disk.node).dedup().join(", ")
 }
 
-/// `audit` is that command for the same paths, and `saved` the quoted path of the plan file.
+/// `audit_command` is that command for the same paths, and `saved_plan_path` the quoted path of the plan file.
 pub(crate) fn recovery_page(
     recovery: &Recovery,
-    alternative: Option<Alternative>,
-    audit: &str,
-    saved: Option<&str>,
+    simpler_repair: Option<SimplerRepair>,
+    audit_command: &str,
+    saved_plan_path: Option<&str>,
     verbose: bool,
 ) -> Page {
     let (mut page, outcome) = (Page::default(), &recovery.outcome);
-    match alternative {
-        Some(Alternative::PlainStart) => page
-            .line(format!("No repair seems necessary: `{audit}` finds nothing that prevents a start."), Tone::Heading),
-        Some(Alternative::ByHand) => page.line(
-            format!("A smaller repair by hand loses nothing, so consider it first: `{audit}` shows its steps."),
+    match simpler_repair {
+        Some(SimplerRepair::PlainStart) => page.line(
+            format!("No repair seems necessary: `{audit_command}` finds nothing that prevents a start."),
+            Tone::Heading,
+        ),
+        Some(SimplerRepair::ByHand) => page.line(
+            format!("A smaller repair by hand loses nothing, so consider it first: `{audit_command}` shows its steps."),
             Tone::Heading,
         ),
         None => {}
@@ -96,7 +98,7 @@ pub(crate) fn recovery_page(
     }
     page.rows(rows);
     page.blank_line();
-    match saved {
+    match saved_plan_path {
         None => page.line("Nothing was changed or saved. --out PLAN saves this plan for `kraftlens apply`.", Tone::Dim),
         Some(path) => {
             page.line(format!("Plan {} is saved. It contains secrets.", recovery.plan.id()), Tone::Heading);

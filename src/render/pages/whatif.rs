@@ -103,7 +103,7 @@ pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
     page.blank_line();
     let mut rows = capped_rows(outage.affected_partitions.iter().map(|affected| partition_row(outage, affected)));
     let may_lose = |affected: &AffectedPartition<'_>| {
-        let is_open = affected.impact == Impact::NoLeader && !outage.unclean_elections.is_setting_known(affected.topic);
+        let is_open = affected.impact == Impact::NoLeader && !outage.unclean_policy.is_setting_known(affected.topic);
         is_open && !outage.predict_election(affected.topic, affected.partition).candidates.unclean.is_empty()
     };
     if outage.affected_partitions.iter().take(MAX_ROWS).any(may_lose) {
@@ -131,7 +131,7 @@ fn partition_row(outage: &Outage<'_>, affected: &AffectedPartition<'_>) -> Row {
     let text = match affected.leader {
         Some(leader) if affected.impact == Impact::Loss => match complete.as_slice() {
             [] => format!("broker {leader} leads, and may lack records"),
-            others => format!("broker {leader} leads; what only {} had is lost", format_alternatives(others)),
+            others => format!("broker {leader} leads; what only {} had is lost", join_or(others)),
         },
         Some(leader) => {
             let (count, min) = (outcome.isr.len(), affected.min_isr.0);
@@ -141,13 +141,13 @@ fn partition_row(outage: &Outage<'_>, affected: &AffectedPartition<'_>) -> Row {
             let until = match complete.as_slice() {
                 [] => "offline: no replica is known to have all records".to_owned(),
                 others if outage.count_electable_on_return(affected, others.len()) < others.len() => {
-                    format!("offline until broker {} is back, whichever stopped last", format_alternatives(others))
+                    format!("offline until broker {} is back, whichever stopped last", join_or(others))
                 }
-                others => format!("offline until broker {} is back", format_alternatives(others)),
+                others => format!("offline until broker {} is back", join_or(others)),
             };
             match outcome.candidates.unclean.as_slice() {
                 [] => until,
-                others => format!("{until}; broker {} lacks records", format_alternatives(others)),
+                others => format!("{until}; broker {} lacks records", join_or(others)),
             }
         }
     };
@@ -156,7 +156,7 @@ fn partition_row(outage: &Outage<'_>, affected: &AffectedPartition<'_>) -> Row {
 }
 
 /// Ids of which any will do: `1, 2 or 3`.
-fn format_alternatives(all: &[i32]) -> String {
+fn join_or(all: &[i32]) -> String {
     let text = join_and(all);
     match text.rsplit_once(" and ") {
         Some((first, last)) if !last.ends_with(" more") => format!("{first} or {last}"),

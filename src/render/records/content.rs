@@ -28,7 +28,7 @@ impl<'l> RecordContent<'l> {
         let value = record.value.unwrap_or_default();
         if batch.header.is_control() {
             let key = record.key.unwrap_or_default();
-            Self::Control(record::read_control_with(key, value, &mut ()))
+            Self::Control(record::read_control_with_spans(key, value, &mut ()))
         } else if batch.log.has_only_built_in_schemas() {
             Self::Data(record::read(value))
         } else {
@@ -61,8 +61,8 @@ impl<'l> RecordContent<'l> {
     /// The defect with this record, if any.
     pub(crate) fn defect(&self, location: impl FnOnce() -> Location) -> Option<Defect> {
         match self {
-            Self::Data(Ok(parsed)) if parsed.unknown_tags > 0 => {
-                Some(unknown_tags_defect(location(), type_name(parsed.frame.api_key), parsed.unknown_tags))
+            Self::Data(Ok(parsed)) if parsed.unknown_tag_count > 0 => {
+                Some(unknown_tags_defect(location(), type_name(parsed.frame.api_key), parsed.unknown_tag_count))
             }
             Self::Data(Err(error)) => Some(parse_error_defect(location(), error)),
             Self::SuppliedSchema(external) => external.defect(location),

@@ -53,7 +53,7 @@ fn write_value(f: &mut fmt::Formatter<'_>, value: Value<'_>, is_directory: bool,
             Some(name) => f.write_str(name),
             None => id.fmt(f),
         },
-        Value::Text(text) => Quoted(&text.to_str()).fmt(f),
+        Value::Text(text) => QuotedIfNeeded(&text.to_str()).fmt(f),
         Value::Bytes(bytes) => Base64(bytes).fmt(f),
         Value::Array(list) => {
             f.write_str("[")?;
@@ -89,9 +89,9 @@ fn write_struct(f: &mut fmt::Formatter<'_>, data: &Struct<'_>, reveal: bool) -> 
 }
 
 /// Displays text, quoted if it is empty or contains a delimiter.
-pub(crate) struct Quoted<'a>(pub(crate) &'a str);
+pub(crate) struct QuotedIfNeeded<'a>(pub(crate) &'a str);
 
-impl Display for Quoted<'_> {
+impl Display for QuotedIfNeeded<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let plain = !self.0.is_empty() && !self.0.contains([' ', ',', '=', '[', ']', '{', '}', '"']);
         if plain { Escaped(self.0).fmt(f) } else { write!(f, "\"{}\"", Escaped(self.0)) }

@@ -1,7 +1,7 @@
 //! Formats a record as one human-readable line. All input text is escaped.
 
 use super::content::{RecordContent, RecordContext};
-use super::fields::{Quoted, RecordFields};
+use super::fields::{QuotedIfNeeded, RecordFields};
 use super::redaction::{self, REDACTED};
 use super::transactions::{TransactionOutcome, TransactionSpan};
 use crate::base::ids::Timestamp;
@@ -75,7 +75,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
         let value = self.context.record.value.unwrap_or_default();
         let frame = Frame::parse(value).ok();
         let key = frame.map(|frame| frame.api_key);
-        let hidden = !self.reveal && redaction::redacts_value(self.context.batch.has_valid_crc(), key, value);
+        let hidden = !self.reveal && redaction::redacts_whole_value(self.context.batch.has_valid_crc(), key, value);
         if !self.value_only {
             f.write_str(&type_name(self.context.batch.log.schemas(), frame))?;
         }
@@ -83,7 +83,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
             Ok(_) | Err(ParseError::TrailingBytes(..)) if hidden => return write!(f, "  {REDACTED}"),
             Ok(parsed) => {
                 self.write_record(f, value, &parsed.record)?;
-                let decoded = (parsed.unknown_tags > 0).then(|| dynamic::decode(Schemas::builtin(), value).ok());
+                let decoded = (parsed.unknown_tag_count > 0).then(|| dynamic::decode(Schemas::builtin(), value).ok());
                 return decoded.flatten().map_or(Ok(()), |decoded| self.write_unknown_tags(f, &decoded));
             }
             Err(ParseError::TrailingBytes(_, record, leftover)) => {
@@ -157,7 +157,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
                 {
                     return write!(f, " = {REDACTED}");
                 }
-                return write!(f, " = {}", Quoted(&value));
+                return write!(f, " = {}", QuotedIfNeeded(&value));
             }
             R::ClientQuota(r) if r.remove => return f.write_str(" removed"),
             R::ClientQuota(r) => return write!(f, " = {}", JavaDouble(r.value)),
@@ -171,12 +171,12 @@ impl<'l> RecordLine<'_, '_, 'l> {
                     f,
                     "  {} {} {} on {} {} {} from {}",
                     AclPermissionType(r.permission_type).display_name(),
-                    Quoted(&r.principal.to_str()),
+                    QuotedIfNeeded(&r.principal.to_str()),
                     AclOperation(r.operation).display_name(),
                     AclPatternType(r.pattern_type).display_name(),
                     AclResourceType(r.resource_type).display_name(),
-                    Quoted(&r.resource_name.to_str()),
-                    Quoted(&r.host.to_str()),
+                    QuotedIfNeeded(&r.resource_name.to_str()),
+                    QuotedIfNeeded(&r.host.to_str()),
                 );
             }
             R::RegisterController(r) => {
@@ -222,7 +222,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
     fn write_unknown_tags(&self, f: &mut fmt::Formatter<'_>, decoded: &DynamicRecord<'_>) -> fmt::Result {
         let mut result = Ok(());
         dynamic::unknown_tags::for_each_unknown_tag(&decoded.data, &mut |path, tag, bytes| {
-            let location = if path.is_record() { String::new() } else { format!(" in {path}") };
+            let location = if path.is_root() { String::new() } else { format!(" in {path}") };
             let label = self.warning(format_args!("unknown tag {tag}{location}:"));
             result = result.and_then(|()| write!(f, "  {label} {}", hex(bytes, self.redacts_unparsed_bytes())));
         });
@@ -276,7 +276,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
                 write!(f, "  header: {REDACTED}")?;
             } else {
                 let value = value.map_or_else(|| "null".to_owned(), |value| hex(value, false));
-                write!(f, "  header {}: {value}", Quoted(&Text::new(key).to_str()))?;
+                write!(f, "  header {}: {value}", QuotedIfNeeded(&Text::new(key).to_str()))?;
             }
         }
         if record.attributes != 0 {

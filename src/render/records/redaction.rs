@@ -15,7 +15,7 @@ pub(crate) fn redactor(reveal: bool, api_key: i16) -> Option<RedactFn> {
 }
 
 /// Whether a user-supplied schema reuses a secret-carrying apiKey for a different record, so that no field rules apply.
-pub(crate) fn is_api_key_reused(schemas: &Schemas, frame: &Frame<'_>) -> bool {
+pub(crate) fn reuses_secret_api_key(schemas: &Schemas, frame: &Frame<'_>) -> bool {
     let schema = schemas.metadata_for_version(frame.api_key, frame.version);
     schema.is_some_and(|schema| secrets::should_redact_supplied_record(frame.api_key, schema.name()))
 }
@@ -31,7 +31,7 @@ pub(crate) fn redacts_supplied_schema_value(has_valid_crc: bool, record: &Dynami
 
 /// Whether to redact a whole value because its fields cannot be identified reliably: its type may carry secrets or may
 /// itself be corrupt.
-pub(crate) fn redacts_value(has_valid_crc: bool, api_key: Option<i16>, value: &[u8]) -> bool {
+pub(crate) fn redacts_whole_value(has_valid_crc: bool, api_key: Option<i16>, value: &[u8]) -> bool {
     match (has_valid_crc, secrets::should_redact_raw_value(api_key)) {
         (true, false) => false,
         (false, true) => true,

@@ -76,7 +76,7 @@ pub(super) fn object_table(derived: DerivedState<'_>, kind: Kind) -> Markup {
     };
     let rows: Vec<Vec<(&str, Value)>> = objects.rows().take(MAX_ROWS).filter_map(values).collect();
     fields.retain(|field| rows.iter().flatten().any(|(name, value)| *name == field.name && !value.is_empty()));
-    let head: Vec<String> = fields.iter().map(|field| heading(field.name)).collect();
+    let head: Vec<String> = fields.iter().map(|field| column_heading(field.name)).collect();
     let row = |cells: &Vec<(&str, Value)>| {
         let shown = cells.iter().filter(|(name, _)| fields.iter().any(|field| field.name == *name));
         html! { tr { @for (_, value) in shown { @match value {
@@ -93,7 +93,7 @@ pub(super) fn object_table(derived: DerivedState<'_>, kind: Kind) -> Markup {
 }
 
 /// `replicaCount` becomes `Replica count`.
-fn heading(field: &str) -> String {
+fn column_heading(field: &str) -> String {
     let spaced = field.chars().flat_map(|c| c.is_ascii_uppercase().then_some(' ').into_iter().chain(c.to_lowercase()));
     capitalize(&spaced.collect::<String>())
 }

@@ -90,7 +90,7 @@ impl Report<'_> {
 
     fn overview(&self, title: &str) -> Markup {
         let rows = self.clusters.iter().enumerate().map(|(index, cluster)| {
-            html! { tr.(cluster.tone(self)) {
+            html! { tr.(cluster.verdict_class(self)) {
                 td { a href={ "#c" (index + 1) } { (text(&cluster.title())) } }
                 td.what { (text(&cluster.assessment.headline())) }
             } }
@@ -121,7 +121,7 @@ impl ClusterReport<'_> {
     }
 
     /// The CSS class of the verdict. Only a cluster without any doubt is green.
-    fn tone(&self, report: &Report<'_>) -> &'static str {
+    fn verdict_class(&self, report: &Report<'_>) -> &'static str {
         let diagnosis = &self.assessment.diagnosis;
         match diagnosis.worst_severity() {
             None if self.verdict_caveats(report).is_empty() && diagnosis.caveat().is_none() => "good",
@@ -184,7 +184,7 @@ impl ClusterReport<'_> {
                     "All times are UTC."
                 }
             }
-            div.verdict.(self.tone(report)) {
+            div.verdict.(self.verdict_class(report)) {
                 p.kicker {
                     "Verdict"
                     @for (count, name) in [(count(Severity::Error), "error"), (count(Severity::Warning), "warning")] {
@@ -311,9 +311,9 @@ fn is_access_change(event: &ClusterEvent) -> bool {
 }
 
 /// The newest events, folded as in `history`. Changes of access have their own section.
-fn event_table(history: &ClusterHistory, from: Option<Offset>) -> Markup {
+fn event_table(history: &ClusterHistory, fork_offset: Option<Offset>) -> Markup {
     let is_listed = |event: &&ClusterEvent| {
-        Some(event.end.offset) >= from && !is_access_change(event.children.first().unwrap_or(event))
+        Some(event.end.offset) >= fork_offset && !is_access_change(event.children.first().unwrap_or(event))
     };
     let events: Vec<_> = history.events.iter().filter(is_listed).collect();
     let rows = events[events.len().saturating_sub(MAX_ROWS)..].iter().map(|event| {

@@ -275,10 +275,10 @@ impl Timeline {
     }
 
     /// In log order. If there are too many, the most severe and then the longest are kept.
-    pub(super) fn outage_table(&self, from: Option<Offset>) -> Markup {
+    pub(super) fn outage_table(&self, fork_offset: Option<Offset>) -> Markup {
         let mut outages: Vec<&LaneInterval> =
             self.lanes.values().flatten().filter(|span| span.level > BarSeverity::AccessChange).collect();
-        outages.retain(|span| Some(span.interval.end.offset) >= from);
+        outages.retain(|span| Some(span.interval.end.offset) >= fork_offset);
         let count = outages.len();
         outages.sort_by_key(|span| Reverse((span.level, span.interval.duration())));
         outages.truncate(MAX_ROWS);

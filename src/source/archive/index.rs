@@ -123,14 +123,14 @@ impl Archive {
     /// Compresses a directory's older snapshots, since usually only the newest is read.
     fn compress_older_snapshots(&mut self, name: &Path) {
         /// Smaller ones are left as they are.
-        const MIN_COMPRESSED_SIZE: u64 = 256 << 10;
+        const MIN_SIZE_TO_COMPRESS: u64 = 256 << 10;
         let is_snapshot = |name: &Path| name.extension().is_some_and(|extension| extension == "checkpoint");
         let Some(dir) = name.parent().filter(|_| is_snapshot(name)) else {
             return;
         };
         let plain = self.members_in(dir).filter(|(name, member)| {
             matches!(member.data, MemberData::Plain(_, _, None))
-                && member.size >= MIN_COMPRESSED_SIZE
+                && member.size >= MIN_SIZE_TO_COMPRESS
                 && is_snapshot(name)
         });
         // Their names sort by offset.

@@ -74,7 +74,7 @@ impl Archive {
                 Ok((bytes, damage))
             }
             MemberData::Deferred(deferred) => match limit.filter(|limit| *limit < member.size) {
-                Some(limit) if !self.probe_budget.try_take(limit) => Err(OVER_LIMIT_REASON.into()),
+                Some(limit) if !self.member_probe_budget.try_take(limit) => Err(OVER_LIMIT_REASON.into()),
                 Some(limit) => {
                     let (bytes, _) = deferred.stored.decompress(&deferred.container, member.size, limit);
                     Ok((Bytes::Owned(bytes.into()), None))

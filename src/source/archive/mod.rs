@@ -32,7 +32,7 @@ use tar::{CountingReader, TarReader};
 /// The archive bytes covered by [`ArchiveOptions::decompression_budget`]: 1 MiB.
 const INPUT_BYTES_IN_INITIAL_BUDGET: u64 = 1 << 20;
 /// Budget added per further archive byte. Metadata compresses about tenfold.
-const BUDGET_PER_BYTE: u64 = 128;
+const BUDGET_PER_INPUT_BYTE: u64 = 128;
 /// The comment in the gzip header of a bundle.
 pub(crate) const BUNDLE_COMMENT: &[u8] = b"kraftlens bundle";
 /// The initial budget for probing the start of deflated members.
@@ -59,7 +59,7 @@ pub(crate) struct Archive {
     /// Archive bytes already credited to the budget.
     budgeted_input_bytes: u64,
     /// The remaining budget for probing deflated members.
-    probe_budget: MemoryBudget,
+    member_probe_budget: MemoryBudget,
     /// Decides which streamed members to keep.
     classifier: fn(&Path, &[u8]) -> RetainDecision,
 }
@@ -170,7 +170,7 @@ impl Archive {
             defects: Defects::default(),
             budget: MemoryBudget::new(budget),
             budgeted_input_bytes: INPUT_BYTES_IN_INITIAL_BUDGET,
-            probe_budget: MemoryBudget::new(INITIAL_PROBE_BUDGET),
+            member_probe_budget: MemoryBudget::new(INITIAL_PROBE_BUDGET),
             classifier,
         }
     }
@@ -239,8 +239,8 @@ impl Archive {
     fn grow_budgets(&mut self, read: u64) {
         let more = read.saturating_sub(self.budgeted_input_bytes);
         self.budgeted_input_bytes = self.budgeted_input_bytes.saturating_add(more);
-        self.budget.add(more.saturating_mul(BUDGET_PER_BYTE));
-        self.probe_budget.add(more.saturating_mul(BUDGET_PER_BYTE));
+        self.budget.add(more.saturating_mul(BUDGET_PER_INPUT_BYTE));
+        self.member_probe_budget.add(more.saturating_mul(BUDGET_PER_INPUT_BYTE));
     }
 
     /// Like [`Self::grow_budgets`] for a stream, of which only the first 64 MiB count. That caps the budget at 8 GiB.

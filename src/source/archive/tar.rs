@@ -12,18 +12,18 @@ use tar::{EntryType, GnuExtSparseHeader, GnuSparseHeader, Header, PaxExtensions}
 
 const BLOCK_SIZE: u64 = 512;
 /// The tape record size. The last record is padded with zeros.
-const RECORD_SIZE: u64 = 20 * BLOCK_SIZE;
+const TAPE_RECORD_SIZE: u64 = 20 * BLOCK_SIZE;
 /// The chunk size for reading a member.
 pub(super) const CHUNK_SIZE: usize = 64 << 10;
 /// The longest name: no system has longer paths.
 const MAX_NAME_BYTES: usize = 4 << 10;
 /// The longest extended header that is read.
-const MAX_EXTENSION_BYTES: u64 = 64 << 10;
+const MAX_EXTENDED_HEADER_BYTES: u64 = 64 << 10;
 /// The most regions that a sparse member may have.
 const MAX_SPARSE_REGIONS: usize = 10_000;
 
 /// The message for a tar that is truncated between members.
-const TRUNCATED_AT_END: &str = "it is truncated: its last blocks are missing";
+const TRUNCATED_END_MESSAGE: &str = "it is truncated: its last blocks are missing";
 
 /// Where a tar is read from.
 pub(super) trait TarInput: Read {
@@ -145,7 +145,7 @@ impl<S: TarInput> TarReader<S> {
             self.consumed = self.consumed.saturating_add(skipped);
             if skipped < left {
                 report(self.damage(match self.unread_content.saturating_sub(skipped) {
-                    0 => TRUNCATED_AT_END.to_owned(),
+                    0 => TRUNCATED_END_MESSAGE.to_owned(),
                     missing => format!("it is truncated: {missing} bytes of its last member are missing"),
                 }));
                 return Ok(None);
@@ -156,7 +156,7 @@ impl<S: TarInput> TarReader<S> {
             self.consumed = self.consumed.saturating_add(read as u64);
             if read < block.len() {
                 if !is_resyncing {
-                    report(self.damage(TRUNCATED_AT_END));
+                    report(self.damage(TRUNCATED_END_MESSAGE));
                 }
                 return Ok(None);
             }
@@ -199,7 +199,7 @@ impl<S: TarInput> TarReader<S> {
 
     /// Reads an extended header; `None` if it is too long.
     fn read_extension(&mut self, size: u64, report: &mut dyn FnMut(ArchiveDamage)) -> io::Result<Option<Vec<u8>>> {
-        if size > MAX_EXTENSION_BYTES {
+        if size > MAX_EXTENDED_HEADER_BYTES {
             report(self.damage(format!("a name or attributes of {size} bytes")));
             return Ok(None);
         }
@@ -395,7 +395,7 @@ impl<S: TarInput> TarReader<S> {
 
     /// Consumes the padding of the last record.
     pub(super) fn finish(&mut self, report: &mut dyn FnMut(ArchiveDamage)) {
-        let padding = self.consumed.next_multiple_of(RECORD_SIZE).saturating_sub(self.consumed);
+        let padding = self.consumed.next_multiple_of(TAPE_RECORD_SIZE).saturating_sub(self.consumed);
         if let Err(error) = self.stream.finish(padding) {
             report(self.damage(error.to_string()));
         }

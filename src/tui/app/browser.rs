@@ -57,18 +57,18 @@ pub(crate) struct Browser {
     pub(crate) time_travel: TimeTravel,
     diagnosis_task: Option<Task<DiagnosisSummary>>,
     /// The diagnosis of the end of the log, kept while other moments are shown.
-    end_of_log_health: Option<(Offset, Arc<DiagnosisSummary>)>,
+    end_diagnosis: Option<(Offset, Arc<DiagnosisSummary>)>,
     history_task: Option<Task<EventHistory>>,
     /// Whether the log has grown since its history was read.
     history_is_stale: bool,
     /// Whether other moments reuse the diagnosis. Only for random keys, where audits would take most of the time.
-    pub(crate) reuses_diagnosis: bool,
+    pub(crate) reuses_stale_diagnosis: bool,
     /// The stacks that were visited, the current one last. Never empty.
     stacks: Vec<ScreenStack>,
     /// Those left with Escape, kept so that they can be resumed.
     closed_stacks: Vec<ScreenStack>,
     pub(crate) detail: Option<DetailPane>,
-    section: Section,
+    detail_section: Section,
     /// Whether the user opened the details, which then get more room.
     details_open: bool,
     pub(crate) focus: Focus,
@@ -88,12 +88,12 @@ impl Browser {
             ctx,
             time_travel: time,
             diagnosis_task: None,
-            end_of_log_health: None,
+            end_diagnosis: None,
             history_task: None,
             history_is_stale: false,
-            reuses_diagnosis: false,
+            reuses_stale_diagnosis: false,
             detail: None,
-            section: Section::Summary,
+            detail_section: Section::Summary,
             details_open: false,
             focus: Focus::View,
             banner: Vec::new(),
@@ -109,7 +109,7 @@ impl Browser {
         let check = |ctx: &Context, progress: &_| {
             DiagnosisSummary::check(&ctx.state, ctx.log_position.is_end, &ctx.input, progress)
         };
-        self.diagnosis_task = if self.ctx.health.is_none() { self.ctx.spawn(check) } else { None };
+        self.diagnosis_task = if self.ctx.diagnosis.is_none() { self.ctx.spawn(check) } else { None };
     }
 
     pub(crate) fn is_diagnosing(&self) -> bool {
@@ -133,16 +133,16 @@ impl Browser {
     /// Switches to another state, keeping the position in each view.
     pub(crate) fn set_context(&mut self, mut ctx: Context) {
         if self.ctx.log_position.is_end {
-            self.end_of_log_health = self.ctx.health.clone().map(|health| (self.ctx.log_position.offset, health));
+            self.end_diagnosis = self.ctx.diagnosis.clone().map(|diagnosis| (self.ctx.log_position.offset, diagnosis));
         }
         if !Arc::ptr_eq(&ctx.input, &self.ctx.input) || ctx.secrets != self.ctx.secrets {
-            (self.history_task, self.end_of_log_health) = (None, None);
+            (self.history_task, self.end_diagnosis) = (None, None);
         }
         let is_current =
             |(offset, _): &(Offset, _)| *offset == ctx.log_position.offset && self.time_travel.following.is_none();
-        let cached = self.end_of_log_health.clone().filter(is_current);
-        let reused = self.ctx.health.clone().filter(|_| self.reuses_diagnosis);
-        ctx.health = ctx.health.or(cached.map(|(_, health)| health)).or(reused);
+        let cached = self.end_diagnosis.clone().filter(is_current);
+        let reused = self.ctx.diagnosis.clone().filter(|_| self.reuses_stale_diagnosis);
+        ctx.diagnosis = ctx.diagnosis.or(cached.map(|(_, diagnosis)| diagnosis)).or(reused);
         self.history_is_stale |= self.time_travel.following.is_some();
         self.ctx = ctx;
         self.detail = None;
@@ -280,8 +280,9 @@ impl Browser {
         let count = screen.panels.len();
         let mut others =
             (1..count).map(|step| (screen.active_panel + if forward { step } else { count - step }) % count);
-        screen.active_panel =
-            others.find(|index| !skips_empty || screen.panels[*index].height() > 0).unwrap_or(screen.active_panel);
+        screen.active_panel = others
+            .find(|index| !skips_empty || screen.panels[*index].content_height() > 0)
+            .unwrap_or(screen.active_panel);
     }
 
     /// Moves the focus through the panels and then, except on the overview, to the details.
@@ -328,12 +329,12 @@ impl Browser {
                 Some(record) if is_at_offset(&self.ctx, record, offset) => return self.go(Target::Record(record)),
                 // It is in a segment that only an earlier state is built from.
                 _ => {
-                    self.travel(Destination::UserInput(offset.to_string()));
+                    self.travel(Destination::TypedMoment(offset.to_string()));
                     self.show(ViewId::Records);
                 }
             },
             Target::OverviewAtOffset(offset) => self.show_overview_at(Destination::Offset(offset)),
-            Target::OverviewAtTime(time) => self.show_overview_at(Destination::UserInput(Rfc3339(time).to_string())),
+            Target::OverviewAtTime(time) => self.show_overview_at(Destination::TypedMoment(Rfc3339(time).to_string())),
             Target::Changes(from, to) => self.push(diff::open(diff::DiffSource::Offsets(from, to))),
             Target::TimelineEvent(_) => self.show_and_select(ViewId::Timeline, &target),
             Target::NodeCopy(path) => self.requested_copy = Some(path),
@@ -392,7 +393,7 @@ impl Browser {
     }
 
     pub(crate) fn close_details(&mut self) {
-        (self.focus, self.details_open, self.section) = (Focus::View, false, Section::Summary);
+        (self.focus, self.details_open, self.detail_section) = (Focus::View, false, Section::Summary);
     }
 
     /// The node that the selection is or describes.
@@ -445,17 +446,17 @@ impl Browser {
             Command::ToggleShowAll => Section::AllFields,
             _ => Section::Summary,
         };
-        match (self.section == section && self.details_open, section) {
+        match (self.detail_section == section && self.details_open, section) {
             (true, Section::Summary) => self.close_details(),
-            (true, _) => self.section = Section::Summary,
-            (false, _) => (self.section, self.details_open, self.focus) = (section, true, Focus::Detail),
+            (true, _) => self.detail_section = Section::Summary,
+            (false, _) => (self.detail_section, self.details_open, self.focus) = (section, true, Focus::Detail),
         }
         None
     }
 
     /// What Enter does now.
     pub(crate) fn enter_key_label(&self) -> &'static str {
-        if self.focus == Focus::View { self.active_view().open_label() } else { "open" }
+        if self.focus == Focus::View { self.active_view().enter_key_label() } else { "open" }
     }
 
     /// The commands available now, most useful first, except movement.
@@ -499,8 +500,8 @@ impl Browser {
     pub(crate) fn layout(&self, size: (u16, u16)) -> Option<Layout> {
         let screen = self.screen();
         let mut request = LayoutRequest {
-            panel_lines: screen.panels.iter().map(|view| view.height()).collect(),
-            filler_lines: self.filler_panels().iter().map(|view| view.height()).collect(),
+            panel_lines: screen.panels.iter().map(|view| view.content_height()).collect(),
+            filler_lines: self.filler_panels().iter().map(|view| view.content_height()).collect(),
             detail_lines: screen.max_detail_lines,
             active_panel: screen.active_panel,
             is_dashboard: self.shows_main_screen(ViewId::Overview),
@@ -555,15 +556,15 @@ impl Browser {
 
     /// Collects background results, syncs the details with the selection, and fits the views to their panels.
     pub(crate) fn update(&mut self, size: (u16, u16)) {
-        if let Some(health) = take_result(&mut self.diagnosis_task) {
-            self.ctx.health = Some(Arc::new(health));
+        if let Some(diagnosis) = take_result(&mut self.diagnosis_task) {
+            self.ctx.diagnosis = Some(Arc::new(diagnosis));
             self.ctx.revision += 1;
         }
         // The verdict comes first, and only the screens that show events pay for them.
         let has_filler_panels =
             self.layout(size).is_some_and(|layout| layout.filler_panels.iter().any(|area| !area.is_empty()));
         let shows_events = self.current_view_id() == ViewId::Timeline
-            || self.ctx.health.is_some() && (self.current_view_id() == ViewId::Overview || has_filler_panels);
+            || self.ctx.diagnosis.is_some() && (self.current_view_id() == ViewId::Overview || has_filler_panels);
         if shows_events
             && self.history_task.is_none()
             && (std::mem::take(&mut self.history_is_stale) || self.ctx.events.is_none())
@@ -594,7 +595,7 @@ impl Browser {
         let sizes = layout.into_iter().flat_map(Layout::panel_areas).map(content_size).chain(std::iter::repeat((0, 0)));
         views.zip(sizes).for_each(|(view, size)| view.update(ctx, size));
         let selected = self.active_view().selected(&self.ctx);
-        if selected.as_ref() != self.detail.as_ref().map(|detail| &detail.object) {
+        if selected.as_ref() != self.detail.as_ref().map(|detail| &detail.selection) {
             self.detail = selected.map(|object| DetailPane::new(object, &self.ctx));
         }
         let Some(detail) = &mut self.detail else {
@@ -604,7 +605,7 @@ impl Browser {
             return;
         };
         if let Some(layout) = layout.filter(|layout| !layout.detail.is_empty()) {
-            detail.update(self.section, self.focus == Focus::Detail, &self.ctx, content_size(layout.detail));
+            detail.update(self.detail_section, self.focus == Focus::Detail, &self.ctx, content_size(layout.detail));
         }
         let lines = if self.details_open { 0 } else { detail.scroll_top_and_len().1 };
         let (screen, _) = self.screen_mut();

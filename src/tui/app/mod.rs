@@ -85,7 +85,7 @@ pub(super) enum Mode {
     /// The help, from a line on: the keys that work here, or all of them.
     Help {
         top: usize,
-        all: bool,
+        all_keys: bool,
     },
     /// The column to sort by is being selected.
     Sort {
@@ -198,7 +198,7 @@ impl Model {
 
     fn command_for_key(&self, key: Key) -> Option<Command> {
         let is_typing = matches!(self.mode, Mode::Filter { .. } | Mode::Prompt { .. });
-        keys::command(is_typing, key)
+        keys::command_for_key(is_typing, key)
     }
 
     pub(super) fn browser(&self) -> Option<&Browser> {
@@ -285,7 +285,7 @@ impl Model {
     }
 
     /// Asks for files to be read, unless some are being read already.
-    pub(super) fn load(&mut self, paths: Vec<PathBuf>, copy: Option<PathBuf>) -> Option<Effect> {
+    pub(super) fn request_load(&mut self, paths: Vec<PathBuf>, copy: Option<PathBuf>) -> Option<Effect> {
         self.message = Some("reading …".to_owned());
         (!std::mem::replace(&mut self.reloading, true)).then_some(Effect::Load(paths, copy))
     }
@@ -293,7 +293,7 @@ impl Model {
     fn load_requested_copy(&mut self) -> Option<Effect> {
         let Content::Ready(browser) = &mut self.content else { return None };
         let (copy, paths) = (browser.requested_copy.take()?, browser.ctx.input.paths.clone());
-        self.load(paths, Some(copy))
+        self.request_load(paths, Some(copy))
     }
 
     fn on_loaded(&mut self, result: Result<LoadedState, String>) {
@@ -323,9 +323,9 @@ impl Model {
         match (&mut self.mode, &mut self.content, command) {
             (.., Command::Quit) => return Some(Effect::Quit),
             (.., Command::Suspend) => return Some(Effect::Suspend),
-            (Mode::Help { top, all }, ..) => match line_delta(command, help::height(self.size)) {
+            (Mode::Help { top, all_keys }, ..) => match line_delta(command, help::height(self.size)) {
                 Some(by) => *top = top.saturating_add_signed(by),
-                None if command == Command::Help && !*all => (*top, *all) = (0, true),
+                None if command == Command::Help && !*all_keys => (*top, *all_keys) = (0, true),
                 None => self.mode = Mode::Panes,
             },
             (Mode::Sort { list, .. }, Content::Ready(browser), _) => {
@@ -336,7 +336,7 @@ impl Model {
                     self.mode = Mode::Panes;
                 }
             }
-            (.., Command::Help) => self.mode = Mode::Help { top: 0, all: false },
+            (.., Command::Help) => self.mode = Mode::Help { top: 0, all_keys: false },
             (_, Content::Loading(_), _) => return (command == Command::Close).then_some(Effect::Quit),
             (Mode::Filter { .. }, ..) => return self.handle_in_filter(command),
             (Mode::Prompt { .. }, ..) => return self.handle_in_prompt(command),
@@ -374,7 +374,7 @@ impl Model {
             Command::CycleFocus(forward) => browser.cycle_focus(forward),
             Command::StepInTime(stride, forward) => browser.travel(Destination::Step(stride, forward)),
             Command::LastHealthy => browser.travel(Destination::LastHealthy),
-            Command::EndOfLog => browser.travel(Destination::UserInput("end".to_owned())),
+            Command::EndOfLog => browser.travel(Destination::TypedMoment("end".to_owned())),
             Command::Follow => *message = Some(browser.time_travel.toggle_follow(&browser.ctx.executor).to_owned()),
             Command::Mark => *message = Some(browser.toggle_mark().to_owned()),
             Command::Diff if !browser.active_view().commands().contains(&command) => browser.show(ViewId::Changes),
@@ -393,12 +393,12 @@ impl Model {
                 let index = browser.ctx.copy_index().map(|index| index + usize::from(is_next));
                 let copy = index.and_then(|index| input.copies.iter().cycle().nth(index));
                 if copy.is_some() || !is_next {
-                    return self.load(input.paths.clone(), copy.map(|copy| copy.path.clone()));
+                    return self.request_load(input.paths.clone(), copy.map(|copy| copy.path.clone()));
                 }
                 *message = Some("there is one copy here; open a directory that has several nodes".to_owned());
             }
             Command::ShowCommandLine => *message = Some(browser.command_line(&self.settings.cli_args)),
-            Command::CopyPath | Command::CopyValue => return self.copy(command),
+            Command::CopyPath | Command::CopyValue => return self.copy_selection(command),
             Command::ToggleSecrets if !self.settings.may_reveal_secrets => {
                 *message = Some("secrets stay masked: start with --reveal to show them".to_owned());
             }
@@ -435,7 +435,7 @@ impl Model {
         None
     }
 
-    fn copy(&mut self, command: Command) -> Option<Effect> {
+    fn copy_selection(&mut self, command: Command) -> Option<Effect> {
         let browser = self.browser()?;
         let text = browser.detail.as_ref().map(|detail| match command {
             Command::CopyPath => detail.path.clone(),

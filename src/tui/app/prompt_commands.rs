@@ -119,7 +119,7 @@ impl Browser {
 
     fn travel_to(&mut self, moment: &str) -> Outcome {
         let is_healthy = moment == "last-healthy";
-        self.travel(if is_healthy { Destination::LastHealthy } else { Destination::UserInput(moment.to_owned()) });
+        self.travel(if is_healthy { Destination::LastHealthy } else { Destination::TypedMoment(moment.to_owned()) });
         Outcome::Done(None)
     }
 

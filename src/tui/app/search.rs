@@ -24,7 +24,7 @@ use std::cmp::Reverse;
 /// The maximum number of results.
 const MAX_RESULTS: usize = 50;
 /// The number of results on the screen.
-const MAX_VISIBLE: usize = 8;
+const MAX_VISIBLE_RESULTS: usize = 8;
 /// Topics that one core looks at before it reports.
 const CHUNK_SIZE: usize = 4096;
 
@@ -43,7 +43,7 @@ impl PromptSearch {
     pub(crate) fn start(&mut self, text: &str, ctx: &Context) {
         let text = text.trim();
         *self = Self { text: text.to_owned(), ..Self::default() };
-        self.results = ViewId::with_prefix(text).map(|entry: &ViewEntry| Target::View(entry.id)).collect();
+        self.results = ViewId::entries_with_prefix(text).map(|entry: &ViewEntry| Target::View(entry.id)).collect();
         let command = text.split(' ').next().unwrap_or_default();
         if text.is_empty()
             || text.starts_with(['/', '@'])
@@ -90,7 +90,7 @@ impl PromptSearch {
                 self.results.insert(index, Target::Record(record));
             }
         }
-        self.list.fit(self.results.len(), MAX_VISIBLE);
+        self.list.fit(self.results.len(), MAX_VISIBLE_RESULTS);
     }
 
     /// The visible results as escaped name and description, and the selected index.
@@ -106,7 +106,7 @@ impl PromptSearch {
             Target::Record(record) => describe_record(*record, ctx),
             _ => Default::default(),
         };
-        let lines = self.results.iter().skip(self.list.top()).take(MAX_VISIBLE).map(line).collect();
+        let lines = self.results.iter().skip(self.list.top()).take(MAX_VISIBLE_RESULTS).map(line).collect();
         (lines, self.has_user_selection.then(|| self.list.cursor().saturating_sub(self.list.top())))
     }
 }

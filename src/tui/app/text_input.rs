@@ -64,7 +64,7 @@ impl Model {
                     }
                     (Outcome::Open(path), _) => {
                         self.mode = Mode::Panes;
-                        return self.load(vec![path], None);
+                        return self.request_load(vec![path], None);
                     }
                     (Outcome::Quit, _) => return Some(Effect::Quit),
                 }

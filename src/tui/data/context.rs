@@ -28,7 +28,7 @@ pub(crate) struct LoadedState {
     pub(crate) mark: Option<MarkedState>,
     pub(crate) message: Option<&'static str>,
     /// Its diagnosis, if that is known already.
-    pub(crate) health: Option<Arc<DiagnosisSummary>>,
+    pub(crate) diagnosis: Option<Arc<DiagnosisSummary>>,
     /// Set when the files were opened, and not after a move.
     pub(crate) input: Option<Arc<Inputs>>,
     /// The history of its log, if that is known already.
@@ -39,8 +39,8 @@ impl LoadedState {
     /// A state without time travel.
     pub(crate) fn new(state: Arc<State>) -> Self {
         let log_position = LogPosition::end_of(&state);
-        let (changed, mark, message, health, input, events) = Default::default();
-        Self { state, log_position, changed_nodes: changed, mark, message, health, input, events }
+        let (changed, mark, message, diagnosis, input, events) = Default::default();
+        Self { state, log_position, changed_nodes: changed, mark, message, diagnosis, input, events }
     }
 
     /// Reads `copy`, or else the newest copy below the paths.
@@ -86,7 +86,7 @@ pub(crate) struct Context {
     pub(crate) input: Arc<Inputs>,
     pub(crate) secrets: Secrets,
     /// The diagnosis, once it is ready.
-    pub(crate) health: Option<Arc<DiagnosisSummary>>,
+    pub(crate) diagnosis: Option<Arc<DiagnosisSummary>>,
     /// The history of the whole log, once it is ready.
     pub(crate) events: Option<Arc<EventHistory>>,
     /// Starts what may take longer than a frame.
@@ -107,7 +107,7 @@ pub(crate) struct Context {
 
 impl Context {
     pub(crate) fn new(loaded: LoadedState, settings: &Settings) -> Self {
-        let LoadedState { state, log_position, changed_nodes: changed, mark, health, input, events, .. } = loaded;
+        let LoadedState { state, log_position, changed_nodes: changed, mark, diagnosis, input, events, .. } = loaded;
         let input = input.unwrap_or_default();
         Self {
             derived: DerivedCache::build(&state, &input),
@@ -115,7 +115,7 @@ impl Context {
             input,
             events,
             secrets: settings.secrets,
-            health,
+            diagnosis,
             executor: settings.executor.clone(),
             log_position,
             changed_nodes: changed,
@@ -128,9 +128,9 @@ impl Context {
 
     /// Another moment of the same log.
     pub(crate) fn at_moment(&self, loaded: LoadedState) -> Self {
-        let LoadedState { state, log_position, changed_nodes, mark, health, .. } = loaded;
+        let LoadedState { state, log_position, changed_nodes, mark, diagnosis, .. } = loaded;
         let (mark, derived) = (mark.or_else(|| self.mark.clone()), DerivedCache::build(&state, &self.input));
-        Self { state, log_position, changed_nodes, mark, health, tables: Arc::default(), derived, ..self.clone() }
+        Self { state, log_position, changed_nodes, mark, diagnosis, tables: Arc::default(), derived, ..self.clone() }
     }
 
     pub(crate) fn with_secrets(&self, secrets: Secrets) -> Self {
@@ -148,7 +148,7 @@ impl Context {
 
     /// Whether the cluster was shut down, so that fenced brokers and offline partitions are expected.
     pub(crate) fn is_cluster_stopped(&self) -> bool {
-        self.health.as_ref().is_some_and(|health| health.is_cluster_stopped)
+        self.diagnosis.as_ref().is_some_and(|diagnosis| diagnosis.is_cluster_stopped)
     }
 
     /// False if there is only a snapshot.

@@ -54,7 +54,7 @@ impl DiagnosisSummary {
             is_incomplete: incomplete.is_some(),
             verdict: incomplete.unwrap_or_else(|| assessment.headline()),
             next_step: assessment.next_step().unwrap_or_else(|| hints.collect::<Vec<_>>().join(" ")),
-            problems: causes.map(|cause| describe(&assessment, cause)).collect(),
+            problems: causes.map(|cause| summarize_cause(&assessment, cause)).collect(),
             is_cluster_stopped: is_stopped,
         })
     }
@@ -65,7 +65,7 @@ impl DiagnosisSummary {
     }
 }
 
-fn describe(assessment: &Assessment, (index, cause): (usize, &Cause)) -> ProblemSummary {
+fn summarize_cause(assessment: &Assessment, (index, cause): (usize, &Cause)) -> ProblemSummary {
     let Assessment { cluster, plan, .. } = assessment;
     let (problem, title) = (&cause.problem, cause.title(cluster));
     let mut details = Page::default();

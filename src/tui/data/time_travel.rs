@@ -18,7 +18,7 @@ pub(crate) enum Destination {
     /// A step, forward or back.
     Step(StepSize, bool),
     /// To a moment as people write it: an offset, a time, `start`, `end`. `A..B` marks A and goes to B.
-    UserInput(String),
+    TypedMoment(String),
     Offset(Offset),
     /// To the last one without a problem.
     LastHealthy,
@@ -270,7 +270,7 @@ fn travel(
                 }
                 message = Some("this is the last healthy state; E returns to the end of the log");
             }
-            Destination::UserInput(text) => {
+            Destination::TypedMoment(text) => {
                 last = StepSize::Record;
                 let (begin, end) = text.split_once("..").unwrap_or(("", text));
                 if !begin.is_empty() {

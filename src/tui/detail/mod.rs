@@ -33,7 +33,7 @@ pub(super) enum Section {
 }
 
 pub(super) struct DetailPane {
-    pub(super) object: Selection,
+    pub(super) selection: Selection,
     /// Its path, escaped.
     pub(super) path: String,
     /// The record that set it.
@@ -51,8 +51,8 @@ pub(super) struct DetailPane {
 }
 
 impl DetailPane {
-    pub(super) fn new(object: Selection, ctx: &Context) -> Self {
-        let (path, record) = match &object {
+    pub(super) fn new(selection: Selection, ctx: &Context) -> Self {
+        let (path, record) = match &selection {
             Selection::Node(node) => (ctx.tree().path(node), ctx.tree().record(node)),
             Selection::Custom(details) => (details.path.clone(), details.record),
             Selection::Record(record_ref) => match ctx.state.image().log().origin(*record_ref) {
@@ -62,7 +62,7 @@ impl DetailPane {
         };
         let path = escape(&path).into_owned();
         Self {
-            object,
+            selection,
             path,
             record,
             section: None,
@@ -77,7 +77,7 @@ impl DetailPane {
 
     /// The escaped text for the clipboard: the selected value while the pane has the focus, else the summary.
     pub(super) fn clipboard_text(&self, focused: bool, ctx: &Context) -> String {
-        let node_value = match &self.object {
+        let node_value = match &self.selection {
             Selection::Node(node @ Node::Object(_)) => ctx.tree().object(node).and_then(|object| object.get("value")),
             _ => None,
         };
@@ -85,12 +85,12 @@ impl DetailPane {
         let selected = self.page_view.selected_value().filter(|_| focused);
         selected
             .or_else(|| revealed.map(|value| escape(&value.inline()).into_owned()))
-            .unwrap_or_else(|| PageView::new(summary::describe(&self.object, false, ctx)).text())
+            .unwrap_or_else(|| PageView::new(summary::describe(&self.selection, false, ctx)).text())
     }
 
     /// The equivalent command without PATH, if there is one.
     pub(super) fn command_line(&self, ctx: &Context) -> Option<Vec<String>> {
-        let arguments = match (self.section?, &self.object) {
+        let arguments = match (self.section?, &self.selection) {
             (Section::History, _) => vec!["history".to_owned(), self.history_subject(ctx)?],
             (Section::Bytes, _) | (_, Selection::Record(_)) => {
                 // All records of a snapshot share one offset.
@@ -106,7 +106,7 @@ impl DetailPane {
     }
 
     pub(super) fn title(&self) -> String {
-        let name = match (self.section.unwrap_or_default(), &self.object) {
+        let name = match (self.section.unwrap_or_default(), &self.selection) {
             (Section::Summary | Section::AllFields, Selection::Custom(details)) => &escape(&details.title),
             (Section::Summary, _) => "Details",
             (Section::AllFields, _) => "All fields",
@@ -142,7 +142,7 @@ impl DetailPane {
         }
         if let Some(page) = take_result(&mut self.task) {
             self.page_view = PageView::new(page);
-            if let (Selection::Node(node), Section::Summary | Section::AllFields) = (&self.object, section)
+            if let (Selection::Node(node), Section::Summary | Section::AllFields) = (&self.selection, section)
                 && ctx.state.image().log().has_older_history()
             {
                 let (node, all) = (node.clone(), section == Section::AllFields);
@@ -167,8 +167,8 @@ impl DetailPane {
     fn load(&mut self, section: Section, ctx: &Context) {
         let missing = match (section, self.record) {
             (Section::Summary | Section::AllFields, _) => {
-                let (object, all) = (self.object.clone(), section == Section::AllFields);
-                return self.task = ctx.spawn(move |ctx, _| Some(summary::describe(&object, all, ctx)));
+                let (selection, all) = (self.selection.clone(), section == Section::AllFields);
+                return self.task = ctx.spawn(move |ctx, _| Some(summary::describe(&selection, all, ctx)));
             }
             (Section::History, _) => match self.history_subject(ctx).and_then(|subject| parse_query(&subject)) {
                 Some(query) => return self.task = ctx.spawn(|ctx, progress| history::load(query, ctx, progress)),
@@ -187,7 +187,7 @@ impl DetailPane {
 
     /// The object whose history is shown, as `kraftlens history` takes it.
     fn history_subject(&self, ctx: &Context) -> Option<String> {
-        let subject = match &self.object {
+        let subject = match &self.selection {
             Selection::Node(node) => ctx.tree().path(node),
             Selection::Custom(details) => details.path.clone(),
             Selection::Record(record_ref) => {

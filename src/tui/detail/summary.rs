@@ -16,8 +16,8 @@ use crate::tui::views::overview::broker_state;
 const MAX_CHILDREN: usize = 100;
 
 /// `all` adds the empty and derived fields, and the position of the record.
-pub(super) fn describe(object: &Selection, shows_all_fields: bool, ctx: &Context) -> Page {
-    let record = match object {
+pub(super) fn describe(selection: &Selection, shows_all_fields: bool, ctx: &Context) -> Page {
+    let record = match selection {
         Selection::Custom(custom) => return custom.page.clone(),
         Selection::Node(node) => {
             let derived = DerivedState::with_server_properties(&ctx.state, &ctx.input.server_properties);

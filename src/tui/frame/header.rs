@@ -23,7 +23,7 @@ use ratatui::widgets::{Tabs, Widget as _};
 
 pub(super) fn draw(browser: &Browser, now: Option<Timestamp>, layout: &Layout, buffer: &mut Buffer) {
     let mut writer = LineWriter::new(buffer, layout.header);
-    for (text, style) in verdict(browser).iter().rev() {
+    for (text, style) in status_badges(browser).iter().rev() {
         writer.write_right(&format!(" {text} "), *style);
     }
     if layout.header.width >= 100 {
@@ -44,13 +44,13 @@ pub(super) fn draw(browser: &Browser, now: Option<Timestamp>, layout: &Layout, b
 }
 
 /// The counts of problems, or why there are none.
-fn verdict(browser: &Browser) -> Vec<(String, Style)> {
+fn status_badges(browser: &Browser) -> Vec<(String, Style)> {
     let mut parts = Vec::new();
-    if let Some(health) = &browser.ctx.health {
-        parts.extend(health.is_incomplete.then(|| ("✗ incomplete".to_owned(), Status::Error.symbol_style())));
+    if let Some(diagnosis) = &browser.ctx.diagnosis {
+        parts.extend(diagnosis.is_incomplete.then(|| ("✗ incomplete".to_owned(), Status::Error.symbol_style())));
         for (severity, one, many) in [(Severity::Error, "error", "errors"), (Severity::Warning, "warning", "warnings")]
         {
-            let (count, status) = (health.count(severity), Status::from(severity));
+            let (count, status) = (diagnosis.count(severity), Status::from(severity));
             parts.extend(
                 (count > 0)
                     .then(|| (format!("{} {}", status.symbol(), counted(count, one, many)), status.symbol_style())),

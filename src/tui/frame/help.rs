@@ -2,7 +2,7 @@
 
 use crate::base::text::PadRight;
 use crate::tui::app::{Mode, Model};
-use crate::tui::keys::{BINDINGS, Command, Group, Key, binding};
+use crate::tui::keys::{BINDINGS, Command, HelpGroup, Key, binding};
 use crate::tui::theme::{self, Status};
 use crate::tui::views::VIEWS;
 use ratatui::buffer::Buffer;
@@ -14,7 +14,7 @@ use ratatui::widgets::{Clear, Paragraph, Widget as _};
 const KEYS_WIDTH: usize = 19;
 const MAX_WIDTH: u16 = 80;
 
-const SYMBOLS: [(Status, &str); 5] = [
+const LEGEND: [(Status, &str); 5] = [
     (Status::Error, "an error: a broker is down, a partition is offline"),
     (Status::Warning, "needs attention"),
     (Status::Good, "up, or a voter"),
@@ -34,9 +34,9 @@ const GLOBAL_COMMANDS: [Command; 7] = [
 ];
 
 /// The keys of a group, each with its help. The tabs come first.
-pub(crate) fn group_help(group: Group) -> Vec<(Vec<Key>, &'static str)> {
+pub(crate) fn group_help(group: HelpGroup) -> Vec<(Vec<Key>, &'static str)> {
     let tabs =
-        ('1'..='9').zip(VIEWS).filter(|_| group == Group::Go).map(|(key, view)| (vec![Key::Char(key)], view.about));
+        ('1'..='9').zip(VIEWS).filter(|_| group == HelpGroup::Go).map(|(key, view)| (vec![Key::Char(key)], view.about));
     let bindings = BINDINGS.iter().filter(|binding| binding.group == group);
     tabs.chain(bindings.map(|binding| (binding.keys.to_vec(), binding.help))).collect()
 }
@@ -51,8 +51,8 @@ fn lines(model: &Model) -> Vec<Line<'static>> {
         }
     };
     let names = |keys: &[Key]| keys.iter().map(Key::to_string).collect::<Vec<_>>().join("  ");
-    if let Mode::Help { all: true, .. } = model.mode {
-        for group in Group::ALL {
+    if let Mode::Help { all_keys: true, .. } = model.mode {
+        for group in HelpGroup::ALL {
             add(group.name(), "", theme::TITLE);
             group_help(group).iter().for_each(|(keys, help)| add(&format!(" {}", names(keys)), help, theme::ACCENT));
         }
@@ -60,7 +60,7 @@ fn lines(model: &Model) -> Vec<Line<'static>> {
         add(" click", "a row, a tab, a key below, a moment; a heading sorts", theme::ACCENT);
         add(" double click", "as Enter", theme::ACCENT);
         add("Symbols", "", theme::TITLE);
-        SYMBOLS.iter().for_each(|(status, text)| add(&format!(" {}", status.symbol()), text, status.symbol_style()));
+        LEGEND.iter().for_each(|(status, text)| add(&format!(" {}", status.symbol()), text, status.symbol_style()));
         return lines;
     }
     let mut commands = model.browser().map(|browser| browser.available_commands()).unwrap_or_default();
@@ -91,7 +91,7 @@ pub(crate) fn max_scroll_top(model: &Model) -> usize {
 
 pub(super) fn draw(model: &Model, top: usize, screen: Rect, buffer: &mut Buffer) {
     let (title, more) = match model.mode {
-        Mode::Help { all: true, .. } => (" All keys ", " ↓ more  q close "),
+        Mode::Help { all_keys: true, .. } => (" All keys ", " ↓ more  q close "),
         _ => (" Keys that work here ", " ? all keys  q close "),
     };
     let lines = lines(model);

@@ -58,7 +58,7 @@ impl Screen {
     }
 
     /// Asks the terminal to put a text on the clipboard.
-    pub(super) fn copy(&mut self, text: &str) -> io::Result<()> {
+    pub(super) fn copy_to_clipboard(&mut self, text: &str) -> io::Result<()> {
         let in_tmux = std::env::var_os("TMUX").is_some();
         let mut out = io::stdout();
         out.write_all(clipboard::osc52(text, in_tmux).as_bytes())?;
@@ -85,7 +85,7 @@ impl Screen {
 }
 
 /// Panic messages of background threads.
-static PANICS: Mutex<Vec<String>> = Mutex::new(Vec::new());
+static BACKGROUND_PANICS: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
 /// Restores the terminal before this thread's panic message is printed. Other threads save theirs for [`background_panics`],
 /// because they cannot write to the screen.
@@ -98,7 +98,7 @@ pub(super) fn install_panic_hook() {
             if std::thread::current().id() == owner {
                 flush_and_restore();
                 default_hook(panic);
-            } else if let Ok(mut messages) = PANICS.lock() {
+            } else if let Ok(mut messages) = BACKGROUND_PANICS.lock() {
                 messages.push(panic.to_string());
             }
         }));
@@ -107,7 +107,7 @@ pub(super) fn install_panic_hook() {
 
 /// Panic messages of background threads.
 pub(super) fn background_panics() -> String {
-    PANICS.lock().map_or_else(|_| String::new(), |messages| messages.join("; "))
+    BACKGROUND_PANICS.lock().map_or_else(|_| String::new(), |messages| messages.join("; "))
 }
 
 impl Drop for Screen {
@@ -164,14 +164,14 @@ fn flush_and_restore() {
 pub(crate) fn restore_terminal() -> bool {
     use std::os::fd::AsFd as _;
     /// The end of a sequence that was cut, pasting, mouse, styles, the shell's own screen, the cursor.
-    const SEQUENCES: &[u8] = b"\x1b\\\x1b[?2004l\
+    const RESET_SEQUENCES: &[u8] = b"\x1b\\\x1b[?2004l\
         \x1b[?1006l\x1b[?1015l\x1b[?1003l\x1b[?1002l\x1b[?1000l\
         \x1b[0m\x1b[?1049l\x1b[?25h";
     if !IS_FULL_SCREEN.swap(false, Ordering::SeqCst) {
         return false;
     }
     if let Ok(out) = io::stdout().as_fd().try_clone_to_owned() {
-        let _ = std::fs::File::from(out).write_all(SEQUENCES);
+        let _ = std::fs::File::from(out).write_all(RESET_SEQUENCES);
     }
     let _ = terminal::disable_raw_mode();
     true

@@ -10,12 +10,12 @@ use crate::tui::app::Action;
 use crate::tui::data::context::LoadedState;
 use std::sync::Arc;
 
-const NAMES: [&str; 4] = ["\x1b[2J", "日本語", "a\u{202e}b", "e\u{301}\n"];
+const HOSTILE_NAMES: [&str; 4] = ["\x1b[2J", "日本語", "a\u{202e}b", "e\u{301}\n"];
 
 fn state_with_hostile_names() -> State {
     let dir = tempfile::tempdir().unwrap();
     let mut writer = SnapshotWriter::new(Epoch(1), Timestamp(1), Timestamp(1), &[]);
-    for (n, name) in (1u8..).zip(NAMES) {
+    for (n, name) in (1u8..).zip(HOSTILE_NAMES) {
         let id = Uuid([n; 16]);
         let topic = record("TopicRecord", 0).set("Name", name);
         writer.push(&topic.set("TopicId", id).to_bytes().unwrap());

@@ -15,7 +15,7 @@ use super::app::browser::Browser;
 use super::app::{Action, Effect, Focus, LoadingState, Mode, Model};
 use super::data::context::{LoadedState, Settings};
 use super::headless::{self, parse_keys};
-use super::keys::{Group, Key};
+use super::keys::{HelpGroup, Key};
 use super::task::{Executor, TaskProgress};
 use super::theme::Theme;
 use super::{FuzzDriver, frame};
@@ -257,7 +257,7 @@ fn random_keys_do_not_panic() {
 #[test]
 fn guide_lists_every_key() {
     let mut table = String::new();
-    for group in Group::ALL {
+    for group in HelpGroup::ALL {
         table.push_str(&format!("### {}\n\n| keys | what they do |\n|---|---|\n", group.name()));
         for (keys, help) in frame::help::group_help(group) {
             let keys: Vec<String> = keys.iter().map(|key| format!("`{key}`")).collect();

@@ -16,7 +16,7 @@ const CELL_HEIGHT: usize = 16;
 const MARGIN: usize = 12;
 /// GitHub's dark background and text: the picture brings its own, so that it reads on either.
 const BACKGROUND: [u8; 3] = [0x0d, 0x11, 0x17];
-const TEXT: [u8; 3] = [0xe6, 0xed, 0xf3];
+const FOREGROUND: [u8; 3] = [0xe6, 0xed, 0xf3];
 
 /// The pictures: file, sample, columns and rows, keys that lead there.
 const PICTURES: &[(&str, &str, (u16, u16), &str)] = &[
@@ -32,7 +32,7 @@ const PICTURES: &[(&str, &str, (u16, u16), &str)] = &[
 /// Text and background of a cell, as GitHub's dark theme has the terminal's colors.
 fn colors(cell: &Cell) -> [String; 2] {
     let text = match cell.fg {
-        Color::Reset => TEXT,
+        Color::Reset => FOREGROUND,
         Color::Red => [0xff, 0x7b, 0x72],
         Color::Green => [0x3f, 0xb9, 0x50],
         Color::Yellow => [0xe3, 0xb3, 0x41],

@@ -51,7 +51,7 @@ fn l_goes_to_last_healthy_moment() {
     assert!(offset(&model) < 235, "{}", offset(&model));
     assert_eq!(image.topics().partition_counts().offline, 0);
     assert!(image.cluster().brokers().values().all(|broker| !broker.fenced));
-    assert_eq!(browser(&model).ctx.health.as_ref().unwrap().count(Severity::Error), 0);
+    assert_eq!(browser(&model).ctx.diagnosis.as_ref().unwrap().count(Severity::Error), 0);
 }
 
 #[test]

@@ -33,15 +33,15 @@ pub(super) fn open() -> Box<dyn View> {
     ListView::open("Broker configs", columns, &[Command::ToggleShowAll], load)
 }
 
-fn load(ctx: &Context, all: bool, progress: &TaskProgress) -> Option<Listing> {
+fn load(ctx: &Context, shows_all: bool, progress: &TaskProgress) -> Option<Listing> {
     let image = ctx.state.image();
     let layer_renderer = ConfigLayerRenderer::new(ctx, progress)?;
     let keys = layer_renderer.configs.compare_all();
     let differing = keys.iter().filter(|key| key.agreement <= ConfigAgreement::Overridden).count();
     // With nothing that differs, there is room for the rest.
-    let all = all || differing == 0;
+    let shows_all = shows_all || differing == 0;
     let mut rows = Vec::new();
-    for key in keys.iter().take(if all { keys.len() } else { differing }) {
+    for key in keys.iter().take(if shows_all { keys.len() } else { differing }) {
         progress.check_canceled()?;
         let status = if key.agreement == ConfigAgreement::Differs { Status::Warning } else { Status::Plain };
         let groups: Vec<String> = key.displayed_groups().iter().map(ToString::to_string).collect();
@@ -49,7 +49,7 @@ fn load(ctx: &Context, all: bool, progress: &TaskProgress) -> Option<Listing> {
         let row = ListRow::new(status, [&*key.key, &majority.concat(), &others.join(", "), &key.describe_effective()]);
         rows.push(row.with_details(&*key.key, layer_renderer.comparison_page(key), None));
     }
-    if !all && keys.len() > differing {
+    if !shows_all && keys.len() > differing {
         rows.push(ListRow::new(Status::Inactive, [format!("{} more: a", keys.len() - differing)]));
     }
     let brokers = image.cluster().brokers();

@@ -26,17 +26,17 @@ pub(super) fn describe_event_time(since: EventTime, ctx: &Context) -> String {
     describe_time(since, "before", ctx)
 }
 
-fn describe_time(since: EventTime, before: &str, ctx: &Context) -> String {
+fn describe_time(since: EventTime, inexact_prefix: &str, ctx: &Context) -> String {
     match (since.time.0 < 0, since.is_exact) {
         (true, _) => "unknown".to_owned(),
         (false, true) => event_time(since.time, ctx.log_position.time),
-        (false, false) => format!("{before} {}", event_time(since.time, ctx.log_position.time)),
+        (false, false) => format!("{inexact_prefix} {}", event_time(since.time, ctx.log_position.time)),
     }
 }
 
 fn load(is_brief: bool, ctx: &Context, progress: &TaskProgress) -> Option<Listing> {
     // The verdict comes first, and two replays at once would double the memory.
-    if is_brief && ctx.health.is_none() {
+    if is_brief && ctx.diagnosis.is_none() {
         return Some(Listing::new(Vec::new(), "reading …").with_summary(""));
     }
     let lifecycles = ControllerLifecycle::all(ctx.state.image(), ctx.node_history(progress)?);
@@ -65,7 +65,7 @@ fn load(is_brief: bool, ctx: &Context, progress: &TaskProgress) -> Option<Listin
         } else {
             Id::Voter(lifecycle.id)
         });
-        let (title, details) = (format!("Controller {}", lifecycle.id), describe(lifecycle, &node, ctx));
+        let (title, details) = (format!("Controller {}", lifecycle.id), lifecycle_page(lifecycle, &node, ctx));
         let row = ListRow::new(status, cells).with_details(title, details, Some((&node, ctx)));
         if is_brief { row.with_target(Target::Node(node)) } else { row }
     });
@@ -81,7 +81,7 @@ fn describe_lag(id: i32, ctx: &Context) -> Option<String> {
     is_behind.then(|| format!("{} behind", Thousands(records.unsigned_abs())))
 }
 
-fn describe(lifecycle: &ControllerLifecycle, node: &Node, ctx: &Context) -> Page {
+fn lifecycle_page(lifecycle: &ControllerLifecycle, node: &Node, ctx: &Context) -> Page {
     let mut page = Page::default();
     let steps: Vec<String> =
         lifecycle.events.iter().map(|(event, since)| format!("{event} {}", describe_event_time(*since, ctx))).collect();

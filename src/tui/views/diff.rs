@@ -32,8 +32,8 @@ pub(crate) enum DiffSource {
 
 pub(crate) fn open(source: DiffSource) -> Box<dyn View> {
     let columns = vec![Column::full_text(""), Column::text("")];
-    ListView::open("Changes", columns, &[Command::ToggleShowAll], move |ctx, all, progress| {
-        Some(Listing { command_line: source.command_line(ctx), ..source.load(ctx, all, progress)? })
+    ListView::open("Changes", columns, &[Command::ToggleShowAll], move |ctx, shows_all, progress| {
+        Some(Listing { command_line: source.command_line(ctx), ..source.load(ctx, shows_all, progress)? })
     })
 }
 
@@ -82,7 +82,7 @@ impl DiffSource {
         }))
     }
 
-    fn load(&self, ctx: &Context, all: bool, progress: &TaskProgress) -> Option<Listing> {
+    fn load(&self, ctx: &Context, shows_all: bool, progress: &TaskProgress) -> Option<Listing> {
         let (before, after, description) = match self.read_states(ctx, progress) {
             Ok(states) => states?,
             Err(reason) => return Some(Listing::new(Vec::new(), reason).with_summary("")),
@@ -90,7 +90,7 @@ impl DiffSource {
         let (selection, reveal) = (Selection::default(), ctx.tree().reveals_secrets());
         let comparison = Comparison::new(&before, &after, &selection);
         // With `all`, and so for a filter, no object hides in a group.
-        let (lines, totals) = if all {
+        let (lines, totals) = if shows_all {
             let mut lines = Vec::new();
             let totals = comparison.run(&mut |change| {
                 lines.extend((lines.len() < MAX_LISTED).then(|| comparison.row(change, reveal)));

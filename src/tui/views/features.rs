@@ -41,7 +41,7 @@ fn load(ctx: &Context, progress: &TaskProgress) -> Option<Vec<ListRow>> {
         let request = Request::for_release(known, UpgradeType::Upgrade);
         let (files, variants) = (&ctx.input.server_properties, [KafkaVariant::Stock, KafkaVariant::Patched]);
         let result = preflight(tree.state(), &request, &ClusterOverrides::default(), &variants, files);
-        let (status, verdict) = describe(&result.variants);
+        let (status, verdict) = summarize_verdicts(&result.variants);
         let details = render::preflight(&result, false);
         let title = format!("upgrade to {release}");
         rows.push(ListRow::new(status, [&*title, &level_name(level), &verdict]).with_details(title, details, None));
@@ -51,7 +51,7 @@ fn load(ctx: &Context, progress: &TaskProgress) -> Option<Vec<ListRow>> {
 }
 
 /// What stock Kafka answers, and a patched one where that differs.
-fn describe(answers: &[VariantVerdict]) -> (Status, String) {
+fn summarize_verdicts(answers: &[VariantVerdict]) -> (Status, String) {
     let Some((stock, others)) = answers.split_first() else {
         return (Status::Plain, String::new());
     };

@@ -179,7 +179,7 @@ impl View for ListView {
         (!self.is_stale && !parts.is_empty()).then(|| escape(&parts.join(" · ")).into_owned())
     }
 
-    fn height(&self) -> usize {
+    fn content_height(&self) -> usize {
         match self.listing.rows.len() {
             0 => Grid::wrap_empty_message(&self.listing.empty_message, self.width).len(),
             rows => rows + self.grid.header_height(),
@@ -206,7 +206,7 @@ impl View for ListView {
                 self.show_all = !self.show_all;
                 self.invalidate();
             }
-            (Command::Left | Command::Right, _) => self.grid.scroll(command == Command::Right),
+            (Command::Left | Command::Right, _) => self.grid.scroll_columns(command == Command::Right),
             _ => drop(self.list.handle(command, height)),
         }
         Response::Handled

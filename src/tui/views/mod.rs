@@ -151,13 +151,13 @@ impl ViewId {
 
     /// Finds a screen by a unique, case-insensitive prefix.
     pub(super) fn from_name(name: &str) -> Option<Self> {
-        let mut found = Self::with_prefix(name);
+        let mut found = Self::entries_with_prefix(name);
         let first = found.next()?;
         (first.name.len() == name.len() || found.next().is_none()).then_some(first.id)
     }
 
     /// The screens with this prefix.
-    pub(super) fn with_prefix(name: &str) -> impl Iterator<Item = &'static ViewEntry> {
+    pub(super) fn entries_with_prefix(name: &str) -> impl Iterator<Item = &'static ViewEntry> {
         VIEWS.iter().filter(move |entry| {
             entry.name.get(..name.len()).is_some_and(|start| !start.is_empty() && start.eq_ignore_ascii_case(name))
         })
@@ -246,7 +246,7 @@ pub(super) trait View {
     fn summary(&self, ctx: &Context) -> Option<String>;
 
     /// The lines that it would fill without a filter; 0 if its title says it all.
-    fn height(&self) -> usize;
+    fn content_height(&self) -> usize;
 
     fn selected(&self, ctx: &Context) -> Option<Selection>;
 
@@ -277,7 +277,7 @@ pub(super) trait View {
     }
 
     /// What the footer says that Enter does.
-    fn open_label(&self) -> &'static str {
+    fn enter_key_label(&self) -> &'static str {
         "open"
     }
 

@@ -56,12 +56,13 @@ fn untitled_columns() -> Vec<Column> {
 pub(crate) fn banner(screen: ViewId, ctx: &Context) -> Page {
     let mut page = Page::default();
 
-    match (screen, &ctx.health) {
-        (ViewId::Overview, Some(health)) => {
-            let worst = health.problems.iter().map(|problem| problem.severity).max();
-            let tone = if health.is_incomplete { Some(Severity::Error) } else { worst }.and_then(Tone::from_severity);
-            page.line(&health.verdict, tone.unwrap_or(Tone::Heading));
-            page.line(&health.next_step, None);
+    match (screen, &ctx.diagnosis) {
+        (ViewId::Overview, Some(diagnosis)) => {
+            let worst = diagnosis.problems.iter().map(|problem| problem.severity).max();
+            let tone =
+                if diagnosis.is_incomplete { Some(Severity::Error) } else { worst }.and_then(Tone::from_severity);
+            page.line(&diagnosis.verdict, tone.unwrap_or(Tone::Heading));
+            page.line(&diagnosis.next_step, None);
         }
         (ViewId::Overview, None) => {
             page.line("Checking the cluster …", Tone::Dim);

@@ -13,29 +13,29 @@ use crate::tui::widgets::grid::Column;
 const MAX_ROWS_WITH_NOTES: usize = 10;
 
 /// The full list also has the codes, and the notes on request.
-pub(super) fn open(shows_notes: bool) -> Box<dyn View> {
-    let columns = std::iter::once(Column::full_text("")).chain(shows_notes.then(|| Column::text(""))).collect();
-    let commands: &[Command] = if shows_notes { &[Command::ToggleShowAll] } else { &[] };
+pub(super) fn open(is_full_list: bool) -> Box<dyn View> {
+    let columns = std::iter::once(Column::full_text("")).chain(is_full_list.then(|| Column::text(""))).collect();
+    let commands: &[Command] = if is_full_list { &[Command::ToggleShowAll] } else { &[] };
     ListView::open("Problems", columns, commands, move |ctx, expands_notes, _| {
-        Some(load(ctx, shows_notes, expands_notes).with_command("audit"))
+        Some(load(ctx, is_full_list, expands_notes).with_command("audit"))
     })
 }
 
-fn load(ctx: &Context, shows_notes: bool, expands_notes: bool) -> Listing {
-    let Some(health) = &ctx.health else {
+fn load(ctx: &Context, is_full_list: bool, expands_notes: bool) -> Listing {
+    let Some(diagnosis) = &ctx.diagnosis else {
         return Listing::new(Vec::new(), "checking …").with_summary("");
     };
     let (notes, serious) =
-        (health.count(Severity::Info), health.count(Severity::Error) + health.count(Severity::Warning));
-    let expands_notes = expands_notes || shows_notes && (serious == 0 || serious + notes <= MAX_ROWS_WITH_NOTES);
-    let shown = health.problems.iter().filter(|problem| expands_notes || problem.severity > Severity::Info);
+        (diagnosis.count(Severity::Info), diagnosis.count(Severity::Error) + diagnosis.count(Severity::Warning));
+    let expands_notes = expands_notes || is_full_list && (serious == 0 || serious + notes <= MAX_ROWS_WITH_NOTES);
+    let shown = diagnosis.problems.iter().filter(|problem| expands_notes || problem.severity > Severity::Info);
     let rows = shown.map(|problem| {
         let row = ListRow::new(problem.severity.into(), [&problem.message, problem.code]).styled(1, theme::DIM);
         row.with_details(problem.code, problem.details.clone(), None)
     });
     let hint = if expands_notes { "" } else { " (a shows them)" };
     let summary = match counted(notes, "note", "notes") {
-        notes_text if shows_notes && notes > 0 => format!("{serious}, and {notes_text}{hint}"),
+        notes_text if is_full_list && notes > 0 => format!("{serious}, and {notes_text}{hint}"),
         _ => serious.to_string(),
     };
     Listing::new(rows.collect(), "No problem found.").with_summary(summary)

@@ -109,7 +109,7 @@ impl Grid {
     }
 
     /// Scrolls horizontally.
-    pub(crate) fn scroll(&mut self, right: bool) {
+    pub(crate) fn scroll_columns(&mut self, right: bool) {
         let last = self.columns.len().saturating_sub(2);
         self.scrolled_columns =
             if right { last.min(self.scrolled_columns + 1) } else { self.scrolled_columns.saturating_sub(1) };

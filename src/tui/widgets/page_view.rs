@@ -16,7 +16,7 @@ pub(crate) struct PageView {
     /// The page at that width. A line with a very long word may still be too wide.
     lines: Vec<render::StyledLine>,
     /// The lines on the screen, each with its index in `lines`.
-    wrapped: Vec<(usize, Line<'static>)>,
+    screen_lines: Vec<(usize, Line<'static>)>,
     pub(crate) list: ListCursor,
 }
 
@@ -33,15 +33,15 @@ impl PageView {
             let width = width.saturating_sub(3);
             self.lines = self.page.lines(Some(width));
             let lines = self.lines.iter().enumerate();
-            self.wrapped = lines
+            self.screen_lines = lines
                 .flat_map(|(index, line)| wrap_line(line, width).into_iter().map(move |line| (index, line)))
                 .collect();
         }
-        self.list.fit(self.wrapped.len(), height);
+        self.list.fit(self.screen_lines.len(), height);
     }
 
     pub(crate) fn link(&self, line: usize) -> Option<&String> {
-        self.lines.get(self.wrapped.get(line)?.0)?.link.as_ref()
+        self.lines.get(self.screen_lines.get(line)?.0)?.link.as_ref()
     }
 
     /// Selects the first link among the first `height` lines, unless the cursor has been moved.
@@ -61,7 +61,7 @@ impl PageView {
     pub(crate) fn selected_value(&self) -> Option<String> {
         let is_continuation =
             |line: &render::StyledLine| matches!(&*line.spans, [(_, label), _] if label.trim().is_empty());
-        let selected = self.wrapped.get(self.list.cursor())?.0;
+        let selected = self.screen_lines.get(self.list.cursor())?.0;
         let first = self.lines.get(..=selected)?.iter().rposition(|line| !is_continuation(line)).unwrap_or(0);
         let row = self.lines.iter().skip(first).enumerate().take_while(|(n, line)| *n == 0 || is_continuation(line));
         let parts = row.filter_map(|(_, line)| line.spans.last()).map(|(_, text)| text.trim().trim_end_matches(" \\"));
@@ -70,7 +70,7 @@ impl PageView {
 
     pub(crate) fn draw(&self, canvas: &mut Canvas<'_>) {
         let top = self.list.top();
-        let shown = self.wrapped.iter().enumerate().skip(top).take(canvas.height());
+        let shown = self.screen_lines.iter().enumerate().skip(top).take(canvas.height());
         let lines = shown.map(|(index, (_, line))| {
             let mut line = line.clone();
             line.spans.insert(0, Span::raw(" "));

@@ -192,7 +192,7 @@ fn single_segment_reports_missing_history() {
     first.assert_provenance(7, 1, "2026-01-01T00:00:00.500Z");
     for (base, meets) in [(8, 13), (16, 19)] {
         let case = Case::open(&segment(base));
-        let missing = (Code::HistoryMissing, base as i64);
+        let missing = (Code::LoneSegment, base as i64);
         case.assert_problems(Severity::Error, &[]);
         case.assert_problems(Severity::Warning, &[missing, (Code::UnknownTopic, meets)]);
         let message = format!("history before offset {base} is missing");
@@ -241,7 +241,7 @@ fn log_with_deleted_old_segments_is_complete() {
 #[test]
 fn log_start_above_zero_needs_covering_snapshot() {
     let a = Case::open_log("segments/log-starts-above-zero/a");
-    a.assert_problems(Severity::Error, &[(Code::StateBeforeUnknown, 100)]);
+    a.assert_problems(Severity::Error, &[(Code::NoBaseSnapshot, 100)]);
     a.assert_problems(Severity::Warning, &[(Code::UnknownTopic, 100)]);
     a.assert_topics(&["late"]);
     a.assert_children("/image/configs", &["BROKER"], "the broker default");
@@ -254,7 +254,7 @@ fn log_start_above_zero_needs_covering_snapshot() {
     a.assert_info_shows_error(&["before offset 100", "metadata.version unknown"]);
 
     let b = Case::open_log("segments/log-starts-above-zero/b");
-    b.assert_problems(Severity::Error, &[(Code::StateBeforeUnknown, 100)]);
+    b.assert_problems(Severity::Error, &[(Code::NoBaseSnapshot, 100)]);
     let hole = b.problems(Severity::Error)[0].lost.as_ref().unwrap();
     assert_eq!(hole.records, Some(50), "{}", b.context("how many are missing"));
     assert_eq!(hole.offsets, Some((Offset(50), Offset(99))), "{}", b.context("which are missing"));

@@ -15,7 +15,7 @@ use std::fs;
 
 /// The name and the judgement of each partition directory.
 fn classifications(answer: &Assessment) -> Vec<(&str, DirClassification)> {
-    let nodes = answer.cluster.nodes.iter().zip(&answer.diagnosis.disk_reports);
+    let nodes = answer.cluster.nodes.iter().zip(&answer.diagnosis.inventories);
     let dirs = nodes.flat_map(|(node, disks)| node.log_dirs.iter().zip(&disks.classifications));
     let found = dirs.flat_map(|(dir, classifications)| dir.partitions.iter().zip(classifications));
     found.map(|(found, judgement)| (&*found.name, *judgement)).collect()
@@ -23,7 +23,7 @@ fn classifications(answer: &Assessment) -> Vec<(&str, DirClassification)> {
 
 /// The name and class of each partition directory, and what Kafka does with it.
 fn dirs(answer: &Assessment) -> Vec<[&str; 3]> {
-    classifications(answer).into_iter().map(|(name, own)| [name, own.class.name(), own.fate.name()]).collect()
+    classifications(answer).into_iter().map(|(name, own)| [name, own.class.name(), own.action.name()]).collect()
 }
 
 /// The problems of the log directories, with those that they explain.
@@ -71,7 +71,7 @@ fn seven_dirs_get_seven_classes() {
             ["test-topic-3", "recreated", "renames-to-stray"],
         ]
     );
-    let missing = answer.diagnosis.disk_reports[0].missing.iter();
+    let missing = answer.diagnosis.inventories[0].missing.iter();
     let missing: Vec<String> = missing.map(|replica| format!("{}-{}", replica.topic, replica.partition)).collect();
     assert_eq!(missing.join(" "), "orders-0 orders-1 orders-2 test-topic-0 test-topic-1 test-topic-2 test-topic-3");
     let message = &find(&answer, "recreated-topic").unwrap().summary;
@@ -109,7 +109,7 @@ fn missing_replicas_keep_reserved_directory_id() {
             let text = format!("version=1\nnode.id={node}\ncluster.id=XuKV9HAAQNGKQ3zEPwcnPw\n");
             fs::write(dir.join("meta.properties"), text).unwrap();
         });
-        assert_eq!(answer.diagnosis.disk_reports[0].missing.first().map(|replica| replica.directory), directory);
+        assert_eq!(answer.diagnosis.inventories[0].missing.first().map(|replica| replica.directory), directory);
     }
 }
 
@@ -259,7 +259,7 @@ fn empty_replica_may_win_election() {
             }
         }
         let answer = disks.assess();
-        (codes(&answer).join(", "), answer.diagnosis.disk_reports[0].missing[0].recovery.clone())
+        (codes(&answer).join(", "), answer.diagnosis.inventories[0].missing[0].recovery.clone())
     };
     let [error, warning] = ["error", "warning"].map(|severity| format!("{severity} missing-replica"));
     let raced = |cause| (error.clone(), ReplicaRecovery::DependsOnStartOrder(vec![2], cause));
@@ -404,7 +404,7 @@ fn config_supplies_node_id() {
 fn unregistered_broker_lacks_no_replica() {
     let gone = record("UnregisterBrokerRecord", 0).set("BrokerId", 1).set("BrokerEpoch", 10i64);
     let disks = TestBroker::new(&[gone]);
-    assert_eq!(disks.assess().diagnosis.disk_reports[0].missing, []);
+    assert_eq!(disks.assess().diagnosis.inventories[0].missing, []);
 }
 
 #[test]
@@ -492,7 +492,7 @@ fn replica_emptied_on_all_brokers_is_lost() {
                 fs::write(root.join(broker).join("orders-0").join(SEGMENT), content).unwrap();
             }
         });
-        let missing = answer.diagnosis.disk_reports.iter().flat_map(|report| &report.missing);
+        let missing = answer.diagnosis.inventories.iter().flat_map(|report| &report.missing);
         missing.map(|replica| replica.recovery.clone()).collect::<Vec<_>>()
     };
     assert_eq!(recoveries(&["broker-1"]), [ReplicaRecovery::Copied]);

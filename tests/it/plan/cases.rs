@@ -34,7 +34,7 @@ fn each_fault_raises_one_alarm() {
         ("segments/one-fault-many-symptoms/all-files-empty", Code::MissingEnd, Error, Unknown),
         ("elections/started-but-never-elected/no-leader", Code::NeverElected, Warning, Safe),
         ("elections/started-but-never-elected/two-ids", Code::ClusterIdMismatch, Error, Safe),
-        ("snapshots/stale-value/stale", Code::SnapshotDiffers, Error, Safe),
+        ("snapshots/stale-value/stale", Code::SnapshotDiffersFromLog, Error, Safe),
         ("copies/node-reset-to-old-image", Code::NodeReset, Warning, Safe),
         ("quorum/empty-disk-beside-a-lagging-one", Code::RecordsAtRisk, Error, Safe),
         ("quorum/only-controller-lost-its-disk/wiped", Code::ReformattedVoter, Error, Safe),

@@ -10,7 +10,7 @@ use kraftlens::internal::record::json::{record_json, struct_json};
 use kraftlens::internal::record::schema::{Record, Schemas, Type};
 use kraftlens::internal::record::{
     ControlRecord, Field, Fields, MetadataRecord, OwnedValue, ParseError, SpanSink, control_type, decode_as_kafka,
-    encode, fields, put_frame, read_control_with, read_with,
+    encode, fields, put_frame, read_control_with_spans, read_with_spans,
 };
 use regex::Regex;
 use std::collections::BTreeSet;
@@ -169,7 +169,7 @@ fn dynamic_text(record: &Struct<'_>) -> String {
 /// Reads a value by both decoders, which must agree in everything; gives the fields when it is whole.
 fn decode_with_both(value: &[u8]) -> Option<Fields> {
     let mut found = RecordedSpans::default();
-    let typed = read_with(value, &mut found);
+    let typed = read_with_spans(value, &mut found);
     let dynamic = dynamic::decode(Schemas::builtin(), value);
     let (record, rest): (MetadataRecord<'_>, &[u8]) = match (typed, &dynamic) {
         (Ok(reading), Ok(_)) => (reading.record, &[]),
@@ -328,7 +328,7 @@ fn decoders_agree_on_control_records() {
                 let value = encode(record, version, &all).unwrap();
                 let key = kraftlens::internal::record::control_key(record.key);
                 let mut found = RecordedSpans::default();
-                let typed = read_control_with(&key, &value, &mut found).unwrap();
+                let typed = read_control_with_spans(&key, &value, &mut found).unwrap();
                 let dynamic = dynamic::decode_control(schemas, &key, &value).unwrap().unwrap();
                 assert_eq!((typed.schema_version, typed.leftover), (version, dynamic.leftover));
                 let typed = match &typed.record {

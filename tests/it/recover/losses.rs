@@ -136,7 +136,7 @@ fn partitions_without_data_are_announced() {
 
     let drill = Drill::healthy();
     drill.remove("broker-5");
-    let recovery = drill.recover(&RecoverOptions { lost: vec![5], ..none() });
+    let recovery = drill.recover(&RecoverOptions { lost_nodes: vec![5], ..none() });
     assert_eq!(subjects(&recovery, NoteCode::NoReplica), ["partition:clicks-1"]);
     assert_eq!(subjects(&recovery, NoteCode::LastReplica), [""; 0]);
 }
@@ -265,9 +265,9 @@ fn replica_without_a_middle_segment_is_copied_again() {
 #[test]
 fn plan_by_hand_is_not_offered_if_an_incomplete_replica_could_lead() {
     let drill = Drill::new("old-backup");
-    assert!(drill.recover(&none()).alternative(&drill.evidence()).is_some());
+    assert!(drill.recover(&none()).simpler_repair(&drill.evidence()).is_some());
     remove_batch(&drill, "broker-4/data/orders-1", 2);
-    assert_eq!(drill.recover(&none()).alternative(&drill.evidence()), None);
+    assert_eq!(drill.recover(&none()).simpler_repair(&drill.evidence()), None);
 }
 
 // Checked with Kafka 4.4.0: left in the ISR, such a replica was elected, and its oldest messages could not be read.

@@ -9,7 +9,7 @@ use kraftlens::internal::record::record;
 #[test]
 fn every_node_is_given_or_declared_lost() {
     for (node, id) in [("broker-6", 6), ("controller-3", 3)] {
-        let (drill, lost) = (Drill::healthy(), RecoverOptions { lost: vec![id], ..none() });
+        let (drill, lost) = (Drill::healthy(), RecoverOptions { lost_nodes: vec![id], ..none() });
         assert_eq!(drill.refusal(&lost), Reason::UnusedOption);
         drill.remove(node);
         assert_eq!(drill.refusal(&none()), Reason::Incomplete);
@@ -38,7 +38,7 @@ fn node_is_given_once() {
 
 #[test]
 fn static_quorum_needs_one_voter_list_and_a_majority() {
-    let (drill, lost) = (Drill::new("majority-lost-static"), RecoverOptions { lost: vec![2, 3], ..none() });
+    let (drill, lost) = (Drill::new("majority-lost-static"), RecoverOptions { lost_nodes: vec![2, 3], ..none() });
     ["controller-2", "controller-3"].into_iter().for_each(|node| drill.remove(node));
     assert_eq!(drill.refusal(&lost), Reason::WouldNotStart);
     let others = ",2@controller-2.example:9302,3@controller-3.example:9303";

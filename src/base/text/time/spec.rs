@@ -21,7 +21,7 @@ pub(crate) enum TimeSpec {
     /// `-2h30m`, `+10s`.
     Relative(i64),
     /// `today`, `yesterday 14:00`: counted from the last midnight in the log.
-    FromMidnight(i64),
+    FromLastMidnight(i64),
     /// `14:00`.
     TimeOfDay(i64),
 }
@@ -41,8 +41,8 @@ impl std::str::FromStr for TimeSpec {
         let (day, clock) = text.split_once([' ', 'T']).unwrap_or((text, ""));
         let time = if clock.trim().is_empty() { 0 } else { parse_time_of_day(clock.trim())? };
         match (day, parse_time(&format!("{day}T00:00:00Z"))) {
-            ("today", _) => Ok(Self::FromMidnight(time)),
-            ("yesterday", _) => Ok(Self::FromMidnight(time.saturating_sub(DAY))),
+            ("today", _) => Ok(Self::FromLastMidnight(time)),
+            ("yesterday", _) => Ok(Self::FromLastMidnight(time.saturating_sub(DAY))),
             (_, Ok(start)) => Ok(Self::Exact(Timestamp(start.0.saturating_add(time)))),
             _ => parse_time_of_day(text).map(Self::TimeOfDay),
         }
@@ -51,15 +51,15 @@ impl std::str::FromStr for TimeSpec {
 
 impl TimeSpec {
     /// Resolves relative to `current`, in a log that ends at `last`. A time of day past the end means the day before.
-    pub(crate) fn resolve(self, current: Timestamp, last: Timestamp) -> Timestamp {
+    pub(crate) fn resolve(self, current: Timestamp, log_end: Timestamp) -> Timestamp {
         let midnight = |time: Timestamp| time.0.saturating_sub(time.0.rem_euclid(DAY));
         Timestamp(match self {
             Self::Exact(time) => time.0,
             Self::Relative(span) => current.0.saturating_add(span),
-            Self::FromMidnight(span) => midnight(last).saturating_add(span),
+            Self::FromLastMidnight(span) => midnight(log_end).saturating_add(span),
             Self::TimeOfDay(time) => {
                 let today = midnight(current).saturating_add(time);
-                today.saturating_sub(if today > last.0 { DAY } else { 0 })
+                today.saturating_sub(if today > log_end.0 { DAY } else { 0 })
             }
         })
     }

@@ -165,9 +165,9 @@ pub(crate) struct AuditArgs {
 }
 
 impl AuditArgs {
-    pub(super) fn apply(&self, rules: &mut AuditOptions, filter: &mut CauseFilter) -> Result<(), Failure> {
+    pub(super) fn apply_to(&self, rules: &mut AuditOptions, filter: &mut CauseFilter) -> Result<(), Failure> {
         let check = |codes: &[String]| -> Result<BTreeSet<String>, Failure> {
-            codes.iter().map(|code| explain::check_code(code).map(|()| code.clone())).collect()
+            codes.iter().map(|code| explain::check_code_exists(code).map(|()| code.clone())).collect()
         };
         (filter.only_codes, filter.ignored_codes) = (check(&self.rule)?, check(&self.ignore)?);
         filter.baseline = self.baseline.as_deref().map(read_baseline).transpose()?.unwrap_or_default();

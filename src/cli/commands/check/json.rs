@@ -146,15 +146,14 @@ impl<'a> ClusterEntry<'a> {
 
 impl<'a> NodeEntry<'a> {
     fn new(Assessment { cluster, diagnosis, .. }: &'a Assessment, index: NodeIndex) -> Self {
-        let (node, disks, startup) =
-            (&cluster.nodes[index], &diagnosis.disk_reports[index], &diagnosis.startups[index]);
+        let (node, disks, startup) = (&cluster.nodes[index], &diagnosis.inventories[index], &diagnosis.startups[index]);
         let log_dirs = node.log_dirs.iter().zip(&disks.classifications).map(|(dir, classifications)| {
             let partitions =
                 dir.partitions.iter().zip(classifications).map(|(partition_dir, classification)| PartitionDirEntry {
                     name: &partition_dir.name,
                     topic_id: partition_dir.valid_topic_id(),
                     class: classification.class.name(),
-                    at_start: classification.fate.name(),
+                    at_start: classification.action.name(),
                 });
             LogDirEntry {
                 path: dir.path.to_string_lossy().into_owned(),

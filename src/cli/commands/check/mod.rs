@@ -222,7 +222,7 @@ pub(crate) fn info(args: &InfoArgs, global: &GlobalArgs, console: &mut Console<'
 
 pub(crate) fn audit(args: &AuditArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let mut request = CheckRequest::new(CheckCommand::Audit, &args.check_args, &[]);
-    args.apply(&mut request.options.rules, &mut request.filter)?;
+    args.apply_to(&mut request.options.rules, &mut request.filter)?;
     let report = global.leak_on_exit(request.assess(global)?);
     args.save_baseline(&report)?;
     report.print(global, console)

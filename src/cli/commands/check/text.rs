@@ -12,7 +12,7 @@ use std::path::Path;
 /// With the two lines that suggest what to run next, `info` has 15.
 const MAX_INFO_LINES: usize = 13;
 /// How many causes are shown without `-v`.
-const MAX_CAUSES: usize = 10;
+const MAX_SHOWN_CAUSES: usize = 10;
 
 pub(super) fn page(report: &CheckReport<'_>, global: &GlobalArgs) -> Page {
     let mut page = Page::default();
@@ -43,7 +43,7 @@ fn command_for_paths(report: &CheckReport<'_>, name: &[&str], global: &GlobalArg
     global.command_line(&[name, &paths.iter().map(AsRef::as_ref).collect::<Vec<_>>()].concat())
 }
 
-fn unread_rows(report: &CheckReport<'_>) -> Vec<Row> {
+fn unreadable_rows(report: &CheckReport<'_>) -> Vec<Row> {
     let errors = report.unreadable.iter().take(super::MAX_LISTED_UNREADABLE);
     errors.map(|error| Row::new("not read", error.to_string()).with_tone(Tone::Error)).collect()
 }
@@ -57,8 +57,8 @@ fn add_info_page(report: &CheckReport<'_>, global: &GlobalArgs, page: &mut Page)
         lines -= 2;
     }
     match report.clusters.as_slice() {
-        [assessment] => page.summary(assessment, unread_rows(report), lines),
-        all => page.multi_cluster_summary(all, &report.collisions, unread_rows(report), lines),
+        [assessment] => page.summary(assessment, unreadable_rows(report), lines),
+        all => page.multi_cluster_summary(all, &report.collisions, unreadable_rows(report), lines),
     }
     if check_args.verbose {
         for assessment in &report.clusters {
@@ -144,7 +144,7 @@ fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, global: &Gl
     let shown = if verbose {
         [problems.as_slice(), &notes].concat()
     } else {
-        problems.iter().copied().take(MAX_CAUSES).collect()
+        problems.iter().copied().take(MAX_SHOWN_CAUSES).collect()
     };
     for &(index, cause) in &shown {
         page.blank_line();
@@ -176,13 +176,13 @@ fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, global: &Gl
     if command == CheckCommand::Verify {
         page.add_verified_files(assessment);
     }
-    let not_seen_rows = [unread_rows(report), render::evidence_gaps_row(assessment).into_iter().collect()].concat();
+    let not_seen_rows = [unreadable_rows(report), render::evidence_gaps_row(assessment).into_iter().collect()].concat();
     if !not_seen_rows.is_empty() {
         page.blank_line();
         page.rows(not_seen_rows);
     }
     let more = [
-        (problems.len().saturating_sub(MAX_CAUSES), "more problem", "more problems"),
+        (problems.len().saturating_sub(MAX_SHOWN_CAUSES), "more problem", "more problems"),
         (notes.len(), "info-level note", "info-level notes"),
     ];
     let more = more.into_iter().filter(|(count, ..)| *count > 0 && !verbose);

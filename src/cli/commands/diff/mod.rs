@@ -8,7 +8,7 @@ mod text;
 use crate::base::problem::{Code, Severity};
 use crate::base::text::{Thousands, counted};
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::moment::{MomentSpec, parse_when};
+use crate::cli::args::moment::{MomentSpec, parse_moment};
 use crate::cli::args::selection::SelectionArgs;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
@@ -52,11 +52,11 @@ pub(crate) struct DiffArgs {
     paths: Vec<PathBuf>,
 
     /// Offset or time of the first state, or last-healthy
-    #[arg(long, value_name = "WHEN", value_parser = parse_when, allow_hyphen_values = true)]
+    #[arg(long, value_name = "WHEN", value_parser = parse_moment, allow_hyphen_values = true)]
     from: Option<MomentSpec>,
 
     /// Offset or time of the second state [default: end]
-    #[arg(long, value_name = "WHEN", value_parser = parse_when, allow_hyphen_values = true)]
+    #[arg(long, value_name = "WHEN", value_parser = parse_moment, allow_hyphen_values = true)]
     to: Option<MomentSpec>,
 
     #[command(flatten)]

@@ -102,7 +102,7 @@ fn candidates(before: &[String], last: &str, global: &GlobalArgs) -> Candidates 
     match path {
         Some(path) if TREE_PATH_COMMANDS.contains(&name.as_str()) && !last.starts_with('-') => {
             match global.read_state(Path::new(path)) {
-                Ok(state) => complete::entries(WorkingDir::root(Tree::new(&state, global.secrets())), last, 0),
+                Ok(state) => complete::tree_entries(WorkingDir::root(Tree::new(&state, global.secrets())), last, 0),
                 Err(_) => Candidates::default(),
             }
         }

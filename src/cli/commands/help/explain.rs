@@ -68,7 +68,7 @@ impl ExplainDocument {
         Self { messages: None, rules: explain(rules), file_problems: explain(file_problems) }
     }
 
-    fn list(&self) -> Page {
+    fn list_page(&self) -> Page {
         let mut page = Page::default();
         for (heading, all) in [("Problems of the cluster", &self.rules), ("Problems of the files", &self.file_problems)]
         {
@@ -84,7 +84,7 @@ impl ExplainDocument {
 }
 
 /// Each message with its causes. It gives no advice, because what is safe depends on the files.
-fn causes_page(messages: &[KnownMessage], is_log: bool) -> Page {
+fn causes_page(messages: &[KnownMessage], is_server_log: bool) -> Page {
     let (mut page, mut explained) = (Page::default(), Vec::new());
     for message in messages {
         // A fault is often logged in several ways.
@@ -94,7 +94,7 @@ fn causes_page(messages: &[KnownMessage], is_log: bool) -> Page {
         explained.extend(&message.codes);
         let causes: Vec<Explanation> = message.codes.iter().copied().filter_map(Explanation::new).collect();
         let mut rows = Vec::new();
-        if is_log {
+        if is_server_log {
             let times =
                 if message.count > 1 { format!(" ({} times)", Thousands(message.count)) } else { String::new() };
             rows.push(Row::new(format!("line {}", message.line), format!("{}{times}", message.text)));
@@ -130,10 +130,10 @@ pub(crate) fn run(args: &ExplainArgs, console: &mut Console<'_>) -> CommandResul
         subject != STDIN && subject.bytes().all(|byte| byte.is_ascii_lowercase() || b"-0123456789".contains(&byte));
     let (document, page) = if args.subject.is_empty() {
         let document = ExplainDocument::new(|_| true);
-        let page = document.list();
+        let page = document.list_page();
         (document, page)
     } else if is_code {
-        check_code(&subject)?;
+        check_code_exists(&subject)?;
         let document = ExplainDocument::new(|code| code.as_str() == subject);
         let page =
             document.rules.iter().chain(&document.file_problems).map(Explanation::page).next().unwrap_or_default();
@@ -170,7 +170,7 @@ fn find_messages(subject: &str) -> Result<Vec<KnownMessage>, Failure> {
 }
 
 /// Rejects an unknown problem code.
-pub(crate) fn check_code(code: &str) -> Result<(), Failure> {
+pub(crate) fn check_code_exists(code: &str) -> Result<(), Failure> {
     let all: Vec<&str> = all_codes().map(Code::as_str).collect();
     if all.contains(&code) {
         return Ok(());

@@ -27,7 +27,7 @@ const COMMAND_GROUPS: [(&str, &[&str]); 5] = [
 ];
 
 /// Commands that the first screen only mentions.
-const SHELL_COMMANDS: [&str; 3] = ["ls", "find", "tree"];
+const TREE_COMMANDS: [&str; 3] = ["ls", "find", "tree"];
 
 const INTRODUCTION: &str = "\
 Inspect the metadata of an Apache Kafka (KRaft) cluster, even when it is down.
@@ -53,7 +53,7 @@ kraftlens help objects        how to name a topic, broker, config, ...
 kraftlens help exit-status    0 fine, 1 found something, 2 could not do it
 ";
 
-const EXIT_STATUS: &str = "\
+const EXIT_STATUS_HELP: &str = "\
 The exit status means the same for every command:
 
   0  fine
@@ -74,7 +74,7 @@ results. A closed pipe (| head) does not change the status of a check. It gives
 ";
 
 /// Examples come before the options.
-const COMMAND_TEMPLATE: &str = "{about-with-newline}\n{usage-heading} {usage}{after-help}\n\n{all-args}\n
+const COMMAND_HELP_TEMPLATE: &str = "{about-with-newline}\n{usage-heading} {usage}{after-help}\n\n{all-args}\n
 Options of all commands: kraftlens help options\n";
 
 pub(crate) fn run(args: &HelpArgs, console: &mut Console<'_>) -> CommandResult {
@@ -82,7 +82,7 @@ pub(crate) fn run(args: &HelpArgs, console: &mut Console<'_>) -> CommandResult {
         None => program_help(),
         Some("options") => options_help(),
         Some("objects") => SELECTOR_HELP.to_owned() + "\n",
-        Some("exit-status") => EXIT_STATUS.to_owned(),
+        Some("exit-status") => EXIT_STATUS_HELP.to_owned(),
         Some(name) => command_help(&crate::cli::command(), name, true)
             .ok_or_else(|| usage(format!("there is no help on {name}; `kraftlens help` lists the commands")))?,
     };
@@ -105,13 +105,13 @@ pub(crate) fn program_help() -> String {
 }
 
 /// The help of one command: `-h` leaves the explanation out.
-pub(crate) fn command_help(all: &Command, name: &str, is_long: bool) -> Option<String> {
+pub(crate) fn command_help(program: &Command, name: &str, is_long: bool) -> Option<String> {
     // `help options` has what all commands take.
-    let mut all = all.clone().mut_args(|arg| if arg.is_global_set() { arg.hide(true) } else { arg });
-    all.build();
-    let command = all.find_subcommand(name)?;
+    let mut program = program.clone().mut_args(|arg| if arg.is_global_set() { arg.hide(true) } else { arg });
+    program.build();
+    let command = program.find_subcommand(name)?;
     let about = command.get_long_about().filter(|_| is_long).or(command.get_about()).cloned();
-    let mut page = command.clone().about(about.unwrap_or_default()).help_template(COMMAND_TEMPLATE);
+    let mut page = command.clone().about(about.unwrap_or_default()).help_template(COMMAND_HELP_TEMPLATE);
     // clap's long form gives each option a paragraph, which does not fit a screen.
     let page = page.render_help().to_string();
     Some(if is_long { page.replace(" (see more with '--help')", "") } else { page })
@@ -127,12 +127,12 @@ fn options_help() -> String {
 pub fn pages() -> Vec<(String, String)> {
     let all = crate::cli::command();
     let mut pages = vec![("kraftlens --help".to_owned(), program_help())];
-    for name in COMMAND_GROUPS.iter().flat_map(|(_, names)| *names).chain(&SHELL_COMMANDS) {
+    for name in COMMAND_GROUPS.iter().flat_map(|(_, names)| *names).chain(&TREE_COMMANDS) {
         pages.extend(command_help(&all, name, true).map(|page| (format!("kraftlens {name} --help"), page)));
     }
     pages.push(("kraftlens help options".to_owned(), options_help()));
     pages.push(("kraftlens help objects".to_owned(), SELECTOR_HELP.to_owned()));
-    pages.push(("kraftlens help exit-status".to_owned(), EXIT_STATUS.to_owned()));
+    pages.push(("kraftlens help exit-status".to_owned(), EXIT_STATUS_HELP.to_owned()));
     pages
 }
 
@@ -147,7 +147,7 @@ mod tests {
         let mut visible: Vec<&str> =
             all.get_subcommands().filter(|command| !command.is_hide_set()).map(Command::get_name).collect();
         let mut grouped: Vec<&str> =
-            COMMAND_GROUPS.iter().flat_map(|(_, names)| *names).copied().chain(SHELL_COMMANDS).collect();
+            COMMAND_GROUPS.iter().flat_map(|(_, names)| *names).copied().chain(TREE_COMMANDS).collect();
         visible.sort_unstable();
         grouped.sort_unstable();
         assert_eq!(visible, grouped);

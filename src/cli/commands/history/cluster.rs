@@ -85,7 +85,7 @@ pub(super) fn follow(
             event_rows(&events, &mut next_id).iter().try_for_each(|row| writer.write(row, console.out))?;
         }
         console.out.flush()?;
-        if following.is_past(options.bounds.to) {
+        if following.has_passed_offset(options.bounds.to) {
             break;
         }
         match following.next_update()? {

@@ -85,7 +85,7 @@ pub(crate) fn run(args: &HistoryArgs, global: &GlobalArgs, console: &mut Console
 /// Lays out lines under a heading for each day.
 #[derive(Default)]
 struct DayHeadings {
-    current: Option<String>,
+    current_day: Option<String>,
 }
 
 impl DayHeadings {
@@ -95,10 +95,10 @@ impl DayHeadings {
             Some((day, clock)) => (format!("{day} (UTC)"), clock),
             None => ("At an unknown time".to_owned(), ""),
         };
-        if self.current.as_ref() != Some(&day) {
+        if self.current_day.as_ref() != Some(&day) {
             page.blank_line();
             page.line(&day, Tone::Heading);
-            self.current = Some(day);
+            self.current_day = Some(day);
         }
         page.rows(vec![Row::new(clock, text).with_tone(tone)]);
     }

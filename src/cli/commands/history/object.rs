@@ -131,7 +131,7 @@ pub(super) fn follow(
         if event_count == 0 && update.is_none() {
             writeln!(console.err, "kraftlens: no record mentions this object yet")?;
         }
-        update = if following.is_past(options.bounds.to) { None } else { following.next_update()? };
+        update = if following.has_passed_offset(options.bounds.to) { None } else { following.next_update()? };
         if update.is_none() {
             return Ok(Outcome::new(following.live_state.state().defects()));
         }
@@ -142,7 +142,7 @@ pub(super) fn follow(
 struct EventPrinter<'a> {
     args: &'a HistoryArgs,
     options: &'a HistoryOptions,
-    rows: Option<RowWriter>,
+    row_writer: Option<RowWriter>,
     paint: Paint,
     width: Option<usize>,
     days: DayHeadings,
@@ -161,7 +161,7 @@ struct PartitionRun {
     first_lines: Vec<(Timestamp, String, Option<Tone>)>,
     start: Timestamp,
     end: Timestamp,
-    events: u64,
+    event_count: u64,
     partitions: HashSet<Id>,
     offline: u64,
 }
@@ -170,16 +170,16 @@ impl PartitionRun {
     /// A longer pause begins a new line.
     const MAX_PAUSE_MS: i64 = 10 * 60_000;
 
-    const MAX_LINES: usize = 3;
+    const MAX_UNFOLDED_EVENTS: usize = 3;
 
     fn into_lines(self) -> Vec<(Timestamp, String, Option<Tone>)> {
-        if self.events == self.first_lines.len() as u64 {
+        if self.event_count == self.first_lines.len() as u64 {
             return self.first_lines;
         }
         let partitions = counted(Thousands(self.partitions.len() as u64), "partition", "partitions");
         let mut line = format!("{partitions} {}", self.kind.label());
-        if self.events > self.partitions.len() as u64 {
-            line += &format!(" {} times", Thousands(self.events));
+        if self.event_count > self.partitions.len() as u64 {
+            line += &format!(" {} times", Thousands(self.event_count));
         }
         if self.end.0 / 1000 != self.start.0 / 1000 {
             line += &format!(", until {}", ShortUtc(self.end));
@@ -196,7 +196,7 @@ impl<'a> EventPrinter<'a> {
         Self {
             args,
             options,
-            rows: None,
+            row_writer: None,
             paint: console.paint,
             width: console.width(),
             days: DayHeadings::default(),
@@ -209,7 +209,7 @@ impl<'a> EventPrinter<'a> {
 
     fn begin(&mut self, log: &Log, out: &mut dyn Write) -> io::Result<()> {
         if self.args.format != RowFormat::Text {
-            self.rows = Some(begin_rows(self.args.format, log, ChangeRow::CSV_HEADER, out)?);
+            self.row_writer = Some(begin_rows(self.args.format, log, ChangeRow::CSV_HEADER, out)?);
             return Ok(());
         }
         let start = match log.snapshot().map(|file| file.kind) {
@@ -237,8 +237,8 @@ impl<'a> EventPrinter<'a> {
         self.selected_count += u64::from(event.kind.is_object_event());
         self.has_deleted_topic |= event.kind == ObjectEventKind::Removed && event.subject.kind == Some(Kind::Topic);
         let (reveal, mut page) = (self.options.reveals_secrets, Page::default());
-        if let Some(rows) = &mut self.rows {
-            return rows.write(&ChangeRow::new(event, reveal), out);
+        if let Some(row_writer) = &mut self.row_writer {
+            return row_writer.write(&ChangeRow::new(event, reveal), out);
         }
         if self.args.verbose {
             page.event(event, reveal);
@@ -268,12 +268,12 @@ impl<'a> EventPrinter<'a> {
             first_lines: Vec::new(),
             start: time,
             end: time,
-            events: 0,
+            event_count: 0,
             partitions: HashSet::new(),
             offline: 0,
         });
-        (run.end, run.events) = (time, run.events + 1);
-        if run.first_lines.len() < PartitionRun::MAX_LINES {
+        (run.end, run.event_count) = (time, run.event_count + 1);
+        if run.first_lines.len() < PartitionRun::MAX_UNFOLDED_EVENTS {
             run.first_lines.push((time, line(), event_tone(event)));
         }
         run.partitions.insert(partition.clone());
@@ -295,8 +295,8 @@ impl<'a> EventPrinter<'a> {
 
     fn end(mut self, out: &mut dyn Write) -> io::Result<()> {
         self.flush_partition_run(out)?;
-        match self.rows {
-            Some(rows) => rows.end(&DocumentFooter::default(), out),
+        match self.row_writer {
+            Some(row_writer) => row_writer.end(&DocumentFooter::default(), out),
             None if self.has_deleted_topic && !self.args.verbose => {
                 writeln!(out, "\n{}", self.paint.text(Tone::Dim, format!("Who deleted it? {UNKNOWN_DELETER_NOTE}")))
             }

@@ -21,8 +21,8 @@ pub(super) fn follow(
     let mut defects = Defects::default();
     session.live_state.apply_new_records(NoObserver);
     printer.out.flush()?;
-    while !session.is_past(filter.to) {
-        let last = last_file(session.live_state.log());
+    while !session.has_passed_offset(filter.to) {
+        let last = last_segment_path(session.live_state.log());
         let defect_count = session.live_state.log().defects().stored().len();
         let Some(update) = session.next_update()? else { break };
         let log = Arc::clone(session.live_state.log());
@@ -65,7 +65,7 @@ fn batches_in<'l>(log: &'l Log, batches: &Range<usize>) -> impl Iterator<Item = 
 }
 
 /// The path of the last segment.
-fn last_file(log: &Log) -> Option<Arc<std::path::Path>> {
+fn last_segment_path(log: &Log) -> Option<Arc<std::path::Path>> {
     let file = log.segments().last()?;
     Some(Arc::clone(&file.path))
 }

@@ -5,7 +5,7 @@ mod follow;
 use crate::base::ids::Offset;
 use crate::base::text::Escaped;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::moment::{MomentSpec, parse_when};
+use crate::cli::args::moment::{MomentSpec, parse_moment};
 use crate::cli::exit_status::{CommandResult, Outcome, usage};
 use crate::cli::follow::FollowSession;
 use crate::cli::output::console::Console;
@@ -50,11 +50,11 @@ pub(crate) struct RecordsArgs {
     object: Option<Selector>,
 
     /// Start at this offset or time; `end` with --follow
-    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
+    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_moment, allow_hyphen_values = true)]
     from: Option<MomentSpec>,
 
     /// Stop at this offset or time
-    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
+    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_moment, allow_hyphen_values = true)]
     to: Option<MomentSpec>,
 
     /// Show the bytes of every field as well

@@ -4,13 +4,13 @@ use crate::base::ids::Uuid;
 use crate::base::text::shell_quote;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::server_properties::read_all_server_properties;
-use crate::cli::commands::share::check_outside;
+use crate::cli::commands::share::check_outside_paths;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage};
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::spinner;
 use crate::evidence::collect;
 use crate::export::{OutputFile, OutputOptions};
-use crate::recover::{Alternative, Note, RecoverOptions, RepairedCluster, SourceCopy, recover};
+use crate::recover::{Note, RecoverOptions, RepairedCluster, SimplerRepair, SourceCopy, recover};
 use crate::render::formats::json;
 use crate::render::formats::rows::DocumentFormat;
 use crate::render::pages::recovery::recovery_page;
@@ -95,7 +95,7 @@ struct Document<'a> {
     /// The checksum by which `apply` names the plan.
     plan_id: String,
     /// A simpler way that loses nothing; null if there is none.
-    alternative: Option<Alternative>,
+    alternative: Option<SimplerRepair>,
     /// The copy that the plan starts from; null if no metadata is left.
     source: &'a Option<SourceCopy>,
     /// The cluster afterwards.
@@ -115,7 +115,7 @@ pub(crate) fn run(args: &RecoverArgs, global: &GlobalArgs, console: &mut Console
         keep: args.keep.clone(),
         drop_configs: args.drop_config.clone(),
         release: args.release.clone(),
-        lost: args.lost.clone(),
+        lost_nodes: args.lost.clone(),
         keep_retention: args.keep_retention,
         source: args.source.clone(),
     };
@@ -130,12 +130,12 @@ pub(crate) fn run(args: &RecoverArgs, global: &GlobalArgs, console: &mut Console
         let dirs = nodes.flat_map(|node| node.log_dirs.iter().map(|dir| &*dir.path).chain([node.log.path()]));
         let inputs = args.paths.iter().chain(&args.backup).chain(&args.server_properties);
         let files = inputs.filter(|path| Storage::Disk.is_file(path));
-        check_outside(out, dirs.chain(files.map(PathBuf::as_path)))?;
+        check_outside_paths(out, dirs.chain(files.map(PathBuf::as_path)))?;
         Ok(OutputFile::create(out, OutputOptions { replace: args.force, has_secrets: true })?)
     };
     let file = args.out.as_ref().map(create).transpose()?;
     let recovery = recover(&evidence, &backups, &options)?;
-    let alternative = recovery.alternative(&evidence);
+    let alternative = recovery.simpler_repair(&evidence);
     drop(progress);
     if let Some(mut file) = file {
         file.write_all(&recovery.plan.to_bytes()).map_err(|error| file.error(error))?;

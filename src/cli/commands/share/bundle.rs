@@ -16,7 +16,7 @@ use itertools::Itertools as _;
 use std::path::{Path, PathBuf};
 
 /// How many warnings are printed.
-const MAX_WARNINGS: usize = 5;
+const MAX_SHOWN_WARNINGS: usize = 5;
 
 /// Pack the evidence of some nodes into one small file
 ///
@@ -62,7 +62,7 @@ pub(crate) fn run(args: &BundleArgs, global: &GlobalArgs, console: &mut Console<
     contents.ignored.iter().for_each(|error| global.note(format!("ignored {error}")));
     if !is_stream {
         let archives = args.paths.iter().map(PathBuf::as_path).filter(|path| Storage::Disk.is_file(path));
-        super::check_outside(&args.out, contents.inputs().chain(archives))?;
+        super::check_outside_paths(&args.out, contents.inputs().chain(archives))?;
     }
     let output = OutputOptions { replace: args.force, has_secrets: global.reveal };
     let file = (!is_stream).then(|| OutputFile::create(&args.out, output)).transpose()?;
@@ -85,8 +85,8 @@ pub(crate) fn run(args: &BundleArgs, global: &GlobalArgs, console: &mut Console<
         BundleError::Write(error) => Failure::Write(error),
     })?;
 
-    packed.warnings.iter().take(MAX_WARNINGS).for_each(|error| global.note(format!("not packed: {error}")));
-    if let more @ 1.. = packed.warnings.len().saturating_sub(MAX_WARNINGS) {
+    packed.warnings.iter().take(MAX_SHOWN_WARNINGS).for_each(|error| global.note(format!("not packed: {error}")));
+    if let more @ 1.. = packed.warnings.len().saturating_sub(MAX_SHOWN_WARNINGS) {
         global.note(format!("not packed: {} more", Thousands(more as u64)));
     }
     let out = if is_stream { &mut *console.err as &mut dyn std::io::Write } else { &mut *console.out };
@@ -123,8 +123,8 @@ fn describe(args: &BundleArgs, contents: &BundleContents, packed: &BundleSummary
         "Secrets are masked; the names of topics, users and hosts are not. For a backup, add --reveal."
     };
     let mut lines = vec![format!("Packed {nodes} with {partitions}{target}."), secrets.to_owned()];
-    if contents.configured_nodes < contents.nodes.len() {
-        let which = if contents.configured_nodes == 0 { "" } else { " for some nodes" };
+    if contents.nodes_with_config_count < contents.nodes.len() {
+        let which = if contents.nodes_with_config_count == 0 { "" } else { " for some nodes" };
         lines.push(format!("It has no server.properties{which}. For more checks, add --server-properties FILE."));
     }
     lines

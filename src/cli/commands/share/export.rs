@@ -1,6 +1,6 @@
 //! `export`: tables of many clusters in one directory, for DuckDB, Spark or Trino.
 
-use super::check_outside_inputs;
+use super::check_outside_kafka_files;
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::text::{Escaped, Thousands, counted};
 use crate::cli::args::global::GlobalArgs;
@@ -78,7 +78,7 @@ pub(crate) fn run(args: &ExportArgs, global: &GlobalArgs, console: &mut Console<
     }
     let options = DiagnoseOptions::default();
     let assessed = global.leak_on_exit(assess_paths(&args.paths, &args.server_properties, &options, global)?);
-    check_outside_inputs(&args.out, &assessed)?;
+    check_outside_kafka_files(&args.out, &assessed)?;
     if assessed.clusters.len() > 1 && (args.cluster_id.is_some() || !args.server_properties.is_empty()) {
         return Err(usage("these are several clusters, but --cluster-id and --server-properties apply to one"));
     }

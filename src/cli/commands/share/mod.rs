@@ -11,7 +11,7 @@ use std::path::Path;
 
 /// Refuses to write into a directory of Kafka: a broker does not start with an unknown directory among its partitions,
 /// and `--force` could replace an input.
-fn check_outside_inputs(out: &Path, assessed: &AssessedClusters) -> Result<(), Failure> {
+fn check_outside_kafka_files(out: &Path, assessed: &AssessedClusters) -> Result<(), Failure> {
     let nodes = assessed.clusters.iter().flat_map(|assessment| &assessment.cluster.nodes);
     let inputs = nodes.flat_map(|node| {
         let files = [
@@ -21,10 +21,10 @@ fn check_outside_inputs(out: &Path, assessed: &AssessedClusters) -> Result<(), F
         let log_dirs = node.log_dirs.iter().map(|dir| &*dir.path);
         log_dirs.chain([node.log.dir().unwrap_or(node.log.path())]).chain(files.into_iter().flatten())
     });
-    check_outside(out, inputs)
+    check_outside_paths(out, inputs)
 }
 
-pub(super) fn check_outside<'a>(out: &Path, mut inputs: impl Iterator<Item = &'a Path>) -> Result<(), Failure> {
+pub(super) fn check_outside_paths<'a>(out: &Path, mut inputs: impl Iterator<Item = &'a Path>) -> Result<(), Failure> {
     let absolute = std::path::absolute(out)?;
     let existing = absolute.ancestors().find(|path| Storage::Disk.size(path).is_some()).unwrap_or(&absolute);
     let existing = Storage::Disk.canonical(existing);

@@ -1,6 +1,6 @@
 //! `report`: one HTML page for somebody who will never run the tool.
 
-use super::check_outside_inputs;
+use super::check_outside_kafka_files;
 use crate::base::text::Escaped;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::moment::BoundsArgs;
@@ -88,7 +88,7 @@ pub(crate) fn run(args: &ReportArgs, global: &GlobalArgs, console: &mut Console<
         console.out.write_all(report.to_html().as_bytes())?;
         return Ok(outcome);
     }
-    check_outside_inputs(&args.out, &assessed)?;
+    check_outside_kafka_files(&args.out, &assessed)?;
     let mut file = OutputFile::create(&args.out, OutputOptions { replace: args.force, has_secrets: false })?;
     file.write_all(report.to_html().as_bytes()).map_err(|error| file.error(error))?;
     file.commit()?;

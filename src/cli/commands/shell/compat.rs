@@ -141,7 +141,7 @@ impl<'a> KafkaShell<'a> {
 }
 
 impl Interpreter for KafkaShell<'_> {
-    fn tokens(&self, line: &str) -> Vec<String> {
+    fn tokenize(&self, line: &str) -> Vec<String> {
         tokens::into_texts(tokens::split_kafka(line))
     }
 
@@ -163,7 +163,7 @@ impl Interpreter for KafkaShell<'_> {
         };
         match command.name {
             // Only --help passes the parser.
-            _ if arguments.iter().any(|token| is_option(token)) => describe(command, console)?,
+            _ if arguments.iter().any(|token| is_option(token)) => print_usage(command, console)?,
             "exit" => return Ok(LineStatus::Exit),
             "help" => COMMANDS.iter().try_for_each(|c| writeln!(console.out, "{:8} {}", c.name, c.about))?,
             // Kafka: HistoryCommandHandler counts from 0, and includes the line of this command.
@@ -181,7 +181,7 @@ impl Interpreter for KafkaShell<'_> {
                         console,
                     );
                 };
-                describe(command, console)?;
+                print_usage(command, console)?;
             }
             "pwd" => console.write_kafka_text(&format!("/{}", self.cwd.join("/")))?,
             name => return Ok(self.run_path_command(name, arguments, console)?),
@@ -190,7 +190,7 @@ impl Interpreter for KafkaShell<'_> {
     }
 
     fn complete(&self, line: &str) -> Candidates {
-        let (before, from, last) = complete::split_last(&tokens::split_kafka(line), line);
+        let (before, from, last) = complete::split_last_token(&tokens::split_kafka(line), line);
         match complete::target(&before, &last) {
             CompletionTarget::Command(prefix) => {
                 complete::matching_names(COMMANDS.iter().map(|c| c.name), prefix, from)
@@ -252,7 +252,7 @@ fn parse(typed: &str, arguments: &[String], is_interactive: bool) -> Result<&'st
     Ok(command)
 }
 
-fn describe(command: &KafkaCommand, console: &mut Console<'_>) -> io::Result<()> {
+fn print_usage(command: &KafkaCommand, console: &mut Console<'_>) -> io::Result<()> {
     let usage = format!("{} {}", command.name, command.arguments);
     writeln!(console.out, "{}: {}\n\nusage: {}", command.name, command.about, usage.trim_end())
 }

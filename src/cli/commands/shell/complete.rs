@@ -28,10 +28,10 @@ pub(super) enum CompletionTarget<'w> {
 }
 
 /// The tokens before the one that is completed, the byte where that starts, and its text.
-pub(super) fn split_last(tokens: &[Token], line: &str) -> (Vec<String>, usize, String) {
+pub(super) fn split_last_token(tokens: &[Token], line: &str) -> (Vec<String>, usize, String) {
     let mut before: Vec<String> = tokens.iter().map(|token| token.text.clone()).collect();
     match tokens.last() {
-        Some(token) if token.is_unterminated && !is_ended_by_space(line, token) => {
+        Some(token) if token.reaches_line_end && !is_ended_by_space(line, token) => {
             before.pop();
             (before, token.start, token.text.clone())
         }
@@ -90,7 +90,7 @@ pub(crate) fn arguments(program: &clap::Command, before: &[String], last: &str, 
 }
 
 /// Completes a tree path.
-pub(crate) fn entries(cwd: WorkingDir<'_>, path: &str, from: usize) -> Candidates {
+pub(crate) fn tree_entries(cwd: WorkingDir<'_>, path: &str, from: usize) -> Candidates {
     let (dir, name) = split_partial_path(path);
     let mut nodes = cwd.tree.find(&cwd.absolute(dir));
     let node = match (nodes.pop(), nodes.pop()) {
@@ -152,7 +152,7 @@ mod tests {
             ("cat a /image/\"x y", 2, 6, "/image/\"x y"),
             ("cat a  ", 2, 7, ""),
         ] {
-            let (tokens, position, last) = split_last(&tokens::split_native(line), line);
+            let (tokens, position, last) = split_last_token(&tokens::split_native(line), line);
             assert_eq!((tokens.len(), position, last.as_str()), (before, from, text), "{line}");
         }
     }
@@ -168,7 +168,7 @@ mod tests {
             ("list topics --where ", ""),
             ("nothing ", ""),
         ] {
-            let (before, from, last) = split_last(&tokens::split_native(line), line);
+            let (before, from, last) = split_last_token(&tokens::split_native(line), line);
             let found = arguments(&program, &before, &last, from);
             let found: Vec<&str> = found.list.iter().map(|(_, typed)| &**typed).collect();
             assert_eq!(found.join("|"), expected, "{line}");

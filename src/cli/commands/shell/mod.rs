@@ -122,7 +122,7 @@ type LineResult = Result<LineStatus, Failure>;
 /// The commands of a prompt.
 trait Interpreter {
     /// Splits a line into a command and its arguments.
-    fn tokens(&self, line: &str) -> Vec<String>;
+    fn tokenize(&self, line: &str) -> Vec<String>;
 
     /// Runs a command. `lines` is what was typed so far, this line included.
     fn run(&mut self, tokens: &[String], lines: &[String], console: &mut Console<'_>) -> LineResult;

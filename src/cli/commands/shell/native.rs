@@ -147,7 +147,7 @@ impl<'a> NativeShell<'a> {
 }
 
 impl Interpreter for NativeShell<'_> {
-    fn tokens(&self, line: &str) -> Vec<String> {
+    fn tokenize(&self, line: &str) -> Vec<String> {
         tokens::tokenize(line)
     }
 
@@ -184,13 +184,13 @@ impl Interpreter for NativeShell<'_> {
     }
 
     fn complete(&self, line: &str) -> Candidates {
-        let (before, from, last) = complete::split_last(&tokens::split_native(line), line);
+        let (before, from, last) = complete::split_last_token(&tokens::split_native(line), line);
         match complete::target(&before, &last) {
             CompletionTarget::Command(prefix) => {
                 complete::matching_names(self.command_names().into_iter(), prefix, from)
             }
             CompletionTarget::Path(path) => {
-                complete::entries(WorkingDir { tree: self.tree(), path: &self.cwd }, path, from)
+                complete::tree_entries(WorkingDir { tree: self.tree(), path: &self.cwd }, path, from)
             }
             CompletionTarget::File => complete::files(line),
             CompletionTarget::Nothing => complete::arguments(&self.command, &before, &last, from),

@@ -23,11 +23,11 @@ const PROMPT: &str = ">> ";
 /// Runs lines until EOF or `exit`. Returns true if a line from non-interactive input failed.
 pub(super) fn run(
     shell: &mut dyn Interpreter,
-    stop: &Arc<AtomicBool>,
+    interrupted: &Arc<AtomicBool>,
     console: &mut Console<'_>,
 ) -> Result<bool, Failure> {
     if io::stdin().is_terminal() {
-        run_interactive(shell, stop, console).map(|()| false)
+        run_interactive(shell, interrupted, console).map(|()| false)
     } else {
         run_piped(shell, console)
     }
@@ -50,7 +50,7 @@ fn run_piped(shell: &mut dyn Interpreter, console: &mut Console<'_>) -> Result<b
 
 /// Runs a line and prints its error. Only output that cannot be written ends the prompt.
 fn run_line(shell: &mut dyn Interpreter, line: &str, lines: &[String], console: &mut Console<'_>) -> LineResult {
-    match shell.run(&shell.tokens(line), lines, console) {
+    match shell.run(&shell.tokenize(line), lines, console) {
         Err(failure) if !matches!(failure, Failure::Write(_)) => {
             failure.print(console.err);
             Ok(LineStatus::Failed)
@@ -61,7 +61,7 @@ fn run_line(shell: &mut dyn Interpreter, line: &str, lines: &[String], console: 
 
 fn run_interactive(
     shell: &mut dyn Interpreter,
-    stop: &Arc<AtomicBool>,
+    interrupted: &Arc<AtomicBool>,
     console: &mut Console<'_>,
 ) -> Result<(), Failure> {
     let config = Config::builder().completion_type(CompletionType::List).history_ignore_space(true).build();
@@ -74,7 +74,7 @@ fn run_interactive(
         let _ = editor.load_history(file);
     }
     // Ctrl-C ends the search or the output of a running command.
-    set_flag_on_signal(signal_hook::consts::SIGINT, stop)?;
+    set_flag_on_signal(signal_hook::consts::SIGINT, interrupted)?;
     loop {
         let line = match editor.readline(PROMPT) {
             Ok(line) if !line.trim().is_empty() => line,
@@ -89,11 +89,11 @@ fn run_interactive(
             let _ = editor.append_history(file);
         }
         let lines: Vec<String> = editor.history().iter().cloned().collect();
-        stop.store(false, Ordering::Relaxed);
-        let mut out = InterruptibleWriter { out: &mut *console.out, stop };
+        interrupted.store(false, Ordering::Relaxed);
+        let mut out = InterruptibleWriter { out: &mut *console.out, interrupted };
         let mut line_console = Console { out: &mut out, err: &mut *console.err, listing_width: width(), ..*console };
         let status = run_line(&mut **shell.borrow_mut(), &line, &lines, &mut line_console);
-        let is_stopped = stop.swap(false, Ordering::Relaxed);
+        let is_stopped = interrupted.swap(false, Ordering::Relaxed);
         match status {
             Ok(LineStatus::Exit) => return Ok(()),
             Err(failure) if !is_stopped => return Err(failure),
@@ -126,12 +126,12 @@ fn width() -> Option<usize> {
 /// A writer that fails after Ctrl-C.
 struct InterruptibleWriter<'a> {
     out: &'a mut dyn Write,
-    stop: &'a AtomicBool,
+    interrupted: &'a AtomicBool,
 }
 
 impl Write for InterruptibleWriter<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        if self.stop.load(Ordering::Relaxed) {
+        if self.interrupted.load(Ordering::Relaxed) {
             return Err(io::Error::other("stopped"));
         }
         self.out.write(bytes)

@@ -10,7 +10,7 @@ pub(super) struct Token {
     /// The word without its shell quotes.
     pub(super) text: String,
     /// Whether the line ends inside it, in open quotes or right after it.
-    pub(super) is_unterminated: bool,
+    pub(super) reaches_line_end: bool,
 }
 
 /// The indexes of the positional arguments, and the flag that still awaits a value, if any.
@@ -62,7 +62,7 @@ pub(super) fn split_native(line: &str) -> Vec<Token> {
         }
         if first == '\'' {
             let text = rest.by_ref().skip(1).map(|(_, c)| c).take_while(|c| *c != '\'').collect();
-            tokens.push(Token { start, text, is_unterminated: !line[start + 1..].contains('\'') });
+            tokens.push(Token { start, text, reaches_line_end: !line[start + 1..].contains('\'') });
             continue;
         }
         let mut text = String::new();
@@ -82,7 +82,7 @@ pub(super) fn split_native(line: &str) -> Vec<Token> {
         if let Some(path) = unquoted {
             text = path.to_owned();
         }
-        tokens.push(Token { start, text, is_unterminated: rest.peek().is_none() });
+        tokens.push(Token { start, text, reaches_line_end: rest.peek().is_none() });
     }
     tokens
 }
@@ -107,7 +107,7 @@ pub(super) fn split_kafka(line: &str) -> Vec<Token> {
                 _ => text.push(c),
             }
         }
-        tokens.push(Token { start, text, is_unterminated: rest.peek().is_none() });
+        tokens.push(Token { start, text, reaches_line_end: rest.peek().is_none() });
     }
     tokens
 }

@@ -58,7 +58,7 @@ pub(super) fn show(args: &CatArgs, cwd: WorkingDir<'_>, console: &mut Console<'_
         let kafka_text = (args.format == CatFormat::Kafka).then(|| tree.kafka_text(node));
         if let Some(Some(text)) = kafka_text {
             console.write_kafka_text(&text)?;
-        } else if is_plain_directory(node) || (kafka_text.is_some() && node.is_directory()) {
+        } else if is_directory_without_fields(node) || (kafka_text.is_some() && node.is_directory()) {
             let _ = writeln!(console.err, "kraftlens: {path}: is a directory");
             let _ = writeln!(console.err, "hint: `kraftlens ls` lists what is in it, `tree` shows all below it");
             failed = true;
@@ -86,7 +86,7 @@ pub(super) fn show(args: &CatArgs, cwd: WorkingDir<'_>, console: &mut Console<'_
 }
 
 /// A directory without fields of its own.
-fn is_plain_directory(node: &Node) -> bool {
+fn is_directory_without_fields(node: &Node) -> bool {
     let has_fields =
         matches!(node, Node::Topic(..) | Node::ConfigResource(_) | Node::QuotaEntity(_) | Node::BrokerStaticConfigs(_));
     node.is_directory() && !has_fields

@@ -1,6 +1,6 @@
 //! Code shared by `ls`, `cat`, `find` and `tree`: ENTRY arguments, formats, and nodes as JSON.
 
-use super::suggest::report_missing;
+use super::suggest::report_missing_path;
 use crate::cli::args::moment::AtArg;
 use crate::cli::output::console::{Console, Tone};
 use crate::model::{Fields, Id, selected_paths};
@@ -133,7 +133,7 @@ impl<'a> WorkingDir<'a> {
                 }
             }
             if nodes.is_empty() {
-                report_missing(&self.tree, &path, console.err);
+                report_missing_path(&self.tree, &path, console.err);
                 is_missing = true;
             }
             found.extend(nodes);

@@ -81,7 +81,7 @@ pub(super) fn show(args: &TreeArgs, cwd: WorkingDir<'_>, console: &mut Console<'
             let writer = TextWriter { tree, paint: console.paint };
             nodes.iter().try_for_each(|node| writer.write(node, 0, console.out))?;
         }
-        TreeFormat::Kafka => nodes.iter().try_for_each(|node| write_kafka(&tree, node, 0, console))?,
+        TreeFormat::Kafka => nodes.iter().try_for_each(|node| write_kafka_tree(&tree, node, 0, console))?,
         TreeFormat::Json => write_rows(&tree, &nodes, RowFormat::Json, console.out)?,
         TreeFormat::Jsonl => write_rows(&tree, &nodes, RowFormat::Jsonl, console.out)?,
     }
@@ -96,14 +96,14 @@ fn write_lines_format(args: &TreeArgs, tree: Tree<'_>, console: &mut Console<'_>
         writeln!(console.err, "kraftlens: the input is damaged, or partly unreadable; --untrusted prints the rest")?;
         return Ok(true);
     }
-    args.selection.check_names(&[image])?;
+    args.selection.check_names_exist(&[image])?;
     write_state_lines(image, &selection, tree.reveals_secrets(), &mut |lines| console.out.write_all(lines.as_bytes()))?;
     Ok(is_damaged)
 }
 
 const INDENT: &str = "  ";
 /// The separator between fields.
-const GAP: &str = "  ";
+const FIELD_GAP: &str = "  ";
 
 /// Kafka's layout with readable values. An object's fields follow its name. Empty fields are omitted, except for a
 /// partition's default columns, where a missing leader matters.
@@ -249,7 +249,7 @@ impl<'a> TextWriter<'a> {
                 continue;
             }
             let name = if is_single { "" } else { field.name };
-            let length = out.len() + GAP.len() + name.len() + usize::from(!is_single) + value.len();
+            let length = out.len() + FIELD_GAP.len() + name.len() + usize::from(!is_single) + value.len();
             if is_first {
                 is_first = false;
             } else if length - start > WIDTH {
@@ -257,7 +257,7 @@ impl<'a> TextWriter<'a> {
                 start = out.len();
                 indent(depth, out);
             } else {
-                out.push_str(GAP);
+                out.push_str(FIELD_GAP);
             }
             if !is_single {
                 out.add(name).push(' ');
@@ -273,7 +273,7 @@ fn indent(depth: usize, out: &mut String) {
 }
 
 /// Prints in the shell's format (`TreeCommandHandler`), with each leaf's text indented below its name.
-fn write_kafka(tree: &Tree<'_>, node: &Node, depth: usize, console: &mut Console<'_>) -> io::Result<()> {
+fn write_kafka_tree(tree: &Tree<'_>, node: &Node, depth: usize, console: &mut Console<'_>) -> io::Result<()> {
     let blanks = INDENT.repeat(depth);
     if !node.is_directory() {
         let text = tree.kafka_text(node).unwrap_or_default();
@@ -284,7 +284,7 @@ fn write_kafka(tree: &Tree<'_>, node: &Node, depth: usize, console: &mut Console
     }
     for child in tree.children(node) {
         console.write_kafka_text(&format!("{blanks}{}:", child.name))?;
-        write_kafka(tree, &child.node, depth + 1, console)?;
+        write_kafka_tree(tree, &child.node, depth + 1, console)?;
     }
     Ok(())
 }

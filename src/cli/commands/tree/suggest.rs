@@ -7,7 +7,7 @@ use crate::query::tree::{Component, Node, Tree, push_component};
 use std::io::Write;
 
 /// Reports a missing entry, with a suggestion.
-pub(crate) fn report_missing(tree: &Tree<'_>, path: &str, err: &mut dyn Write) {
+pub(crate) fn report_missing_path(tree: &Tree<'_>, path: &str, err: &mut dyn Write) {
     let error = Error::new(ErrorKind::NoSuchTreeNode(path.to_owned()), Location::default());
     print_error(&error, err);
     if let Some((pattern, found)) = search_by_name(tree, path) {

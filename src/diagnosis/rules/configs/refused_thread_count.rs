@@ -11,9 +11,9 @@ pub(crate) const RULE: Rule = rule!("refused-thread-count", Severity::Warning, C
     server_log_messages: &["Dynamic thread count update validation failed"],
 });
 
-const CHECK: Check = Check::Log { keep: sets_thread_count, limit: usize::MAX, check };
+const CHECK: Check = Check::Log { should_keep: sets_thread_count, limit: usize::MAX, check };
 
-const THREAD_KEYS: [&str; 6] = [
+const THREAD_COUNT_KEYS: [&str; 6] = [
     "background.threads",
     "log.cleaner.threads",
     "num.io.threads",
@@ -23,12 +23,12 @@ const THREAD_KEYS: [&str; 6] = [
 ];
 
 fn sets_thread_count(change: &Change) -> bool {
-    matches!(change, Change::Config { key, .. } if THREAD_KEYS.contains(&&**key))
+    matches!(change, Change::Config { key, .. } if THREAD_COUNT_KEYS.contains(&&**key))
 }
 
 fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violations<'_>) {
     for (key, &broker) in
-        THREAD_KEYS.iter().flat_map(|key| context.image().cluster().brokers().keys().map(move |id| (*key, id)))
+        THREAD_COUNT_KEYS.iter().flat_map(|key| context.image().cluster().brokers().keys().map(move |id| (*key, id)))
     {
         let settings = context.configs.broker_settings(broker, key);
         let Some(setting) = settings.first() else { continue };

@@ -13,7 +13,7 @@ pub(crate) const RULE: Rule = rule!("decommissioned-static-voter", Severity::Err
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let voters = &context.feature_state().static_voters;
+    let voters = &context.cluster_features().static_voters;
     let ids: BTreeSet<i32> = voters.ids.iter().copied().collect();
     for (id, decommission) in context.decommissions.current().filter(|(id, _)| ids.contains(id)) {
         let detail = format!(

@@ -12,7 +12,7 @@ pub(crate) const RULE: Rule = rule!("open-ranges", Severity::Warning, Check::Sta
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for node in context.feature_state().controllers.values() {
+    for node in context.cluster_features().controllers.values() {
         if node.decommissioned || !node.has_unbounded_ranges() {
             continue;
         }

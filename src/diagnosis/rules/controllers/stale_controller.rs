@@ -17,10 +17,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
     // The highest level that all brokers and voters support. A non-voter may block the upgrade to it.
-    let nodes = context.feature_state();
+    let nodes = context.cluster_features();
     let voter_nodes = nodes.controllers.values().filter(|node| voters.contains(&NodeId(node.id)));
     let newest = nodes.brokers.values().chain(voter_nodes).map(|node| node.range(METADATA_VERSION).1).min();
-    let (mut blocking, mut gone) = (0, Vec::new());
+    let (mut blocking, mut stale_ids) = (0, Vec::new());
     for controller in context.image().cluster().controllers().values() {
         // Decommissioned controllers have their own rules.
         if voters.contains(&NodeId(controller.id)) || controller.decommission.is_some() {
@@ -32,12 +32,12 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let voters: Vec<String> = voters.iter().map(ToString::to_string).collect();
         let detail = format!("registered {since}; voters are {}", voters.join(", "));
         violations.add(Id::Controller(controller.id), controller.registration, detail);
-        gone.push(controller.id);
+        stale_ids.push(controller.id);
     }
-    add_fixes(context, &gone, violations);
+    add_fixes(context, &stale_ids, violations);
     if blocking == 0 {
         violations.set_severity(Severity::Info);
-    } else if blocking == gone.len() {
+    } else if blocking == stale_ids.len() {
         violations.set_summary(Summary::WithNames(
             "controller",
             "{blocks|block} upgrades, although {it is not a voter|they are not voters}",
@@ -46,13 +46,13 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 }
 
 /// Adds the steps for a stale registration, which depend only on metadata.version.
-fn add_fixes(context: &Context<'_>, gone: &[i32], violations: &mut Violations<'_>) {
+fn add_fixes(context: &Context<'_>, stale_ids: &[i32], violations: &mut Violations<'_>) {
     if can_unregister_controllers(context) {
         return violations.add_fix_per_object(IF_NODE_GONE, |id| retire_controller(context, id));
     }
-    let each = if gone.len() == 1 { "id" } else { "each of the ids" };
+    let each = if stale_ids.len() == 1 { "id" } else { "each of the ids" };
     let start =
-        format!("start a controller with {each} {} on the new release once: it registers again", join_and(gone));
+        format!("start a controller with {each} {} on the new release once: it registers again", join_and(stale_ids));
     violations.add_fix_when("stock Kafka", start);
     violations.add_fix_per_object("patched Kafka", |id| retire_controller(context, id));
 }

@@ -25,7 +25,7 @@ const CHECK: Check = Check::Partitions {
 
 fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     // Checked with Kafka 4.4.0: the node hangs at level 20, and comes up once the level is 23.
-    if context.feature_state().metadata_version.is_some_and(|level| level < ELR) {
+    if context.cluster_features().metadata_version.is_some_and(|level| level < ELR) {
         violations.set_severity(Severity::Error);
         violations.set_kafka_behavior(
             "the active controller resigns whenever this partition changes, because it cannot write its ELR",

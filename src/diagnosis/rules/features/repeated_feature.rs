@@ -11,7 +11,7 @@ pub(crate) const RULE: Rule = rule!("repeated-feature", Severity::Warning, Check
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let nodes = context.feature_state();
+    let nodes = context.cluster_features();
     let brokers = nodes.brokers.values().map(|m| (Id::Broker(m.id), m));
     let controllers = nodes.controllers.values();
     let controllers = controllers.map(|m| (Id::Controller(m.id), m));

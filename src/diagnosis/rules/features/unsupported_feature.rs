@@ -15,7 +15,7 @@ pub(crate) const RULE: Rule = rule!("unsupported-feature", Severity::Warning, Ch
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let nodes = context.feature_state();
+    let nodes = context.cluster_features();
     if let (Some(release), Some((level, record))) =
         (context.overrides.release, context.image().features().metadata_version())
         && let Some(needed) = levels::first_production_release(level).filter(|needed| *needed > release)

@@ -102,7 +102,7 @@ impl BrokerIndex {
 
     /// Each replica of a partition, with the status of its directory.
     #[inline(always)]
-    pub(crate) fn replica_dirs(&self, view: &PartitionView<'_>) -> impl Iterator<Item = (i32, DirectoryStatus)> {
+    pub(crate) fn dir_statuses(&self, view: &PartitionView<'_>) -> impl Iterator<Item = (i32, DirectoryStatus)> {
         let replicas = view.replicas.iter().zip(view.directories.iter());
         replicas.map(
             #[inline(always)]

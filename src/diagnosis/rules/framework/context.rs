@@ -191,7 +191,7 @@ impl<'a> Context<'a> {
     }
 
     /// The nodes that are checked in a feature update, with their supported ranges.
-    pub(crate) fn feature_state(&self) -> &ClusterFeatures {
+    pub(crate) fn cluster_features(&self) -> &ClusterFeatures {
         self.features.get_or_init(|| ClusterFeatures::from_image(self.image(), self.overrides))
     }
 

@@ -51,7 +51,7 @@ impl<'a> PartitionContext<'a> {
         topic_min_isr: Option<i32>,
     ) -> Self {
         let view = context.image().records().partition_view(partition);
-        let directories = context.brokers.replica_dirs(&view).fold(0, |all, (_, status)| all | 1 << status as u8);
+        let directories = context.brokers.dir_statuses(&view).fold(0, |all, (_, status)| all | 1 << status as u8);
         let min_isr = context.min_isr.resolve(topic_min_isr, partition.leader().0);
         Self {
             context,
@@ -144,13 +144,13 @@ impl<'a> PartitionContext<'a> {
     }
 
     /// Whether any replica is in such a directory.
-    pub(crate) fn has_replica_in_dir(&self, directory: DirectoryStatus) -> bool {
+    pub(crate) fn has_dir_status(&self, directory: DirectoryStatus) -> bool {
         self.dir_status_bits & 1 << directory as u8 != 0
     }
 
     /// The brokers whose replica is in such a directory.
     pub(crate) fn replicas_in_dir(&self, directory: DirectoryStatus) -> impl Iterator<Item = i32> {
-        let replicas = self.context.brokers.replica_dirs(&self.view);
+        let replicas = self.context.brokers.dir_statuses(&self.view);
         replicas.filter_map(move |(broker, status)| (status == directory).then_some(broker))
     }
 
@@ -173,7 +173,7 @@ impl<'a> PartitionContext<'a> {
     // Kafka: ReplicationControlManager's LeaderAcceptor also checks the directory.
     pub(crate) fn leader_candidates(&self) -> LeaderCandidates {
         use DirectoryStatus::{Lost, OnOtherBroker, Removed};
-        let gone = [Lost, Removed, OnOtherBroker].into_iter().filter(|status| self.has_replica_in_dir(*status));
+        let gone = [Lost, Removed, OnOtherBroker].into_iter().filter(|status| self.has_dir_status(*status));
         let without_disk: BTreeSet<i32> = gone.flat_map(|status| self.replicas_in_dir(status)).collect();
         let active = |id| self.context.brokers.state(id) == BrokerState::Active && !without_disk.contains(&id);
         LeaderCandidates::new(&self.view, self.context.elr_enabled, active)

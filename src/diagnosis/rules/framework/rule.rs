@@ -79,7 +79,7 @@ pub enum Check {
     Log {
         /// Whether the rule needs a change. Must be cheap. Not called for new partitions and routine changes: see
         /// `EventFilter::SkipRoutineChanges`.
-        keep: fn(&Change) -> bool,
+        should_keep: fn(&Change) -> bool,
         /// How many changes to keep. Later ones are only counted.
         limit: usize,
         /// Runs after the partition pass.

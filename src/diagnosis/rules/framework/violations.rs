@@ -71,7 +71,7 @@ pub struct Violations<'a> {
 
 impl<'a> Violations<'a> {
     /// How many objects are named in a summary, and get a command of their own.
-    const MAX_NAMED: usize = 3;
+    const MAX_NAMED_OBJECTS: usize = 3;
 
     pub(crate) fn new(
         rule: &'static Rule,
@@ -117,7 +117,7 @@ impl<'a> Violations<'a> {
             id = Some(object);
             ((label, path), record, detail)
         });
-        if is_counted && self.first_ids.len() < Self::MAX_NAMED {
+        if is_counted && self.first_ids.len() < Self::MAX_NAMED_OBJECTS {
             self.first_ids.extend(id);
         }
         is_counted
@@ -129,7 +129,7 @@ impl<'a> Violations<'a> {
         describe: impl FnOnce() -> ((String, String), Option<RecordRef>, String),
     ) -> bool {
         let room = self.affected.objects.len() < self.max_listed;
-        if room || self.baseline.is_some() || self.affected.count < Self::MAX_NAMED as u64 {
+        if room || self.baseline.is_some() || self.affected.count < Self::MAX_NAMED_OBJECTS as u64 {
             let ((object, path), record, detail) = describe();
             if self.baseline.is_some_and(|baseline| baseline.objects.contains(&path)) {
                 self.baselined += 1;
@@ -179,7 +179,7 @@ impl<'a> Violations<'a> {
         self.affected.count += next.affected.count;
         let room = self.max_listed - self.affected.objects.len();
         self.affected.objects.extend(next.affected.objects.into_iter().take(room));
-        let room = Self::MAX_NAMED - self.first_ids.len();
+        let room = Self::MAX_NAMED_OBJECTS - self.first_ids.len();
         self.first_ids.extend(next.first_ids.into_iter().take(room));
         for consequence in next.consequences {
             self.add_to_consequence(consequence.kind, consequence.partition_count);

@@ -1,7 +1,7 @@
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::levels::CORDONED_DIRECTORIES;
 
-const KEY: &str = "cordoned.log.dirs";
+const CORDON_KEY: &str = "cordoned.log.dirs";
 
 pub(crate) const RULE: Rule = rule!("ineffective-cordon", Severity::Warning, Check::State(check), {
     title: "Cordoned log directories that still take replicas",
@@ -17,10 +17,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let level = context.image().features().metadata_version();
     let Some((level, _)) = level.filter(|(level, _)| *level < CORDONED_DIRECTORIES) else { return };
     for broker in context.registered_brokers() {
-        if let Some((Some(value), record)) = context.broker_config_value(broker.id, KEY)
+        if let Some((Some(value), record)) = context.broker_config_value(broker.id, CORDON_KEY)
             && !value.is_empty()
         {
-            let detail = format!("{KEY}={value}, at metadata.version {}", MetadataVersionText(level));
+            let detail = format!("{CORDON_KEY}={value}, at metadata.version {}", MetadataVersionText(level));
             violations.add(Id::Broker(broker.id), record, detail);
         }
     }

@@ -14,7 +14,7 @@ pub(crate) const RULE: Rule = rule!("lost-directory", Severity::Error, CHECK, {
 });
 
 const CHECK: Check = Check::Partitions {
-    is_violated: |partition| partition.has_replica_in_dir(DirectoryStatus::Lost),
+    is_violated: |partition| partition.has_dir_status(DirectoryStatus::Lost),
     describe: |partition| {
         let on = partition.context.brokers.describe_ids(partition.replicas_in_dir(DirectoryStatus::Lost));
         (partition.state.last_record(), format!("lost on broker {on}"))

@@ -16,7 +16,7 @@ pub(crate) const RULE: Rule = rule!("removed-directory", Severity::Error, CHECK,
 });
 
 const CHECK: Check = Check::Partitions {
-    is_violated: |partition| partition.has_replica_in_dir(DirectoryStatus::Removed),
+    is_violated: |partition| partition.has_dir_status(DirectoryStatus::Removed),
     describe: |partition| {
         let on = partition.context.brokers.describe_ids(partition.replicas_in_dir(DirectoryStatus::Removed));
         let detail = match partition.replicas_in_dir(DirectoryStatus::Removed).count() {

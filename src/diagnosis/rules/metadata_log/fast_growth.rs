@@ -14,7 +14,7 @@ pub(crate) const RULE: Rule = rule!("fast-growth", Severity::Warning, Check::Sta
 /// The threshold, in bytes per day.
 const MAX_BYTES_PER_DAY: u64 = 1 << 30;
 /// The minimum time that the log must cover: an hour, in milliseconds.
-const MIN_DURATION_MS: i64 = 3_600_000;
+const MIN_LOG_SPAN_MS: i64 = 3_600_000;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let activity = context.activity();
@@ -22,7 +22,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     };
     let segment = context.log().segments().last();
-    let Some(segment) = segment.filter(|_| activity.active_ms() >= MIN_DURATION_MS) else {
+    let Some(segment) = segment.filter(|_| activity.active_ms() >= MIN_LOG_SPAN_MS) else {
         return;
     };
     let largest = activity.tallies_by_type.iter().max_by_key(|(_, tally)| tally.bytes);

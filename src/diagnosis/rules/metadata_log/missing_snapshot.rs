@@ -12,8 +12,8 @@ pub(crate) const RULE: Rule = rule!("missing-snapshot", Severity::Warning, Check
     kafka_references: "SnapshotGenerator, KIP-876",
 });
 
-const BYTES_KEY: &str = "metadata.log.max.record.bytes.between.snapshots";
-const INTERVAL_KEY: &str = "metadata.log.max.snapshot.interval.ms";
+const SNAPSHOT_BYTES_KEY: &str = "metadata.log.max.record.bytes.between.snapshots";
+const SNAPSHOT_INTERVAL_KEY: &str = "metadata.log.max.snapshot.interval.ms";
 /// The level of 3.4, the first release with time-based snapshots.
 const LEVEL_3_4: i16 = 8;
 const MINUTE_MS: u64 = 60_000;
@@ -59,8 +59,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let is_busy = batches >= longest_run_ms / MINUTE_MS;
     let has_interval = context.metadata_version() >= LEVEL_3_4;
     let is_late =
-        has_interval && is_busy && limit(INTERVAL_KEY).is_some_and(|limit| far_exceeds(longest_run_ms, limit));
-    if !is_late && !limit(BYTES_KEY).is_some_and(|limit| far_exceeds(bytes, limit)) {
+        has_interval && is_busy && limit(SNAPSHOT_INTERVAL_KEY).is_some_and(|limit| far_exceeds(longest_run_ms, limit));
+    if !is_late && !limit(SNAPSHOT_BYTES_KEY).is_some_and(|limit| far_exceeds(bytes, limit)) {
         return;
     }
     let since = match since {

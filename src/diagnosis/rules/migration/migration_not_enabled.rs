@@ -16,7 +16,7 @@ pub(crate) const RULE: Rule = rule!("migration-not-enabled", Severity::Error, Ch
 
 /// Whether no migration ever began: the state is NONE, or absent at a level that would record it.
 pub(super) fn migration_never_began(context: &Context<'_>) -> bool {
-    let level = context.feature_state().metadata_version;
+    let level = context.cluster_features().metadata_version;
     match context.image().zk_migration() {
         Some((state, _)) => ZkMigrationState(state) == ZkMigrationState::NONE,
         None => level.is_some_and(|level| level <= LAST_MIGRATION_LEVEL),

@@ -11,7 +11,7 @@ pub(crate) const RULE: Rule = rule!("skipped-migration", Severity::Warning, CHEC
 });
 
 const CHECK: Check =
-    Check::Log { keep: |change| matches!(change, Change::ZkMigration { before: None, .. }), limit: 1, check };
+    Check::Log { should_keep: |change| matches!(change, Change::ZkMigration { before: None, .. }), limit: 1, check };
 
 /// `kept` has the first migration state in the log.
 fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violations<'_>) {

@@ -13,9 +13,9 @@ pub(crate) const RULE: Rule = rule!("failed-starts", Severity::Warning, Check::S
 });
 
 /// One or two starts may be a node that is being set up.
-const MIN_STARTS: usize = 3;
+const MIN_FAILED_STARTS: usize = 3;
 /// A process that ran longer did not give up on its registration: 5 minutes, in milliseconds.
-const MAX_RUN_MS: i64 = 300_000;
+const MAX_FAILED_RUN_MS: i64 = 300_000;
 
 /// The elections of the starts that this rule reports; empty if there are too few.
 pub(super) fn failed_start_elections<'a>(context: &'a Context<'_>) -> &'a [LeaderElection] {
@@ -25,20 +25,20 @@ pub(super) fn failed_start_elections<'a>(context: &'a Context<'_>) -> &'a [Leade
     let registered = brokers.filter_map(|node| node.registrations.last()).map(|last| last.offset).max();
     let has_failed = |start: &LeaderElection| {
         Some(start.offset) > registered
-            && start.active_until.is_none_or(|end| end.0.saturating_sub(start.time.0) < MAX_RUN_MS)
+            && start.active_until.is_none_or(|end| end.0.saturating_sub(start.time.0) < MAX_FAILED_RUN_MS)
     };
     let failed_start_elections = activity.elections.rsplit(|start| !has_failed(start)).next().unwrap_or_default();
     let is_broker = || {
         image.cluster().brokers().contains_key(&voter.0)
             || context.identity.is_some_and(|(own, _)| own == voter) && has_broker_files(context.log())
     };
-    if activity.failed_elections().len() >= MIN_STARTS {
+    if activity.failed_elections().len() >= MIN_FAILED_STARTS {
         // The very first start gets as far as writing the bootstrap records.
         let has_led =
             |start: &LeaderElection| start.active_until.is_some_and(|end| end.0.abs_diff(start.time.0) >= 1000);
         return activity.elections.rsplit(has_led).next().unwrap_or_default();
     }
-    if failed_start_elections.len() >= MIN_STARTS && is_broker() { failed_start_elections } else { &[] }
+    if failed_start_elections.len() >= MIN_FAILED_STARTS && is_broker() { failed_start_elections } else { &[] }
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

@@ -15,7 +15,7 @@ pub(crate) const RULE: Rule = rule!("frequent-elections", Severity::Warning, Che
 });
 
 /// The maximum gap between elections in one run: 15 minutes, in milliseconds.
-const MAX_GAP_MS: i64 = 900_000;
+const MAX_ELECTION_GAP_MS: i64 = 900_000;
 /// More elections than a restart of every controller explains.
 const MIN_ELECTIONS: usize = 6;
 /// A controller registers within a minute of its start.
@@ -47,7 +47,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     };
     let elections: Vec<&LeaderElection> =
         activity.elections.iter().take_while(is_new).filter(is_without_restart).collect();
-    let is_close = |a: &&LeaderElection, b: &&LeaderElection| b.time.0.saturating_sub(a.time.0) <= MAX_GAP_MS;
+    let is_close = |a: &&LeaderElection, b: &&LeaderElection| b.time.0.saturating_sub(a.time.0) <= MAX_ELECTION_GAP_MS;
     for run in elections.chunk_by(is_close).filter(|run| run.len() >= MIN_ELECTIONS) {
         let (first, last, count) = (run[0], run[run.len() - 1], run.len());
         // The newest run decides. A single voter is elected each time it starts.

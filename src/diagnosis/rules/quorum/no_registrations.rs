@@ -14,7 +14,7 @@ pub(crate) const RULE: Rule = rule!("no-registrations", Severity::Warning, Check
 });
 
 /// Nodes normally register seconds after an election. Allow 5 minutes, in milliseconds.
-const MIN_DURATION_MS: i64 = 300_000;
+const GRACE_PERIOD_MS: i64 = 300_000;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let cluster = context.image().cluster();
@@ -24,7 +24,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
     let activity = context.activity();
-    if !cluster.brokers().is_empty() || !cluster.controllers().is_empty() || activity.active_ms() < MIN_DURATION_MS {
+    if !cluster.brokers().is_empty() || !cluster.controllers().is_empty() || activity.active_ms() < GRACE_PERIOD_MS {
         return;
     }
     if let Some(leader) =

@@ -11,10 +11,10 @@ pub(crate) const RULE: Rule = rule!("missing-bootstrap-user", Severity::Warning,
     kafka_references: "ActivationRecordsGenerator, BootstrapDirectory, KIP-900",
 });
 
-const CHECK: Check = Check::Log { keep: |change| deleted_record(change).is_some(), limit: 10_000, check };
+const CHECK: Check = Check::Log { should_keep: |change| deleted_auth_record(change).is_some(), limit: 10_000, check };
 
 /// The record of the ACL, credential or token that a change deletes.
-fn deleted_record(change: &Change) -> Option<RecordRef> {
+fn deleted_auth_record(change: &Change) -> Option<RecordRef> {
     let Change::AclScramOrToken { before, after: None } = change else { return None };
     *before
 }
@@ -33,7 +33,7 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
             Some(MetadataRecord::UserScramCredential(credential)) => credential.name == **user,
             _ => false,
         };
-        let mut deleted = kept.changes.iter().filter_map(|(_, change)| deleted_record(change));
+        let mut deleted = kept.changes.iter().filter_map(|(_, change)| deleted_auth_record(change));
         if image.scram().get(key).is_none() && !deleted.any(is_user) {
             violations.set_summary_if_one(format!("formatting asked for the SCRAM user {user}, who does not exist"));
             violations.add(Id::Scram(*mechanism, user.clone()), None, "only in this node's bootstrap.checkpoint");

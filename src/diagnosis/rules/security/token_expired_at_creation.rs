@@ -13,7 +13,7 @@ pub(crate) const RULE: Rule = rule!("token-expired-at-creation", Severity::Warni
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
-    for (id, record) in image.tokens().iter() {
+    for (id, record) in image.delegation_tokens().iter() {
         let Some(MetadataRecord::DelegationToken(token)) = image.records().read(record) else {
             continue;
         };

@@ -29,9 +29,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         check_node_id(context, file).or_else(|| check_meta_properties(context, file)),
         check_roles(context, file).or_else(|| check_missing_role(context, file)),
         check_metadata_dir(context, file),
-        check_log_dirs(context, file),
+        check_log_dir_count(context, file),
         check_static_voters(context, file).or_else(|| check_required_keys(file)),
-        check_listener(context, file),
+        check_voter_listener(context, file),
         check_quorum_addresses(context, file),
         check_voter_addresses(context, file),
         check_scram_login(context, file),
@@ -244,7 +244,7 @@ fn check_metadata_dir(context: &Context<'_>, file: &ServerProperties) -> Option<
 }
 
 /// The file has fewer log directories than the broker keeps replicas in.
-fn check_log_dirs(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
+fn check_log_dir_count(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     let (image, node) = (context.image(), file.node_id()?);
     let listed = list_value(file, "log.dirs").or_else(|| list_value(file, "log.dir"))?.len();
     let views = image.topics().iter().flat_map(|topic| topic.partitions()).map(|p| image.partition_view(p));
@@ -270,7 +270,7 @@ fn check_required_keys(file: &ServerProperties) -> Option<Misconfiguration> {
 }
 
 /// The node does not listen where the other voters of a dynamic quorum look for it.
-fn check_listener(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
+fn check_voter_listener(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     let (set, node) = (context.image().quorum().voters().filter(|set| set.voters.len() > 1)?, file.node_id()?);
     let endpoints = &set.voters.iter().find(|voter| voter.id.0 == node)?.endpoints;
     let own = [list_value(file, "listeners")?, list_value(file, "advertised.listeners").unwrap_or_default()].concat();

@@ -16,7 +16,7 @@ pub(crate) const RULE: Rule = rule!("static-voters", Severity::Warning, Check::S
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let nodes = context.feature_state();
+    let nodes = context.cluster_features();
     let configured = &nodes.static_voters;
     // Without a list the quorum is dynamic, or another rule reports it.
     if configured.ids.is_empty() || !matches!(configured.source, VoterSource::CommandLine | VoterSource::Config(_)) {

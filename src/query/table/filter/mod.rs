@@ -135,7 +135,7 @@ impl Substring {
         Self { is_suffix: true, ..Self::new(text) }
     }
 
-    fn is_in(&self, text: &str) -> bool {
+    fn occurs_in(&self, text: &str) -> bool {
         let (text, wanted) = (text.as_bytes(), self.text.as_bytes());
         if wanted.is_empty() {
             return true;
@@ -250,8 +250,8 @@ impl Predicate {
                 value => matcher.matches(&value),
             },
             Self::Search(fields, part) => fields.iter().any(|field| match table.value(field, object) {
-                Value::Text(text) => part.is_in(&text),
-                value => part.is_in(&value.format(ValueFormat::Cell)),
+                Value::Text(text) => part.occurs_in(&text),
+                value => part.occurs_in(&value.format(ValueFormat::Cell)),
             }),
         }
     }

@@ -7,7 +7,7 @@ use super::formatter::{LineCache, RecordFormatter, describe_divergence};
 use crate::base::ids::Offset;
 use crate::base::text::{Append as _, escape};
 use crate::log::{Batch, Codec, Divergence, FileKind, LogFile, Record, RecordError, RecordErrorKind, TimestampType};
-use crate::record::json::{JsonWriter, begin_record};
+use crate::record::json::{JsonWriter, write_record_prefix};
 use crate::record::schema::Schemas;
 use crate::record::{ControlRecord, ControlRecordError, Frame, JsonTemplate, Text, dynamic};
 use crate::render::records::{RecordContext, redaction};
@@ -60,7 +60,7 @@ impl DumpLogFormatter {
             && let Some(template) = JsonTemplate::for_frame(&frame)
         {
             let before = out.len();
-            begin_record(template.schema, template.version, out);
+            write_record_prefix(template.schema, template.version, out);
             match template.write(frame.body, out) {
                 Some(_) => return out.push_str("}\n"),
                 None => out.truncate(before),
@@ -69,7 +69,7 @@ impl DumpLogFormatter {
         match crate::record::decode_as_kafka(Schemas::builtin(), value) {
             Ok(record) => {
                 let key = record.frame.api_key;
-                if !self.reveal && redaction::redacts_value(batch.has_valid_crc(), Some(key), value) {
+                if !self.reveal && redaction::redacts_whole_value(batch.has_valid_crc(), Some(key), value) {
                     out.push_str(redaction::REDACTED);
                 } else {
                     let json = JsonWriter { is_lossless: false, redact: redaction::redactor(self.reveal, key) };
@@ -83,7 +83,7 @@ impl DumpLogFormatter {
 
     fn write_control(&self, record: &Record<'_>, out: &mut String) {
         let (key, value) = (record.key.unwrap_or_default(), record.value.unwrap_or_default());
-        let read = crate::record::read_control_with(key, value, &mut ());
+        let read = crate::record::read_control_with_spans(key, value, &mut ());
         let name = match read.map(|parsed| (parsed.type_id, parsed.record)) {
             Err(fault) => return self.report_bad_control_record(&fault, out),
             Ok((_, ControlRecord::Abort { coordinator_epoch: n })) => {

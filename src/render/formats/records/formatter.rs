@@ -43,7 +43,7 @@ pub(crate) trait RecordFormatter: Sync {
 #[derive(Default)]
 pub(crate) struct LineCache {
     /// The keys from `epoch` to `version`, cached by timestamp, apiKey and version.
-    pub(super) epoch_to_version: CachedText<(Timestamp, i16, i16)>,
+    pub(super) common_keys_json: CachedText<(Timestamp, i16, i16)>,
     /// The key `object` of a partition up to its number, cached by topic id.
     pub(super) partition_object_prefix_json: CachedText<Uuid>,
     /// The absent fields, cached by apiKey, version and tags.

@@ -143,7 +143,7 @@ impl RecordJson<'_, '_, '_> {
         let trusted = batch.has_valid_crc();
         let hidden = !self.reveal
             && match content {
-                RecordContent::Data(_) => redaction::redacts_value(trusted, key, value),
+                RecordContent::Data(_) => redaction::redacts_whole_value(trusted, key, value),
                 RecordContent::SuppliedSchema(external) => {
                     external.dynamic().is_none_or(|decoded| redaction::redacts_supplied_schema_value(trusted, decoded))
                 }
@@ -152,7 +152,7 @@ impl RecordJson<'_, '_, '_> {
         out.add("{\"kind\":\"record\",\"file\":").add(file).add(",\"position\":").number(position.0);
         out.add(",\"offset\":").number(log_offset.0).add(",\"offsetInFile\":").number(record.offset.0);
         let cache_key = frame.filter(|_| !is_control).map(|frame| (record.timestamp, frame.api_key, frame.version));
-        out.push_str(cache.epoch_to_version.get_or_write(cache_key, |out| self.write_epoch_to_version(frame, out)));
+        out.push_str(cache.common_keys_json.get_or_write(cache_key, |out| self.write_common_keys(frame, out)));
         match content.record() {
             _ if hidden => {}
             // A snapshot has the partitions of a topic in a row, and their names differ only in the last digits.
@@ -206,7 +206,7 @@ impl RecordJson<'_, '_, '_> {
     }
 
     /// Writes the keys from `epoch` to `version`.
-    fn write_epoch_to_version(&self, frame: Option<Frame<'_>>, out: &mut String) {
+    fn write_common_keys(&self, frame: Option<Frame<'_>>, out: &mut String) {
         let RecordContext { batch, record, content, log_time, .. } = self.context;
         let (key, is_control) = (frame.map(|frame| frame.api_key), batch.header.is_control());
         let epoch = match batch.file.kind.epoch() {
@@ -302,7 +302,7 @@ impl RecordJson<'_, '_, '_> {
                 let hide = redaction::redactor(self.reveal, record.frame.api_key);
                 JsonWriter { is_lossless: true, redact: hide }.fields(&record.data, out.add(",\"data\":"));
                 write_absent_fields(record.data.layout(), record.data.version(), record.data.known_tag_mask(), out);
-                if !matches!(content, Ok(parsed) if parsed.unknown_tags == 0) {
+                if !matches!(content, Ok(parsed) if parsed.unknown_tag_count == 0) {
                     write_unknown_tags(&record.data, self.redacts_unparsed_bytes(), out);
                 }
             }

@@ -20,7 +20,7 @@ pub(crate) struct TextFormatter {
     /// Whether bytes are shown as well.
     shows_raw_bytes: bool,
     /// The line of a NoOp batch, deferred until one of its records is shown, and whether any were folded.
-    deferred_batch: Option<(String, bool)>,
+    deferred_batch_line: Option<(String, bool)>,
     noop_run: Option<NoOpRun>,
 }
 
@@ -33,7 +33,7 @@ struct NoOpRun {
 
 impl TextFormatter {
     pub(crate) fn new(paint: Paint, reveal: bool, shows_noops: bool, raw: bool) -> Self {
-        Self { paint, reveal, shows_noops, shows_raw_bytes: raw, deferred_batch: None, noop_run: None }
+        Self { paint, reveal, shows_noops, shows_raw_bytes: raw, deferred_batch_line: None, noop_run: None }
     }
 
     /// Writes the line of folded records, if there is one.
@@ -51,7 +51,7 @@ impl TextFormatter {
 
     /// Writes the deferred batch line if none of its records were shown or folded.
     fn end_batch(&mut self, out: &mut String) {
-        if let Some((line, false)) = self.deferred_batch.take() {
+        if let Some((line, false)) = self.deferred_batch_line.take() {
             self.flush_noops(out);
             out.add(&line).add("\n");
         }
@@ -129,7 +129,7 @@ impl RecordFormatter for TextFormatter {
         self.end_batch(out);
         let line = self.batch_line(batch);
         if !self.shows_noops && is_applied_and_trusted(batch) && holds_only_noops(batch) {
-            self.deferred_batch = Some((line, false));
+            self.deferred_batch_line = Some((line, false));
             return;
         }
         self.flush_noops(out);
@@ -158,7 +158,7 @@ impl RecordFormatter for TextFormatter {
     fn is_folded(&self, context: &RecordContext<'_, '_>) -> bool {
         let is_noop = matches!(
             context.content,
-            RecordContent::Data(Ok(ParsedRecord { record: MetadataRecord::NoOp(_), unknown_tags: 0, .. }))
+            RecordContent::Data(Ok(ParsedRecord { record: MetadataRecord::NoOp(_), unknown_tag_count: 0, .. }))
         );
         is_noop && !self.shows_noops && is_applied_and_trusted(context.batch) && has_only_value(context)
     }
@@ -168,14 +168,14 @@ impl RecordFormatter for TextFormatter {
         let run = self.noop_run.get_or_insert(NoOpRun { count: 0, first: point, last: point });
         run.count += 1;
         run.last = point;
-        if let Some((_, folded)) = &mut self.deferred_batch {
+        if let Some((_, folded)) = &mut self.deferred_batch_line {
             *folded = true;
         }
     }
 
     fn flush_folded(&mut self, out: &mut String) {
         self.flush_noops(out);
-        if let Some((line, _)) = self.deferred_batch.take() {
+        if let Some((line, _)) = self.deferred_batch_line.take() {
             out.add(&line).add("\n");
         }
     }

@@ -17,7 +17,7 @@ use crate::tui::widgets::cursor::ListCursor;
 use crate::tui::widgets::grid::{Column, Grid, GridRow};
 use crate::tui::widgets::matcher::Matcher;
 use ratatui::text::Span;
-use reader::{AllTopicNames, RecordFilter, RecordPosition, RecordRow, RowChunk, describe, read_chunk};
+use reader::{AllTopicNames, RecordFilter, RecordPosition, RecordRow, RowChunk, read_chunk, status_and_cells};
 use std::collections::VecDeque;
 use std::sync::{Arc, OnceLock};
 
@@ -51,7 +51,7 @@ struct RecordsView {
     pre_filter_position: Option<RecordPosition>,
     width: usize,
     /// The moment that the view was last opened at, and the offset of the selected record since.
-    opened_at: Option<Offset>,
+    opened_at_offset: Option<Offset>,
     selected_offset: Option<Offset>,
 }
 
@@ -99,7 +99,7 @@ impl RecordsView {
     fn add_chunk(&mut self, chunk: RowChunk) {
         let new = chunk.rows.len();
         if chunk.forward {
-            self.resume_below = chunk.next;
+            self.resume_below = chunk.resume_at;
             self.rows.extend(chunk.rows);
             let excess = self.rows.len().saturating_sub(MAX_ROWS).min(self.list.top());
             if excess > 0 {
@@ -108,7 +108,7 @@ impl RecordsView {
                 self.list.shift(-(excess as isize));
             }
         } else {
-            self.resume_above = chunk.next;
+            self.resume_above = chunk.resume_at;
             chunk.rows.into_iter().rev().for_each(|row| self.rows.push_front(row));
             self.list.fit(self.rows.len(), 0);
             self.list.shift(new as isize);
@@ -135,7 +135,7 @@ impl RecordsView {
         let log = log(ctx);
         let shown = self.rows.iter().skip(self.list.top()).take(height);
         let lines = shown.map(|row| {
-            let (status, mut texts) = describe(&ctx.state, self.names.get(), *row, ctx.secrets);
+            let (status, mut texts) = status_and_cells(&ctx.state, self.names.get(), *row, ctx.secrets);
             if self.width < MIN_WIDTH_FOR_DATE
                 && let Some((_, clock)) = texts[1].split_once(' ')
             {
@@ -196,7 +196,7 @@ impl View for RecordsView {
         })
     }
 
-    fn height(&self) -> usize {
+    fn content_height(&self) -> usize {
         usize::MAX
     }
 
@@ -211,7 +211,7 @@ impl View for RecordsView {
     fn handle(&mut self, command: Command, ctx: &Context, height: usize) -> Response {
         match command {
             Command::Open => return Response::Go(Target::Details),
-            Command::Left | Command::Right => self.grid.scroll(command == Command::Right),
+            Command::Left | Command::Right => self.grid.scroll_columns(command == Command::Right),
             Command::ToggleShowAll => {
                 self.filter.shows_noops = !self.filter.shows_noops;
                 if let Some(position) = self.position() {
@@ -341,7 +341,7 @@ impl View for RecordsView {
         let log = log(ctx);
         (self.filter.secrets, self.batch_count) = (ctx.secrets, log.batch_count());
         let here = Some(ctx.log_position.offset);
-        let has_moved = std::mem::replace(&mut self.opened_at, here) != here;
+        let has_moved = std::mem::replace(&mut self.opened_at_offset, here) != here;
         let wanted = if has_moved { here.filter(|_| !ctx.log_position.is_end) } else { self.selected_offset };
         let record_ref = wanted.and_then(|offset| record_at(log, offset));
         let position = record_ref.and_then(|record_ref| RecordPosition::find(log, record_ref));

@@ -100,7 +100,7 @@ pub(super) struct RowChunk {
     /// In the order of the log.
     pub(super) rows: Vec<RecordRow>,
     /// Where to continue; None at either end of the log.
-    pub(super) next: Option<RecordPosition>,
+    pub(super) resume_at: Option<RecordPosition>,
 }
 
 /// Reads until there are enough rows or the time slice ends. None if canceled.
@@ -124,8 +124,8 @@ pub(super) fn read_chunk(
     progress.set_total(log.batch_count());
     progress.advance(if forward { from.batch } else { log.batch_count().saturating_sub(from.batch) });
     let mut rows: Vec<RecordRow> = Vec::new();
-    let mut next = Some(from);
-    while let Some(position) = next {
+    let mut resume_at = Some(from);
+    while let Some(position) = resume_at {
         let remaining = limit - rows.len();
         if remaining == 0 || began.elapsed() > TIME_SLICE {
             break;
@@ -133,7 +133,7 @@ pub(super) fn read_chunk(
         let index =
             if forward || position.record_index > 0 { Some(position.batch) } else { position.batch.checked_sub(1) };
         let Some((index, batch)) = index.and_then(|index| Some((index, log.batch(index)?))) else {
-            next = None;
+            resume_at = None;
             break;
         };
         let inside = |nth: usize| {
@@ -155,7 +155,7 @@ pub(super) fn read_chunk(
                 Err(_) => filter.matcher.is_empty().then_some(RecordRow { position, record_ref: None }),
             }
         });
-        next = if forward {
+        resume_at = if forward {
             let before = rows.len();
             rows.extend(wanted.take(remaining));
             let is_full = rows.len() - before == remaining;
@@ -174,7 +174,7 @@ pub(super) fn read_chunk(
     if !forward {
         rows.reverse();
     }
-    Some(RowChunk { forward, rows, next })
+    Some(RowChunk { forward, rows, resume_at })
 }
 
 impl RecordFilter {
@@ -235,7 +235,7 @@ pub(super) fn cells(record: &RecordContext<'_, '_>, secrets: Secrets) -> [String
 }
 
 /// The status and texts of a row.
-pub(super) fn describe(
+pub(super) fn status_and_cells(
     state: &State,
     names: Option<&AllTopicNames>,
     row: RecordRow,

@@ -26,7 +26,7 @@ use rows::QueryResult;
 
 /// The part of a table that was drilled into.
 #[derive(Clone, Debug)]
-pub(crate) struct Scope {
+pub(crate) struct DrillDownScope {
     /// Escaped.
     title: String,
     /// The rows, as `--where` takes them.
@@ -45,7 +45,7 @@ struct SavedSelection {
 
 pub(crate) struct TableView {
     kind: Kind,
-    scope: Option<Scope>,
+    scope: Option<DrillDownScope>,
     filter_input: FilterInput,
     /// The field of each column.
     fields: Vec<&'static Field>,
@@ -78,17 +78,17 @@ impl TableView {
 
     /// The rows that meet a condition, under a title of their own.
     pub(crate) fn open_where(kind: Kind, title: &str, condition: String) -> Box<dyn View> {
-        Self::open_scope(kind, Some(Scope { title: escape(title).into_owned(), condition, topic: None }))
+        Self::open_scope(kind, Some(DrillDownScope { title: escape(title).into_owned(), condition, topic: None }))
     }
 
     /// The partitions of a topic.
     pub(crate) fn open_topic(id: Uuid, ctx: &Context) -> Box<dyn View> {
         let name = ctx.state.image().topics().by_id(id).map_or("", |topic| topic.name());
         let (title, condition) = (escape(&quote(name)).into_owned(), format!("topicId = {id}"));
-        Self::open_scope(Kind::Partition, Some(Scope { title, condition, topic: Some(id) }))
+        Self::open_scope(Kind::Partition, Some(DrillDownScope { title, condition, topic: Some(id) }))
     }
 
-    fn open_scope(kind: Kind, scope: Option<Scope>) -> Box<dyn View> {
+    fn open_scope(kind: Kind, scope: Option<DrillDownScope>) -> Box<dyn View> {
         let mut view = Self {
             kind,
             scope,
@@ -163,7 +163,7 @@ impl TableView {
                         && let Value::List(ids) = table.value(field, object)
                         && !ids.is_empty()
                     {
-                        return broker_list(&ids, image);
+                        return styled_broker_ids(&ids, image);
                     }
                     let mut text = String::new();
                     let mut writer = ValueWriter::new(&mut text, ValueFormat::Cell, table.reveals_secrets());
@@ -192,7 +192,7 @@ impl TableView {
 }
 
 /// `1,2,3`, with the brokers that are down struck out.
-fn broker_list(ids: &[Value], image: &Image) -> Line<'static> {
+fn styled_broker_ids(ids: &[Value], image: &Image) -> Line<'static> {
     let is_up = |id: &Value| {
         let broker = id.as_i64().and_then(|id| image.cluster().brokers().get(&id.try_into().ok()?));
         broker.is_some_and(|broker| !broker.fenced)
@@ -247,7 +247,7 @@ impl View for TableView {
         })
     }
 
-    fn height(&self) -> usize {
+    fn content_height(&self) -> usize {
         self.unfiltered_count + usize::from(self.unfiltered_count > 0)
     }
 
@@ -258,7 +258,7 @@ impl View for TableView {
     fn handle(&mut self, command: Command, ctx: &Context, height: usize) -> Response {
         match command {
             Command::Open => return self.open_selected(ctx),
-            Command::Left | Command::Right => self.grid.scroll(command == Command::Right),
+            Command::Left | Command::Right => self.grid.scroll_columns(command == Command::Right),
             Command::ToggleShowAll => {
                 self.shows_all_fields = !self.shows_all_fields;
                 self.set_columns();

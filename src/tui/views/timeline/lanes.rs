@@ -113,8 +113,8 @@ enum Lane {
 }
 
 /// Draws as many lanes as fit, dropping the least important. `cursor` is a time.
-pub(super) fn draw(log: &EventHistory, window: TimeWindow, cursor: Option<i64>, canvas: &mut Canvas<'_>) {
-    let visible: Vec<(&Interval, RangeInclusive<usize>)> = log
+pub(super) fn draw(events: &EventHistory, window: TimeWindow, cursor: Option<i64>, canvas: &mut Canvas<'_>) {
+    let visible: Vec<(&Interval, RangeInclusive<usize>)> = events
         .intervals
         .iter()
         .filter_map(|interval| Some((interval, window.columns(interval.start, interval.end)?)))
@@ -138,7 +138,7 @@ pub(super) fn draw(log: &EventHistory, window: TimeWindow, cursor: Option<i64>, 
         lanes.iter().filter(|(_, from)| *from <= height).map(|(lane, _)| *lane).collect::<Vec<_>>()
     };
     let (upper, lower) = (shown(&upper), shown(&lower));
-    let brokers = broker_lanes(log, &visible, height.saturating_sub(upper.len() + lower.len()), &unknown);
+    let brokers = broker_lanes(events, &visible, height.saturating_sub(upper.len() + lower.len()), &unknown);
     let lanes = upper.into_iter().chain((0..brokers.len()).map(Lane::Brokers)).chain(lower);
     for (line, lane) in lanes.enumerate() {
         match lane {
@@ -156,16 +156,21 @@ pub(super) fn draw(log: &EventHistory, window: TimeWindow, cursor: Option<i64>, 
             }
             Lane::Offline => {
                 let mut counts = vec![0; window.columns];
-                let ends =
-                    log.offline_counts.iter().skip(1).map(|(point, _)| *point).chain(log.range.map(|(_, last)| last));
-                for ((start, count), end) in log.offline_counts.iter().zip(ends) {
+                let ends = events
+                    .offline_counts
+                    .iter()
+                    .skip(1)
+                    .map(|(point, _)| *point)
+                    .chain(events.range.map(|(_, last)| last));
+                for ((start, count), end) in events.offline_counts.iter().zip(ends) {
                     window.columns(*start, end).inspect(|columns| raise_cells(&mut counts, columns, *count));
                 }
                 draw_counts("offline", &counts, theme::ERROR, &unknown, line, canvas);
             }
             Lane::Changes => {
-                let until =
-                    |column: isize| log.event_times_ms.partition_point(|time| *time <= window.column_end_time(column));
+                let until = |column: isize| {
+                    events.event_times_ms.partition_point(|time| *time <= window.column_end_time(column))
+                };
                 let counts: Vec<u64> =
                     (0..window.columns as isize).map(|column| (until(column) - until(column - 1)) as u64).collect();
                 draw_counts("changes", &counts, theme::TEXT, &unknown, line, canvas);
@@ -189,7 +194,7 @@ fn raise_cells<T: Copy + Ord>(cells: &mut [T], columns: &RangeInclusive<usize>, 
 
 /// At most `room` named lanes. If brokers must share, those that failed come first and alone, as far as possible.
 fn broker_lanes(
-    log: &EventHistory,
+    events: &EventHistory,
     visible: &[(&Interval, RangeInclusive<usize>)],
     room: usize,
     unknown: &[LaneCell],
@@ -198,13 +203,13 @@ fn broker_lanes(
         return Vec::new();
     }
     let failed = visible.iter().filter_map(|(interval, _)| match interval.kind {
-        IntervalKind::Broker { id, state: BrokerPhase::Down } if log.brokers.len() > room => Some(id),
+        IntervalKind::Broker { id, state: BrokerPhase::Down } if events.brokers.len() > room => Some(id),
         _ => None,
     });
     let failed: BTreeSet<i32> = failed.collect();
     let alone = if failed.len() < room { failed.len() } else { room / 2 };
     let failed: Vec<i32> = failed.into_iter().take(alone).collect();
-    let others: Vec<i32> = log.brokers.iter().copied().filter(|id| !failed.contains(id)).collect();
+    let others: Vec<i32> = events.brokers.iter().copied().filter(|id| !failed.contains(id)).collect();
     let shared_lanes = others.len().min(room - failed.len());
     let share = |lane: usize| &others[others.len() * lane / shared_lanes..others.len() * (lane + 1) / shared_lanes];
     let groups: Vec<&[i32]> = failed.chunks(1).chain((0..shared_lanes).map(share)).collect();
@@ -297,10 +302,10 @@ fn draw_counts(name: &str, counts: &[u64], style: Style, unknown: &[LaneCell], l
 
 /// Labels at round times, as many as fit.
 fn draw_axis(window: TimeWindow, line: usize, canvas: &mut Canvas<'_>) {
-    const STEPS: [i64; 18] =
+    const TICK_STEPS_SECONDS: [i64; 18] =
         [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10_800, 21_600, 43_200, 86_400];
     let min_step = (window.length / window.columns as i64).saturating_mul(10);
-    let step = STEPS.into_iter().map(|seconds| seconds * 1000).find(|step| *step >= min_step);
+    let step = TICK_STEPS_SECONDS.into_iter().map(|seconds| seconds * 1000).find(|step| *step >= min_step);
     let step = step.unwrap_or((min_step / DAY_MS).saturating_add(1).saturating_mul(DAY_MS));
     let start = ShortUtc(Timestamp(window.start)).to_string();
     canvas.line(line).write(&format!(" {}", start.get(..10).unwrap_or_default()), theme::DIM);

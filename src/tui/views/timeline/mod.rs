@@ -32,7 +32,7 @@ const MAX_DETAIL_ROWS: usize = 200;
 
 #[derive(Debug, Default)]
 struct TimelineView {
-    log: Option<Arc<EventHistory>>,
+    history: Option<Arc<EventHistory>>,
     /// The indexes of the rows whose folding differs from the default: folded, or unfolded where a filter matches
     /// something inside.
     fold_toggled: HashSet<usize>,
@@ -67,7 +67,7 @@ pub(super) fn open() -> Box<dyn View> {
 fn empty_message(ctx: &Context) -> &'static str {
     match &ctx.events {
         None => "reading the log …",
-        Some(log) if log.range.is_none() => {
+        Some(history) if history.range.is_none() => {
             "A snapshot without a log has no timeline. Open its directory, or :diff OLDER_SNAPSHOT."
         }
         Some(_) => "No event in this log.",
@@ -86,7 +86,7 @@ pub(crate) fn event_time(time: Timestamp, today: Option<Timestamp>) -> String {
 
 impl TimelineView {
     fn row(&self, line: usize) -> Option<&EventRow> {
-        self.log.as_ref()?.rows.get(self.listed_rows.get(line)?.0)
+        self.history.as_ref()?.rows.get(self.listed_rows.get(line)?.0)
     }
 
     fn cursor_time(&self) -> Option<i64> {
@@ -95,23 +95,23 @@ impl TimelineView {
     }
 
     fn window(&self) -> Option<TimeWindow> {
-        Some(TimeWindow::new(self.log.as_ref()?.range?, self.zoom, self.center_ms, self.width))
+        Some(TimeWindow::new(self.history.as_ref()?.range?, self.zoom, self.center_ms, self.width))
     }
 
     /// Lists the rows that folding and the filter leave, and stays at the selected one or the last before it.
     fn rebuild_listed_rows(&mut self) {
-        let Some(log) = &self.log else { return };
+        let Some(history) = &self.history else { return };
         let selected = self.listed_rows.get(self.list.cursor()).map_or(usize::MAX, |(index, _)| *index);
         // How many rows before each index match, to tell at once whether a descendant does.
         let mut hits = vec![0];
-        for row in log.rows.iter().filter(|_| !self.matcher.is_empty()) {
+        for row in history.rows.iter().filter(|_| !self.matcher.is_empty()) {
             hits.push(hits.last().unwrap_or(&0) + usize::from(self.matcher.accepts_row([&row.folded_text])));
         }
         let has_hit = |from: usize, to: usize| self.matcher.is_empty() || hits.get(from) < hits.get(to);
         self.listed_rows.clear();
         // Everything inside a matching event is shown when that is unfolded.
         let (mut index, mut inside_match) = (0, 0);
-        while let Some(row) = log.rows.get(index) {
+        while let Some(row) = history.rows.get(index) {
             let matches = index < inside_match || has_hit(index, index + 1);
             let is_shown = matches || !self.matcher.negated && has_hit(index, row.subtree_end);
             let is_unfolded = is_shown && row.subtree_end > index + 1 && matches == self.fold_toggled.contains(&index);
@@ -131,7 +131,7 @@ impl TimelineView {
 
     /// Moves the cursor to a column of the lanes, and selects the event that was then the latest.
     fn move_to_column(&mut self, column: isize) -> Option<()> {
-        let (first, last) = self.log.as_ref()?.range?;
+        let (first, last) = self.history.as_ref()?.range?;
         let time = self.window()?.column_end_time(column).min(last.time.0).max(first.time.0);
         self.select_last(|row| row.start.time.0 <= time);
         self.lane_cursor = Some((time, self.list.cursor()));
@@ -139,12 +139,12 @@ impl TimelineView {
     }
 
     fn toggle_fold(&mut self) -> Option<()> {
-        let (log, cursor) = (self.log.as_ref()?, self.list.cursor());
+        let (history, cursor) = (self.history.as_ref()?, self.list.cursor());
         // On a row that has nothing inside, fold the event that it belongs to.
         let index = self.listed_rows.get(cursor)?.0;
         let mut above = self.listed_rows.get(..=cursor)?.iter().rev().map(|(index, _)| *index);
         let index =
-            above.find(|above| log.rows.get(*above).is_some_and(|row| row.subtree_end > index.max(above + 1)))?;
+            above.find(|above| history.rows.get(*above).is_some_and(|row| row.subtree_end > index.max(above + 1)))?;
         if !self.fold_toggled.remove(&index) {
             self.fold_toggled.insert(index);
         }
@@ -155,8 +155,10 @@ impl TimelineView {
     }
 
     fn grid_row(&self, line: usize, ctx: &Context) -> Option<GridRow> {
-        let (log, (index, is_unfolded), row) = (self.log.as_ref()?, *self.listed_rows.get(line)?, self.row(line)?);
-        let time = row.unfolded_text.as_ref().map(|_| event_time(row.start.time, log.range.map(|(_, last)| last.time)));
+        let (history, (index, is_unfolded), row) =
+            (self.history.as_ref()?, *self.listed_rows.get(line)?, self.row(line)?);
+        let time =
+            row.unfolded_text.as_ref().map(|_| event_time(row.start.time, history.range.map(|(_, last)| last.time)));
         let (arrow, text) = match (&row.unfolded_text, is_unfolded) {
             (Some(title), true) => ("▾ ", title),
             _ if row.subtree_end > index + 1 => ("▸ ", &row.folded_text),
@@ -175,11 +177,11 @@ impl TimelineView {
         })
     }
 
-    fn describe(&self, index: usize, ctx: &Context) -> Option<CustomDetails> {
-        let log = self.log.as_ref()?;
+    fn event_details(&self, index: usize, ctx: &Context) -> Option<CustomDetails> {
+        let history = self.history.as_ref()?;
         // An effect is described by its event.
-        let index = log.rows.get(..=index)?.iter().rposition(|row| row.unfolded_text.is_some())?;
-        let event = log.rows.get(index)?;
+        let index = history.rows.get(..=index)?.iter().rposition(|row| row.unfolded_text.is_some())?;
+        let event = history.rows.get(index)?;
         let (start, end) = (event.start, event.end);
         let tone = match event.status {
             Status::Error => Tone::Error,
@@ -188,7 +190,7 @@ impl TimelineView {
         };
         let mut page = Page::default();
         page.line(event.unfolded_text.as_ref()?, tone);
-        let inside = log.rows.get(index + 1..event.subtree_end)?.iter().filter(|row| row.depth == event.depth + 1);
+        let inside = history.rows.get(index + 1..event.subtree_end)?.iter().filter(|row| row.depth == event.depth + 1);
         let (timed, effects): (Vec<_>, Vec<_>) = inside
             .take(MAX_DETAIL_ROWS)
             .partition(|row| row.unfolded_text.is_some() && end.millis_since(start) >= 1000);
@@ -220,9 +222,9 @@ impl View for TimelineView {
     }
 
     fn summary(&self, _: &Context) -> Option<String> {
-        let (log, window) = (self.log.as_ref()?, self.window()?);
-        let (first, last) = log.range?;
-        let events = counted(Thousands(log.event_times_ms.len() as u64), "event", "events");
+        let (history, window) = (self.history.as_ref()?, self.window()?);
+        let (first, last) = history.range?;
+        let events = counted(Thousands(history.event_times_ms.len() as u64), "event", "events");
         let zoom =
             if self.zoom > 0 { format!(", zoomed to {}", round_duration(window.length())) } else { String::new() };
         let filter =
@@ -230,7 +232,7 @@ impl View for TimelineView {
         Some(format!("{events} in {}{zoom}{filter}", round_duration(last.millis_since(first))))
     }
 
-    fn height(&self) -> usize {
+    fn content_height(&self) -> usize {
         usize::MAX
     }
 
@@ -240,10 +242,10 @@ impl View for TimelineView {
 
     fn commands(&self) -> &'static [Command] {
         let commands = &[Command::ToggleFold, Command::Diff, Command::Zoom(true), Command::Zoom(false)];
-        if self.log.as_ref().is_some_and(|log| log.range.is_none()) { &[] } else { commands }
+        if self.history.as_ref().is_some_and(|history| history.range.is_none()) { &[] } else { commands }
     }
 
-    fn open_label(&self) -> &'static str {
+    fn enter_key_label(&self) -> &'static str {
         "go there"
     }
 
@@ -283,17 +285,17 @@ impl View for TimelineView {
     }
 
     fn update(&mut self, ctx: &Context, (width, height): (usize, usize)) {
-        if self.log.as_ref().map(Arc::as_ptr) != ctx.events.as_ref().map(Arc::as_ptr) {
+        if self.history.as_ref().map(Arc::as_ptr) != ctx.events.as_ref().map(Arc::as_ptr) {
             // Indexes mean nothing in another history. The last event stays the last while the log is followed.
             let selected = self.row(self.list.cursor()).filter(|_| self.list.cursor() + 1 < self.listed_rows.len());
             self.pending_offset =
                 self.pending_offset.or(selected.map(|row| row.start.offset)).or(Some(ctx.log_position.offset));
-            (self.log, self.fold_toggled, self.details, self.listed_rows) =
+            (self.history, self.fold_toggled, self.details, self.listed_rows) =
                 (ctx.events.clone(), HashSet::new(), None, Vec::new());
-            self.top_level_count = self.log.as_ref().map_or(0, |log| log.top_level().count());
+            self.top_level_count = self.history.as_ref().map_or(0, |history| history.top_level().count());
             self.rebuild_listed_rows();
         }
-        if let Some(offset) = self.pending_offset.take_if(|_| self.log.is_some()) {
+        if let Some(offset) = self.pending_offset.take_if(|_| self.history.is_some()) {
             self.select_last(|row| row.start.offset <= offset);
             self.lane_cursor = None;
         }
@@ -303,10 +305,10 @@ impl View for TimelineView {
         {
             self.center_ms = time;
         }
-        let log = self.log.as_ref().filter(|log| log.range.is_some() && height >= 8);
+        let history = self.history.as_ref().filter(|history| history.range.is_some() && height >= 8);
         // The lanes also get the room that a short list of events leaves.
         let room = (height * 11 / 20).max(height.saturating_sub(self.listed_rows.len().max(self.top_level_count) + 1));
-        self.lanes_height = log.map_or(0, |log| room.min(NON_BROKER_LINES + log.brokers.len() + 1));
+        self.lanes_height = history.map_or(0, |history| room.min(NON_BROKER_LINES + history.brokers.len() + 1));
         self.list.set_header(self.lanes_height);
         self.list.fit(self.listed_rows.len(), height);
         let lines = (self.list.top()..).take(self.list.page_height(height));
@@ -314,16 +316,16 @@ impl View for TimelineView {
         self.grid.widen_to_fit(&self.visible_rows);
         let index = self.listed_rows.get(self.list.cursor()).map(|(index, _)| *index);
         if index != self.details.as_ref().map(|(index, _)| *index) {
-            self.details = index.and_then(|index| Some((index, Arc::new(self.describe(index, ctx)?))));
+            self.details = index.and_then(|index| Some((index, Arc::new(self.event_details(index, ctx)?))));
         }
     }
 
     fn draw(&self, ctx: &Context, canvas: &mut Canvas<'_>) {
         let (area, focus) = (canvas.area, canvas.focus);
         let upper = (self.lanes_height as u16).min(area.height);
-        if let (Some(log), Some(window), 1..) = (&self.log, self.window(), upper) {
+        if let (Some(history), Some(window), 1..) = (&self.history, self.window(), upper) {
             let lanes = Rect { height: upper - 1, ..area };
-            lanes::draw(log, window, self.cursor_time(), &mut Canvas { buffer: canvas.buffer, area: lanes, focus });
+            lanes::draw(history, window, self.cursor_time(), &mut Canvas { buffer: canvas.buffer, area: lanes, focus });
             let mut writer = canvas.line(usize::from(upper - 1));
             let legend = " ━ up  · stopped  × down  ? unknown ─";
             writer.write_right(if writer.remaining() > 60 { legend } else { "" }, theme::DIM);
@@ -347,7 +349,7 @@ impl View for TimelineView {
     }
 
     fn is_loaded(&self) -> bool {
-        self.log.is_some()
+        self.history.is_some()
     }
 
     fn filter(&self) -> Option<&Matcher> {

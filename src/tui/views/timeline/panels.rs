@@ -53,7 +53,7 @@ impl View for TimelineStrip {
         Some(round_duration(last.millis_since(first)).to_string())
     }
 
-    fn height(&self) -> usize {
+    fn content_height(&self) -> usize {
         self.height
     }
 

@@ -124,7 +124,7 @@ impl View for TreeView {
         })
     }
 
-    fn height(&self) -> usize {
+    fn content_height(&self) -> usize {
         self.listed.unfiltered_count
     }
 

@@ -54,7 +54,7 @@ fn records_that_stop_controller_are_reported() {
         // "this controller only supports versions 0-1".
         (Code::UnsupportedLevel, Severity::Warning, vec![level(), level_of("kraft.version", 9)]),
         // "Unable to find credential to delete".
-        (Code::RemovesNothing, Severity::Error, vec![level(), no_credential()]),
+        (Code::RemovesAbsentObject, Severity::Error, vec![level(), no_credential()]),
         // "Can't read version 5 of BrokerEndpoint".
         (Code::DraftVersion, Severity::Info, vec![level(), broker(1, 5, 7)]),
     ];

@@ -103,9 +103,9 @@ type Expected = (&'static str, &'static [(Severity, Code, i64, i64)]);
 const CASES: &[Expected] = &[
     (
         "segments/log-starts-above-zero/a",
-        &[(Severity::Error, Code::StateBeforeUnknown, 0, 100), (Severity::Warning, Code::UnknownTopic, 61, 100)],
+        &[(Severity::Error, Code::NoBaseSnapshot, 0, 100), (Severity::Warning, Code::UnknownTopic, 61, 100)],
     ),
-    ("segments/log-starts-above-zero/b", &[(Severity::Error, Code::StateBeforeUnknown, 0, 100)]),
+    ("segments/log-starts-above-zero/b", &[(Severity::Error, Code::NoBaseSnapshot, 0, 100)]),
     ("segments/log-starts-above-zero/d", &[(Severity::Info, Code::SnapshotAhead, -1, -1)]),
     ("segments/crc-mismatch", &[(Severity::Error, Code::CrcMismatch, 432, 6)]),
     ("segments/zero-tail/a", &[(Severity::Warning, Code::ZeroTail, 1332, 17)]),
@@ -155,7 +155,7 @@ const CASES: &[Expected] = &[
     ("records/open-and-broken-transactions/e-end-without-begin", &[(Severity::Error, Code::BadTransaction, 874, 10)]),
     (
         "records/open-and-broken-transactions/f-abort-and-more-in-one-batch",
-        &[(Severity::Warning, Code::AbortedTransactionReturns, 999, 12)],
+        &[(Severity::Warning, Code::RecordsAfterAbort, 999, 12)],
     ),
     (
         "records/vendor-record-types",

@@ -19,7 +19,7 @@ use std::sync::Arc;
 fn differences(path: &Path) -> Vec<Problem> {
     let answer = assess_path(path);
     let all = answer.diagnosis.causes.iter().flat_map(|cause| cause.problems());
-    all.filter(|problem| problem.code == Code::SnapshotDiffers).cloned().collect()
+    all.filter(|problem| problem.code == Code::SnapshotDiffersFromLog).cloned().collect()
 }
 
 /// Snapshots of 3.3.2, 3.9.2, 4.3.1 and 4.4.0 beside the log that their nodes wrote them from.
