@@ -1,7 +1,7 @@
 //! Finds the nodes in a set of paths, and decides which directories and files belong to which node.
 
 use super::bundle_manifest::Manifest;
-use super::grouping::{IdCollision, find_id_collisions, group_by_cluster};
+use super::cluster_membership::{IdCollision, find_id_collisions, group_by_cluster};
 use super::{Cluster, Node};
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::problem::{Code, Defect};

@@ -12,7 +12,7 @@ use super::directory::side_files::SideFiles;
 use super::open::MAX_READ_ATTEMPTS;
 use super::open::loader::open_growing;
 use super::salvage::tail::salvage_tail;
-use super::salvage::trust::mark_applicable_in_log;
+use super::salvage::trust_mode::mark_applicable_in_log;
 use super::{Batch, IgnoredFile, Log, LogFile, LogOptions};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::{Offset, Position};

@@ -46,8 +46,8 @@ pub(crate) use follow::{Follower, LogUpdate};
 pub use kafka_recovery::simulate_dir_recovery;
 pub use moment::Moment;
 pub(crate) use open::scan_file;
-pub(crate) use salvage::truncation::Truncation;
-pub use salvage::trust::TrustMode;
+pub(crate) use salvage::kafka_truncation::Truncation;
+pub use salvage::trust_mode::TrustMode;
 
 use crate::base::error::Result;
 use crate::base::ids::{Offset, Position};

@@ -4,7 +4,7 @@
 //! kinds are listed in `kind.rs` and their fields in `fields`. Records are applied in [`image`](crate::image).
 
 pub mod analysis;
-mod change;
+mod changed_objects;
 mod derived;
 mod fields;
 mod id;
@@ -17,7 +17,7 @@ mod subject;
 mod value;
 mod value_writer;
 
-pub(crate) use change::{ObjectChange, for_each_change};
+pub(crate) use changed_objects::{ObjectChange, for_each_change};
 pub use derived::DerivedState;
 pub use fields::diff::FieldChange;
 pub(crate) use fields::diff::diff_fields;

@@ -6,7 +6,9 @@
 
 #![allow(clippy::disallowed_methods, reason = "this changes the real disk, so it has to see the real disk")]
 
-use super::disk::{META_PROPERTIES, combine_checksums, entry_checksums, listing_checksum, summarize, unreadable};
+use super::log_dir_scan::{
+    META_PROPERTIES, combine_checksums, entry_checksums, listing_checksum, summarize, unreadable,
+};
 use super::refusal::{Reason, Refusal};
 use super::{DiskPlan, RecoveryPlan};
 use crate::base::bytes::crc32c;

@@ -6,8 +6,8 @@
 
 #[cfg(feature = "cli")]
 pub mod apply;
-mod disk;
 mod features;
+mod log_dir_scan;
 mod nodes;
 mod notes;
 mod plan_file;
@@ -155,8 +155,8 @@ pub fn recover(evidence: &Evidence, backups: &Evidence, options: &RecoverOptions
         ));
     }
     let mut notes = Notes::default();
-    let disks = disk::read_disks(evidence)?;
-    let dirs = disk::index_partitions(&disks, &mut notes)?;
+    let disks = log_dir_scan::read_disks(evidence)?;
+    let dirs = log_dir_scan::index_partitions(&disks, &mut notes)?;
     let copies = MetadataCopies::choose(evidence, backups, &dirs, options)?;
     let features = features::feature_levels(&copies, options, &mut notes)?;
     let snapshot_id = copies.new_snapshot_id()?;

@@ -1,6 +1,6 @@
 //! Who is in the repaired cluster: brokers, voters and their disks. Nothing may be missing without the operator's word.
 
-use super::disk::{Disk, META_PROPERTIES, Replica, combine_checksums, entry_checksums};
+use super::log_dir_scan::{Disk, META_PROPERTIES, Replica, combine_checksums, entry_checksums};
 use super::plan_file::{DiskPlan, EPOCH_CHECKPOINT_FILE, OFFSET_CHECKPOINT_FILES, RecoveryPlan};
 use super::source_selection::MetadataCopies;
 use super::{NoteCode, Notes, Reason, RecoverOptions, Refusal};
@@ -340,7 +340,7 @@ fn remove_checkpoints_of_replaced_dirs(disk: &Disk<'_>, plan: &mut DiskPlan) -> 
     for name in OFFSET_CHECKPOINT_FILES.into_iter().filter(|_| !replaced.is_empty()) {
         let path = disk.dir.path.join(name);
         let Ok(files) = disk.node.log.options().open_storage(&path) else { continue };
-        let (bytes, _) = files.head(&path, u64::MAX).map_err(|error| super::disk::unreadable(&path, error))?;
+        let (bytes, _) = files.head(&path, u64::MAX).map_err(|error| super::log_dir_scan::unreadable(&path, error))?;
         let text = String::from_utf8_lossy(&bytes);
         let kept: Vec<&str> =
             text.lines().skip(2).filter(|line| !replaced.contains(&line.split(' ').take(2).join("-"))).collect();

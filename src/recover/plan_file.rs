@@ -2,7 +2,7 @@
 //!
 //! It has no paths, only the names of entries in a log directory, and only such names as Kafka gives.
 
-use super::disk::META_PROPERTIES;
+use super::log_dir_scan::META_PROPERTIES;
 use super::refusal::{Reason, Refusal};
 use crate::base::bytes::crc32c;
 use crate::base::ids::{Epoch, Offset};

@@ -1,6 +1,6 @@
 //! Puts each partition's replicas where its data is, and makes those with the newest data its leader and ISR.
 
-use super::disk::{Replica, TopicDirs};
+use super::log_dir_scan::{Replica, TopicDirs};
 use super::nodes::Nodes;
 use super::notes::{NoteCode, Notes};
 use super::source_selection::{EPOCH_MARGIN, MetadataCopies};

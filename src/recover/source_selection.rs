@@ -1,6 +1,6 @@
 //! Chooses the copy of the metadata to start from, and finds what that copy lacks.
 
-use super::disk::PartitionDirs;
+use super::log_dir_scan::PartitionDirs;
 use super::topics::TopicDefinition;
 use super::{NoteCode, Notes, Reason, RecoverOptions, Refusal, SourceCopy};
 use crate::base::ids::{Epoch, Offset, Uuid};

@@ -1,6 +1,6 @@
 //! Decides which topics the repaired cluster has, and with which configs.
 
-use super::disk::{PartitionDirs, Replica, TopicDirs};
+use super::log_dir_scan::{PartitionDirs, Replica, TopicDirs};
 use super::nodes::Nodes;
 use super::replica_placement::{Assignment, ReplicaPlacer};
 use super::source_selection::MetadataCopies;

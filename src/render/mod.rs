@@ -11,10 +11,10 @@ mod wrap;
 pub(crate) use pages::change::{
     UNKNOWN_DELETER_NOTE, action_mark, describe_action, event_summary, event_tone, field_rows,
 };
+pub(crate) use pages::compare_and_verify::describe_agreement;
 pub use pages::details::details;
 pub(crate) use pages::details::stopped_cluster_note;
 pub(crate) use pages::info::{cluster_label, describe_collisions, evidence_gaps_row, roles};
-pub(crate) use pages::nodes::describe_agreement;
 pub(crate) use pages::plan::{fix_rows, loss_rows, step_rows};
 pub(crate) use pages::preflight::preflight;
 pub(crate) use pages::problem::{evidence_rows, partition_filter_for};

@@ -6,7 +6,7 @@ use super::tally::Tally;
 use super::transactions::Replay;
 use super::unapplied::UnappliedRecords;
 use crate::base::problem::{Code, Defects, Problem, Problems};
-use crate::image::checks::{final_state, root_cause};
+use crate::image::checks::{defect_refinement, final_state};
 use crate::image::objects::transaction::{Transaction, TransactionEnd};
 use crate::image::{Change, Image, Progress, Provenance};
 use crate::log::Log;
@@ -214,7 +214,7 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
         final_state::check(&image, open, is_level_certain, &mut replayed);
         let mut defects = self.log.defects().clone();
         defects.extend(replayed);
-        root_cause::refine_defects(&mut defects, &image);
+        defect_refinement::refine_defects(&mut defects, &image);
         // Confluent Server writes records that Kafka does not know.
         if image.features().confluent_feature().is_some() {
             unapplied = UnappliedRecords::default();

@@ -11,7 +11,7 @@ use crate::log::batch::entry::BatchEntry;
 use crate::log::batch::scan::ScannedFile;
 use crate::log::directory::file_type::FileContent;
 use crate::log::directory::listing::DirListing;
-use crate::log::salvage::trust::mark_applicable_in_log;
+use crate::log::salvage::trust_mode::mark_applicable_in_log;
 use crate::log::{BaseSnapshot, FileKind, IgnoredFile, Log, TrustMode};
 use std::path::Path;
 use std::sync::Arc;

@@ -15,7 +15,7 @@ use crate::log::directory::file_type::{FileContent, classify};
 use crate::log::directory::side_files::{SideFiles, enclosing_metadata_dir, is_data_partition};
 use crate::log::file::file_name;
 use crate::log::salvage::tail::salvage_tail;
-use crate::log::salvage::trust::mark_applicable_in_file;
+use crate::log::salvage::trust_mode::mark_applicable_in_file;
 use crate::log::{BufferOwner, FileKind, IgnoredFile, Log, LogFile, LogOptions, TrustMode};
 use crate::source::{BufferId, GrowingFile, OVER_LIMIT_REASON, SourceBuffers, Storage, TOPIC_DATA_REASON};
 use std::io;

@@ -11,7 +11,7 @@ use super::directory::discovery::{DiscoveredDirs, discover};
 use super::directory::file_type::{FileContent, may_be_log_file, sniff_content};
 use super::directory::listing::DirListing;
 use super::directory::side_files::{MetaProperties, SideFiles};
-use super::salvage::trust;
+use super::salvage::trust_mode;
 use super::{Log, LogOptions, ScannedFile, TrustMode};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Position;
@@ -104,7 +104,7 @@ fn open_file(storage: &Storage, path: &Path, options: &LogOptions) -> Result<Log
     match loader.read(path, options.follow)? {
         (FileContent::Segment, segment) => {
             let mut segments = vec![segment];
-            loader.log.truncation = trust::mark_applicable_in_log(&mut segments, None, options.trust);
+            loader.log.truncation = trust_mode::mark_applicable_in_log(&mut segments, None, options.trust);
             loader.finish(None, segments)
         }
         (FileContent::Snapshot, snapshot) => loader.finish(Some(snapshot), Vec::new()),
@@ -139,7 +139,7 @@ fn try_open_dir(storage: &Storage, path: &Path, dir: &Path, options: &LogOptions
             _ => {}
         }
     }
-    loader.log.truncation = trust::mark_applicable_in_log(&mut segments, first_invalid, options.trust);
+    loader.log.truncation = trust_mode::mark_applicable_in_log(&mut segments, first_invalid, options.trust);
     deleted_files::prepend_deleted_files(&mut loader, &mut listing, &mut segments);
     let snapshot = snapshot_selection::select_snapshot(&mut loader, &listing.snapshots, &segments)?;
     if segments.is_empty() && snapshot.is_none() && listing.has_log_files() {

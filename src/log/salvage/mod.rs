@@ -2,8 +2,8 @@
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
+pub(crate) mod kafka_truncation;
 mod resync;
 mod span_crc;
 pub(crate) mod tail;
-pub(crate) mod truncation;
-pub(crate) mod trust;
+pub(crate) mod trust_mode;

@@ -1,7 +1,7 @@
 //! The nodes that block a request, with what identifies them to an operator.
 
 use super::cluster_features::{ClusterFeatures, RangeSource};
-use super::decide::{FeatureVerdict, KafkaVariant, Refusal};
+use super::feature_verdict::{FeatureVerdict, KafkaVariant, Refusal};
 use super::node::BlockingNode;
 use crate::image::Image;
 use crate::kafka::releases::Release;

@@ -1,7 +1,7 @@
 //! Notes for the operator that do not affect the decision.
 
 use super::cluster_features::ClusterFeatures;
-use super::decide::{FeatureVerdict, KafkaVariant, decide_updates};
+use super::feature_verdict::{FeatureVerdict, KafkaVariant, decide_updates};
 use super::node::range;
 use super::request::Request;
 use crate::base::text::Thousands;

@@ -173,7 +173,7 @@ fn describe_outlook(assessment: &Assessment) -> Option<String> {
     let Assessment { cluster, diagnosis, plan } = assessment;
     if cluster.nodes.len() > 1 && cluster.best_node().has_records() {
         let start = assessment.next_step().filter(|_| plan.steps.len() == 1);
-        let agreement = super::nodes::describe_agreement(cluster);
+        let agreement = super::compare_and_verify::describe_agreement(cluster);
         return Some(start.map_or(agreement.clone(), |start| format!("{agreement} {start}")));
     }
     match diagnosis.situation {

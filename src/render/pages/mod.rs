@@ -1,10 +1,10 @@
 //! The pages that the command line and the browser both show.
 
 pub(crate) mod change;
+pub(crate) mod compare_and_verify;
 pub(crate) mod details;
 pub(crate) mod info;
 pub(crate) mod info_verbose;
-pub(crate) mod nodes;
 pub(crate) mod plan;
 pub(crate) mod preflight;
 pub(crate) mod problem;

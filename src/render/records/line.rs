@@ -1,6 +1,6 @@
 //! Formats a record as one human-readable line. All input text is escaped.
 
-use super::content::{RecordContent, RecordContext};
+use super::decoded_record::{RecordContent, RecordContext};
 use super::fields::{QuotedIfNeeded, RecordFields};
 use super::redaction::{self, REDACTED};
 use super::transactions::{TransactionOutcome, TransactionSpan};

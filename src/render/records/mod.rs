@@ -1,7 +1,7 @@
 //! Human-readable rendering of records: the one-line summary, the byte breakdown and redaction.
 
 pub(crate) mod byte_fields;
-mod content;
+mod decoded_record;
 mod fields;
 mod line;
 pub(crate) mod redaction;
@@ -9,5 +9,5 @@ pub(crate) mod redaction;
 mod tests;
 pub(crate) mod transactions;
 
-pub(crate) use content::{RecordContent, RecordContext, with_record};
+pub(crate) use decoded_record::{RecordContent, RecordContext, with_record};
 pub(crate) use line::{RecordLine, record_type_label};

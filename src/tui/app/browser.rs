@@ -8,7 +8,7 @@ use crate::model::{Id, Kind, selected_paths};
 use crate::query::tree::{Node, Secrets};
 use crate::tui::data::context::Context;
 use crate::tui::data::diagnosis::DiagnosisSummary;
-use crate::tui::data::events::EventHistory;
+use crate::tui::data::event_history::EventHistory;
 use crate::tui::data::log_position::MarkedState;
 use crate::tui::data::time_travel::{Destination, StateUpdate, TimeTravel};
 use crate::tui::detail::{DetailPane, Section};

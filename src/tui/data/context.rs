@@ -1,7 +1,7 @@
 //! The current state, and what the views share.
 
 use super::diagnosis::DiagnosisSummary;
-use super::events::EventHistory;
+use super::event_history::EventHistory;
 use super::inputs::{Inputs, ReadOptions};
 use super::log_position::{LogPosition, MarkedState};
 use crate::base::error::Error;

@@ -2,7 +2,7 @@
 
 pub(crate) mod context;
 pub(crate) mod diagnosis;
-pub(crate) mod events;
+pub(crate) mod event_history;
 pub(crate) mod inputs;
 pub(crate) mod log_position;
 pub(crate) mod time_travel;

@@ -6,7 +6,7 @@ mod hostile;
 pub(super) mod pictures;
 mod prompt;
 mod records;
-mod tasks;
+mod scenarios;
 mod time_travel;
 mod tree;
 mod views;

@@ -1,7 +1,7 @@
 //! The input of the rules: the state, effective configs, replica placement, and what the operator has supplied.
 
 use super::acls::Acls;
-use super::brokers::BrokerIndex;
+use super::broker_index::BrokerIndex;
 use super::decommissions::{Decommission, DecommissionHistory};
 use super::placement::{BrokerPlacement, BrokerPlacements, PartitionImpact};
 use crate::base::ids::{NodeId, Timestamp, Uuid};

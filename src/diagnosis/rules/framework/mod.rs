@@ -2,8 +2,8 @@
 //! so it also re-exports what several rules need from elsewhere.
 
 mod acls;
+mod broker_index;
 mod broker_map;
-mod brokers;
 mod context;
 mod decommissions;
 pub(crate) mod fixes;
@@ -13,8 +13,8 @@ mod rule;
 mod violations;
 
 pub(crate) use acls::{Acl, Acls, RedundantAcl};
+pub(crate) use broker_index::DirectoryStatus;
 pub(crate) use broker_map::BrokerMap;
-pub(crate) use brokers::DirectoryStatus;
 pub(crate) use context::Context;
 pub(crate) use decommissions::DecommissionHistory;
 pub(crate) use fixes::{

@@ -13,7 +13,7 @@
 use crate::base::ids::Timestamp;
 use crate::base::text::ShortUtc;
 use crate::history::{BrokerPhase, Interval, IntervalKind, LogPoint};
-use crate::tui::data::events::EventHistory;
+use crate::tui::data::event_history::EventHistory;
 use crate::tui::theme;
 use crate::tui::widgets::canvas::Canvas;
 use foldhash::HashMap;

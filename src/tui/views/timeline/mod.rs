@@ -11,7 +11,7 @@ use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{ShortUtc, Thousands, counted, escape};
 use crate::render::{Page, Row, Tone};
 use crate::tui::data::context::Context;
-use crate::tui::data::events::{EventHistory, EventRow};
+use crate::tui::data::event_history::{EventHistory, EventRow};
 use crate::tui::keys::Command;
 use crate::tui::layout::Placement;
 use crate::tui::theme::{self, Status};

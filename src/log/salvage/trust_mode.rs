@@ -1,7 +1,7 @@
 //! Decides which batches are applied: by default those reached through lengths and with a valid CRC; optionally
 //! everything readable, or only what Kafka would keep.
 
-use super::truncation::{Truncation, find_first_damage};
+use super::kafka_truncation::{Truncation, find_first_damage};
 use crate::base::error::Location;
 use crate::base::problem::Code;
 use crate::log::Log;
