@@ -25,11 +25,16 @@ pub(crate) enum AdminCommand {
     /// Runs on the new voter, whose id and listeners it reads from `server.properties` (KIP-853).
     AddController,
     /// Removes the voter with this id and directory id (KIP-853).
-    RemoveController(NodeId, Uuid),
+    RemoveController {
+        id: NodeId,
+        directory_id: Uuid,
+    },
     /// Shows the leader, and how far each replica of the metadata log lags.
     DescribeQuorum,
     /// Raises metadata.version to that of a release, such as `3.9`.
-    UpgradeMetadata(String),
+    UpgradeMetadata {
+        release: String,
+    },
     /// Sets features to these levels.
     UpdateFeatures(UpgradeType, Vec<(String, i16)>),
     /// Sets all features to those of a release, such as `4.4`. Tools before 4.0 can set only metadata.version that way.
@@ -41,11 +46,18 @@ pub(crate) enum AdminCommand {
     /// Changes configs, quotas or SCRAM credentials.
     AlterConfigs(ConfigChange),
     /// Elects a replica that is out of sync as the leader of this topic's partition.
-    ElectUnclean(String, i32),
+    ElectUnclean {
+        topic: String,
+        partition: i32,
+    },
     /// Elects the preferred leaders of the partitions in this JSON file.
-    ElectPreferred(String),
+    ElectPreferred {
+        json_file: String,
+    },
     /// Starts the reassignment in this JSON file, also while another one is under way.
-    ReassignPartitions(String),
+    ReassignPartitions {
+        json_file: String,
+    },
     CreateTopic(String, TopicLayout),
     /// Grows a topic to `partitions`. The assignment, as in [`TopicLayout::Assignment`], covers the old partitions too.
     AddPartitions {
@@ -138,7 +150,7 @@ impl AdminCommand {
                 ["--bootstrap-controller", endpoints.controllers.first().map_or("HOST:9093", String::as_str)]
             }
             // The brokers may be down, and so may any one voter.
-            Self::AddController | Self::RemoveController(..) | Self::DescribeQuorum if !controllers.is_empty() => {
+            Self::AddController | Self::RemoveController { .. } | Self::DescribeQuorum if !controllers.is_empty() => {
                 ["--bootstrap-controller", &controllers]
             }
             _ => ["--bootstrap-server", endpoints.broker.as_deref().unwrap_or("HOST:9092")],
@@ -167,12 +179,12 @@ impl AdminCommand {
             Self::UnregisterController(id) => cluster("unregister-controller").option("--id", id),
             Self::DecommissionController(id) => cluster("decommission-controller").option("--controller-id", id),
             Self::AddController => quorum().option("--command-config", "server.properties").args(&["add-controller"]),
-            Self::RemoveController(id, directory) => quorum()
+            Self::RemoveController { id, directory_id } => quorum()
                 .args(&["remove-controller"])
                 .option("--controller-id", id)
-                .option("--controller-directory-id", directory),
+                .option("--controller-directory-id", directory_id),
             Self::DescribeQuorum => quorum().args(&["describe", "--replication"]),
-            Self::UpgradeMetadata(release) => features(UpgradeType::Upgrade).option("--metadata", release),
+            Self::UpgradeMetadata { release } => features(UpgradeType::Upgrade).option("--metadata", release),
             Self::UpdateFeatures(update, levels) => {
                 let argv = features(*update);
                 levels.iter().fold(argv, |argv, (name, level)| argv.option("--feature", format!("{name}={level}")))
@@ -181,13 +193,13 @@ impl AdminCommand {
                 features(*update).option(if *metadata_only { "--metadata" } else { "--release-version" }, version)
             }
             Self::AlterConfigs(change) => tool("kafka-configs.sh").config_change(change),
-            Self::ElectUnclean(topic, partition) => {
+            Self::ElectUnclean { topic, partition } => {
                 election("unclean").option("--topic", topic).option("--partition", partition)
             }
-            Self::ElectPreferred(file) => election("preferred").option("--path-to-json-file", file),
-            Self::ReassignPartitions(file) => tool("kafka-reassign-partitions.sh")
+            Self::ElectPreferred { json_file } => election("preferred").option("--path-to-json-file", json_file),
+            Self::ReassignPartitions { json_file } => tool("kafka-reassign-partitions.sh")
                 .args(&["--execute", "--additional"])
-                .option("--reassignment-json-file", file),
+                .option("--reassignment-json-file", json_file),
             Self::CreateTopic(topic, layout) => {
                 let argv = topics("--create").option("--topic", topic);
                 match layout {

@@ -82,13 +82,17 @@ pub(crate) enum Command {
     Sort,
     ToggleShowAll,
     /// To another moment of the log, forward or back.
-    StepInTime(StepSize, bool),
+    StepInTime {
+        size: StepSize,
+        forward: bool,
+    },
     /// To the last moment at which nothing was wrong.
     LastHealthy,
     /// To the end of the log.
     EndOfLog,
-    /// Zooms the timeline in or out.
-    Zoom(bool),
+    /// Zooms the timeline.
+    ZoomIn,
+    ZoomOut,
     /// Unfolds or folds an event.
     ToggleFold,
     /// Lists a directory of the tree. It has no key: `cd` and `ls` send it.
@@ -104,7 +108,9 @@ pub(crate) enum Command {
     SelectTab(usize),
     OpenPrompt,
     /// To the next or previous panel.
-    CycleFocus(bool),
+    CycleFocus {
+        forward: bool,
+    },
     Back,
     /// Closes what is on top, the browser last.
     Close,
@@ -163,8 +169,8 @@ pub(super) const BINDINGS: &[Binding] = {
     use Key as K;
     &[
         bind(Go, &[K::Char(':')], C::OpenPrompt, "go to", "go to a topic, a view or a time; cd, ls, cat, find"),
-        bind(Go, &[K::Tab], C::CycleFocus(true), "next panel", "the next panel, or the details"),
-        bind(Go, &[K::BackTab], C::CycleFocus(false), "previous panel", "the previous panel"),
+        bind(Go, &[K::Tab], C::CycleFocus { forward: true }, "next panel", "the next panel, or the details"),
+        bind(Go, &[K::BackTab], C::CycleFocus { forward: false }, "previous panel", "the previous panel"),
         bind(Go, &[K::Esc], C::Back, "back", "clear the filter, close the details, or go back"),
         bind(Go, &[K::Char('q')], C::Close, "quit", "close what is on top; in a main view: quit"),
         bind(Go, &[K::Char('?')], C::Help, "help", "the keys that work here; again: all keys"),
@@ -194,21 +200,21 @@ pub(super) const BINDINGS: &[Binding] = {
         bind(
             Time,
             &[K::Char('K'), K::ShiftLeft],
-            C::StepInTime(StepSize::Batch, false),
+            C::StepInTime { size: StepSize::Batch, forward: false },
             "earlier",
             "one change back in time",
         ),
         bind(
             Time,
             &[K::Char('J'), K::ShiftRight],
-            C::StepInTime(StepSize::Batch, true),
+            C::StepInTime { size: StepSize::Batch, forward: true },
             "later",
             "one change forward in time",
         ),
         bind(Time, &[K::Char('L')], C::LastHealthy, "last healthy", "go to the last healthy state"),
         bind(Time, &[K::Char('E')], C::EndOfLog, "end of log", "back to the end of the log"),
-        bind(Time, &[K::Char('+'), K::Char('=')], C::Zoom(true), "zoom in", "zoom into the timeline"),
-        bind(Time, &[K::Char('-')], C::Zoom(false), "out", "zoom out of the timeline"),
+        bind(Time, &[K::Char('+'), K::Char('=')], C::ZoomIn, "zoom in", "zoom into the timeline"),
+        bind(Time, &[K::Char('-')], C::ZoomOut, "out", "zoom out of the timeline"),
         bind(Time, &[K::Char('F')], C::Follow, "follow", "follow a running node's log; again: stop"),
         bind(Move, &[K::Down, K::Char('j')], C::Down, "down", "one line down"),
         bind(Move, &[K::Up, K::Char('k')], C::Up, "up", "one line up"),

@@ -142,7 +142,7 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<Exit, BrowseE
             match effect {
                 None => {}
                 Some(Effect::Quit) => break 'browse None,
-                Some(Effect::Load(other_paths, copy)) => {
+                Some(Effect::Load { paths: other_paths, copy }) => {
                     let mut reading = options.read_options.clone();
                     // They belong to the cluster that was given with them.
                     reading.server_properties.retain(|_| other_paths == paths);

@@ -12,7 +12,10 @@ pub(crate) struct Pager<'a> {
 enum Destination {
     Direct,
     /// What was written so far, and how many lines fit.
-    Buffer(Vec<u8>, usize),
+    Buffer {
+        buffer: Vec<u8>,
+        screen_height: usize,
+    },
     Pager(Child),
 }
 
@@ -20,16 +23,15 @@ impl<'a> Pager<'a> {
     /// Passes output straight through unless `is_enabled`.
     pub(crate) fn new(out: &'a mut dyn Write, is_enabled: bool) -> Self {
         let size = terminal_size::terminal_size().filter(|_| is_enabled);
-        let destination =
-            size.map_or(Destination::Direct, |(_, height)| Destination::Buffer(Vec::new(), usize::from(height.0)));
-        Self { out, destination }
+        let buffered = size.map(|(_, rows)| Destination::Buffer { buffer: Vec::new(), screen_height: rows.0.into() });
+        Self { out, destination: buffered.unwrap_or(Destination::Direct) }
     }
 
     /// Waits until the user has read it all.
     pub(crate) fn finish(self) -> io::Result<()> {
         match self.destination {
             Destination::Direct => self.out.flush(),
-            Destination::Buffer(buffer, _) => {
+            Destination::Buffer { buffer, .. } => {
                 self.out.write_all(&buffer)?;
                 self.out.flush()
             }
@@ -65,9 +67,9 @@ impl Write for Pager<'_> {
                 Some(stdin) => stdin.write(bytes),
                 None => Err(io::ErrorKind::BrokenPipe.into()),
             },
-            Destination::Buffer(buffer, height) => {
+            Destination::Buffer { buffer, screen_height } => {
                 buffer.extend_from_slice(bytes);
-                if buffer.iter().filter(|byte| **byte == b'\n').count() >= *height {
+                if buffer.iter().filter(|byte| **byte == b'\n').count() >= *screen_height {
                     let buffer = std::mem::take(buffer);
                     self.destination = spawn_pager().map_or(Destination::Direct, Destination::Pager);
                     self.write_all(&buffer)?;
@@ -80,7 +82,7 @@ impl Write for Pager<'_> {
     fn flush(&mut self) -> io::Result<()> {
         match &mut self.destination {
             Destination::Direct => self.out.flush(),
-            Destination::Buffer(..) => Ok(()),
+            Destination::Buffer { .. } => Ok(()),
             Destination::Pager(child) => child.stdin.as_mut().map_or(Ok(()), Write::flush),
         }
     }

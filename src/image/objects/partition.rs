@@ -401,7 +401,7 @@ struct ListSummary {
 #[derive(Clone, Copy, Debug)]
 pub enum Directories<'a> {
     /// No record named any: every replica counts as MIGRATING.
-    Migrating(usize),
+    Migrating { replica_count: usize },
     /// The directories listed in a record.
     Listed(Array<'a, Uuid>),
 }
@@ -410,7 +410,7 @@ impl<'a> Directories<'a> {
     /// One id for each replica.
     pub(crate) fn iter(self) -> impl Iterator<Item = Uuid> + 'a {
         let (count, listed) = match self {
-            Self::Migrating(count) => (count, Array::EMPTY),
+            Self::Migrating { replica_count } => (replica_count, Array::EMPTY),
             Self::Listed(listed) => (listed.len(), listed),
         };
         (0..count).map(move |n| listed.get(n).unwrap_or(Uuid::ZERO))
@@ -510,7 +510,7 @@ fn read_directories(handle: RecordRef, records: RecordResolver<'_>) -> Option<Ar
 fn classify_directories(listed: Option<Array<'_, Uuid>>, replicas: usize) -> Directories<'_> {
     match listed {
         Some(listed) if listed.iter().any(|id| id != Uuid::ZERO) => Directories::Listed(listed),
-        _ => Directories::Migrating(replicas),
+        _ => Directories::Migrating { replica_count: replicas },
     }
 }
 

@@ -314,7 +314,7 @@ impl Field {
 }
 
 fn directories<'a>(object: &Object<'a>) -> impl Iterator<Item = Uuid> + use<'a> {
-    object.partition_view().map_or(Directories::Migrating(0), |view| view.directories).iter()
+    object.partition_view().map_or(Directories::Migrating { replica_count: 0 }, |view| view.directories).iter()
 }
 
 impl fmt::Debug for Field {

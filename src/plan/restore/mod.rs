@@ -49,8 +49,11 @@ impl RestoreCommand {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum RestoreStep {
     Run(RestoreCommand),
-    /// A note for the operator: the object's path and a message.
-    Note(String, String),
+    /// A note for the operator about the object at `path`.
+    Note {
+        path: String,
+        message: String,
+    },
 }
 
 impl RestoreStep {
@@ -121,7 +124,7 @@ impl<'a> RestorePlanner<'a> {
     }
 
     fn add_note(&mut self, phase: RestorePhase, difference: &Difference, message: impl Into<String>) {
-        self.add_step(phase, RestoreStep::Note(difference.path(), message.into()));
+        self.add_step(phase, RestoreStep::Note { path: difference.path(), message: message.into() });
     }
 
     pub(crate) fn add(&mut self, difference: &Difference) {
@@ -167,7 +170,8 @@ fn replace_nul_command_with_note(step: &mut RestoreStep) {
     if argv.iter().any(|word| word.contains('\0')) {
         // Someone may paste it all the same. The NUL stays escaped, or bash would cut the name short.
         let quoted: Vec<_> = argv.iter().map(|word| shell_quote(&escape(word)).into_owned()).collect();
-        *step = RestoreStep::Note(quoted.join(" "), "a command argument cannot contain NUL".to_owned());
+        *step =
+            RestoreStep::Note { path: quoted.join(" "), message: "a command argument cannot contain NUL".to_owned() };
     }
 }
 

@@ -100,7 +100,7 @@ impl RestorePlanner<'_> {
     pub(super) fn restore_voter(&mut self, difference: &Difference, id: i32) {
         match (difference.action, difference.old_and_new("directoryId")[1]) {
             (Action::Added, Some(Value::Uuid(directory))) => {
-                let remove = AdminCommand::RemoveController(NodeId(id), *directory);
+                let remove = AdminCommand::RemoveController { id: NodeId(id), directory_id: *directory };
                 if self.keeps_all_former_voters() {
                     self.add_destructive(Voters, remove);
                 } else {

@@ -121,10 +121,10 @@ impl RestorePlanner<'_> {
                 None => self.add_destructive(DeleteTopics, AdminCommand::DeleteTopic(name)),
             }
         }
-        if let Some(step) = moves.into_step(AdminCommand::ReassignPartitions) {
+        if let Some(step) = moves.into_step(|json_file| AdminCommand::ReassignPartitions { json_file }) {
             self.add_step(MoveReplicas, step);
         }
-        if let Some(step) = elections.into_step(AdminCommand::ElectPreferred) {
+        if let Some(step) = elections.into_step(|json_file| AdminCommand::ElectPreferred { json_file }) {
             self.add_step(ElectLeaders, step);
         }
         if has_partition_changes {
@@ -135,7 +135,7 @@ impl RestorePlanner<'_> {
     }
 
     fn add_unrestorable_note(&mut self, path: &str, message: &str) {
-        self.add_step(Unrestorable, RestoreStep::Note(path.to_owned(), message.to_owned()));
+        self.add_step(Unrestorable, RestoreStep::Note { path: path.to_owned(), message: message.to_owned() });
     }
 
     /// Creates what is gone of a topic of the first state, and moves its replicas back.
@@ -153,8 +153,9 @@ impl RestorePlanner<'_> {
         }
         if current.is_none() || change.has_removed_partitions {
             let message = "its partitions are not numbered 0, 1, 2 and so on, or one has no replica";
+            let note = || RestoreStep::Note { path: path.into(), message: message.into() };
             let step = creation_step(self.before, old, current.is_none(), &mut to_reassign);
-            self.add_step(CreateTopics, step.unwrap_or_else(|| RestoreStep::Note(path.into(), message.into())));
+            self.add_step(CreateTopics, step.unwrap_or_else(note));
         }
         if change.added_partitions > 0 {
             let more = counted(change.added_partitions, "partition", "partitions");

@@ -145,7 +145,7 @@ impl Adviser<'_> {
                         fixes.push(Fix::new(format!("upgrade all nodes to Kafka {release}, and no further")));
                     }
                     let raise = format!("raise {METADATA_VERSION} to that of Kafka {release}");
-                    fixes.push(self.fix(raise, AdminCommand::UpgradeMetadata(release.to_string())));
+                    fixes.push(self.fix(raise, AdminCommand::UpgradeMetadata { release: release.to_string() }));
                 }
                 RemedyAction::ChangeUpgradeType { .. } => {}
                 RemedyAction::AddFeature { feature, level } => {
@@ -218,7 +218,7 @@ impl Adviser<'_> {
             let voters = self.image.quorum().voters().into_iter().flat_map(|set| &set.voters);
             steps.extend(voters.filter(|voter| voter.id == NodeId(id)).map(|voter| {
                 let action = format!("remove controller {id} from the voters, and stop it");
-                self.fix(action, AdminCommand::RemoveController(voter.id, voter.directory_id))
+                self.fix(action, AdminCommand::RemoveController { id: voter.id, directory_id: voter.directory_id })
             }));
             let edit = format!("take controller {id} out of controller.quorum.voters on every node, and stop it");
             steps.extend(self.cluster.static_voters.ids.contains(&id).then(|| Fix::new(edit)));

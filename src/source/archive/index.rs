@@ -87,10 +87,10 @@ impl Archive {
                 },
             };
             let size = match &data {
-                MemberData::Plain(_, range, _) => range.len() as u64,
+                MemberData::Plain { range, .. } => range.len() as u64,
                 _ => entry.size,
             };
-            let is_retained = matches!(data, MemberData::Plain(..)) && contents.is_none();
+            let is_retained = matches!(data, MemberData::Plain { .. }) && contents.is_none();
             if !self.add_member(entry.name.clone(), size, data, entry.permissions) {
                 break;
             }
@@ -129,7 +129,7 @@ impl Archive {
             return;
         };
         let plain = self.members_in(dir).filter(|(name, member)| {
-            matches!(member.data, MemberData::Plain(_, _, None))
+            matches!(member.data, MemberData::Plain { damage: None, .. })
                 && member.size >= MIN_SIZE_TO_COMPRESS
                 && is_snapshot(name)
         });
@@ -137,8 +137,8 @@ impl Archive {
         let mut plain: Vec<_> = plain.map(|(_, member)| member).collect();
         plain.pop();
         for member in plain {
-            if let MemberData::Plain(bytes, ..) = &member.data {
-                member.data = MemberData::Deferred(Arc::new(DeferredMember::compress(bytes)));
+            if let MemberData::Plain { buffer, .. } = &member.data {
+                member.data = MemberData::Deferred(Arc::new(DeferredMember::compress(buffer)));
             }
         }
     }
@@ -220,8 +220,8 @@ impl Archive {
 fn borrow_member(contents: &Arc<Bytes>, entry: &tar::TarEntry) -> MemberData {
     let length = contents.len();
     let clamp = |n: u64| usize::try_from(n).unwrap_or(length).min(length);
-    let start = clamp(entry.content_position);
-    MemberData::Plain(Arc::clone(contents), start..clamp(entry.content_position.saturating_add(entry.size)), None)
+    let range = clamp(entry.content_position)..clamp(entry.content_position.saturating_add(entry.size));
+    MemberData::Plain { buffer: Arc::clone(contents), range, damage: None }
 }
 
 /// The memory cost of a member with this name.

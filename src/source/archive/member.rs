@@ -62,8 +62,8 @@ impl Archive {
         let missing = || io::Error::from(io::ErrorKind::NotFound);
         let member = self.member(path).ok_or_else(missing)?;
         let content = match &member.data {
-            MemberData::Plain(bytes, range, damage) => {
-                Ok((Bytes::Slice(Arc::clone(bytes), range.clone()), damage.clone()))
+            MemberData::Plain { buffer, range, damage } => {
+                Ok((Bytes::Slice(Arc::clone(buffer), range.clone()), damage.clone()))
             }
             MemberData::Deferred(deferred) if deferred.is_uncompressed() => {
                 let bytes = Bytes::Slice(Arc::clone(&deferred.container), deferred.stored.range.clone());

@@ -104,7 +104,7 @@ struct Member {
 #[derive(Clone, Debug)]
 enum MemberData {
     /// Uncompressed bytes, and a description of any damage.
-    Plain(Arc<Bytes>, Range<usize>, Option<Arc<str>>),
+    Plain { buffer: Arc<Bytes>, range: Range<usize>, damage: Option<Arc<str>> },
     /// Decompressed on demand.
     Deferred(Arc<DeferredMember>),
     /// Why it cannot be read.
@@ -304,7 +304,7 @@ impl Archive {
     /// Whether a member is compressed in the archive.
     pub(super) fn is_compressed(&self, path: &Path) -> bool {
         self.member(path).is_some_and(|member| match &member.data {
-            MemberData::Plain(..) => {
+            MemberData::Plain { .. } => {
                 matches!(self.format, ArchiveFormat::CompressedTar(_) | ArchiveFormat::Compressed(_))
             }
             MemberData::Deferred(deferred) => !deferred.is_uncompressed(),

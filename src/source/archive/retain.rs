@@ -45,8 +45,8 @@ pub(super) struct BufferedMember {
 impl BufferedMember {
     /// Converts the bytes read to member data, regardless of the policy.
     pub(super) fn into_data(self) -> MemberData {
-        let all = 0..self.bytes.len();
-        MemberData::Plain(Arc::new(self.bytes), all, self.damage)
+        let range = 0..self.bytes.len();
+        MemberData::Plain { buffer: Arc::new(self.bytes), range, damage: self.damage }
     }
 }
 

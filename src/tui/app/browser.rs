@@ -173,7 +173,7 @@ impl Browser {
                 (self.ctx.state, self.ctx.log_position) = (state, self.time_travel.log_position.clone());
                 None
             }
-            StateUpdate::Changed(loaded, _) => {
+            StateUpdate::Changed { loaded, .. } => {
                 let (is_marked, message) = (loaded.mark.is_some(), loaded.message);
                 self.set_context(self.ctx.at_moment(*loaded));
                 if is_marked {
@@ -469,7 +469,7 @@ impl Browser {
             commands.extend(is_object.then_some(Command::ToggleShowAll));
             commands.push(Command::CopyValue);
         } else {
-            commands.extend((screen.panels.len() > 1).then_some(Command::CycleFocus(true)));
+            commands.extend((screen.panels.len() > 1).then_some(Command::CycleFocus { forward: true }));
             commands.extend(view.filter().map(|_| Command::Filter));
             commands.extend(view.commands());
         }
@@ -479,7 +479,7 @@ impl Browser {
             commands.extend(self.ctx.has_timeline().then_some(Command::LastHealthy));
         }
         if self.time_travel.shows_time_bar {
-            commands.extend([false, true].map(|forward| Command::StepInTime(StepSize::Batch, forward)));
+            commands.extend([false, true].map(|forward| Command::StepInTime { size: StepSize::Batch, forward }));
             commands.extend([Command::Diff, Command::Mark]);
         }
         commands.extend((self.detail.is_some() && self.focus == Focus::View).then_some(Command::Details));

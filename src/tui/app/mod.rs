@@ -49,9 +49,11 @@ pub(crate) enum Action {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Effect {
     Quit,
-
     /// Read these paths in the background, and open this copy or the newest.
-    Load(Vec<PathBuf>, Option<PathBuf>),
+    Load {
+        paths: Vec<PathBuf>,
+        copy: Option<PathBuf>,
+    },
     /// Give the terminal back until the process is continued.
     Suspend,
 
@@ -287,7 +289,7 @@ impl Model {
     /// Asks for files to be read, unless some are being read already.
     pub(super) fn request_load(&mut self, paths: Vec<PathBuf>, copy: Option<PathBuf>) -> Option<Effect> {
         self.message = Some("reading …".to_owned());
-        (!std::mem::replace(&mut self.reloading, true)).then_some(Effect::Load(paths, copy))
+        (!std::mem::replace(&mut self.reloading, true)).then_some(Effect::Load { paths, copy })
     }
 
     fn load_requested_copy(&mut self) -> Option<Effect> {
@@ -371,8 +373,8 @@ impl Model {
                 }
             },
             Command::SelectTab(index) => browser.select_tab(VIEWS[index].id),
-            Command::CycleFocus(forward) => browser.cycle_focus(forward),
-            Command::StepInTime(stride, forward) => browser.travel(Destination::Step(stride, forward)),
+            Command::CycleFocus { forward } => browser.cycle_focus(forward),
+            Command::StepInTime { size, forward } => browser.travel(Destination::Step { size, forward }),
             Command::LastHealthy => browser.travel(Destination::LastHealthy),
             Command::EndOfLog => browser.travel(Destination::TypedMoment("end".to_owned())),
             Command::Follow => *message = Some(browser.time_travel.toggle_follow(&browser.ctx.executor).to_owned()),

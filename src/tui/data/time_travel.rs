@@ -16,7 +16,10 @@ use std::sync::Arc;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Destination {
     /// A step, forward or back.
-    Step(StepSize, bool),
+    Step {
+        size: StepSize,
+        forward: bool,
+    },
     /// To a moment as people write it: an offset, a time, `start`, `end`. `A..B` marks A and goes to B.
     TypedMoment(String),
     Offset(Offset),
@@ -27,7 +30,7 @@ pub(crate) enum Destination {
 /// The result of a move, or of polling a followed log. Messages are escaped.
 pub(crate) enum StateUpdate {
     /// Another state. If the log was truncated or replaced, also the offsets that it has now.
-    Changed(Box<LoadedState>, Option<(Offset, Offset)>),
+    Changed { loaded: Box<LoadedState>, replaced_log_range: Option<(Offset, Offset)> },
     /// Only NoOp records were added.
     NoOpsOnly(Arc<State>, LogPosition),
     /// The followed log cannot be read, perhaps because it is being replaced, or it can be read again.
@@ -38,7 +41,7 @@ pub(crate) enum StateUpdate {
 
 impl StateUpdate {
     fn changed(loaded: LoadedState) -> Self {
-        Self::Changed(Box::new(loaded), None)
+        Self::Changed { loaded: Box::new(loaded), replaced_log_range: None }
     }
 }
 
@@ -115,9 +118,9 @@ impl TimeTravel {
         let update = take_result(self.following.as_mut().map_or(&mut self.task, |following| &mut following.task))?;
         self.pending_moves.clear();
         match &update {
-            StateUpdate::Changed(loaded, offset_range) => {
+            StateUpdate::Changed { loaded, replaced_log_range } => {
                 (self.log_position, self.offset_range) =
-                    (loaded.log_position.clone(), offset_range.unwrap_or(self.offset_range))
+                    (loaded.log_position.clone(), replaced_log_range.unwrap_or(self.offset_range))
             }
             // What changed last stays on the bar.
             StateUpdate::NoOpsOnly(_, log_position) => {
@@ -130,11 +133,11 @@ impl TimeTravel {
             following.was_readable = !matches!(update, StateUpdate::ReadabilityChanged { is_readable: false, .. });
             match update {
                 // Offsets of the old log no longer apply.
-                StateUpdate::Changed(_, Some(_)) => {
+                StateUpdate::Changed { replaced_log_range: Some(_), .. } => {
                     (following.start_offset, following.change_count) = (self.log_position.offset, 0)
                 }
                 // Records that existed before following began are not new.
-                StateUpdate::Changed(..) if self.log_position.offset > following.start_offset => {
+                StateUpdate::Changed { .. } if self.log_position.offset > following.start_offset => {
                     following.change_count += self.log_position.change_count
                 }
                 _ => {}
@@ -210,7 +213,7 @@ fn poll_log(timeline: &mut Timeline, at_end: bool, progress: &TaskProgress) -> R
                 "the log begins with a snapshot that the node fetched"
             });
             let loaded = LoadedState { message, ..LoadedState::from_point(point) };
-            Some(StateUpdate::Changed(Box::new(loaded), Some(offset_range)))
+            Some(StateUpdate::Changed { loaded: Box::new(loaded), replaced_log_range: Some(offset_range) })
         }
         (Some((point, None)), _) if at_end && point.changes.total == 0 => {
             let log_position = LogPosition::from_point(&point);
@@ -250,9 +253,9 @@ fn travel(
     let mut message = None;
     for to in moves {
         match to {
-            Destination::Step(stride, forward) => {
-                last = *stride;
-                match timeline.step(target, *stride, *forward, progress) {
+            Destination::Step { size, forward } => {
+                last = *size;
+                match timeline.step(target, *size, *forward, progress) {
                     Some(next) => target = next,
                     None if !progress.advance(0) => return Ok(None),
                     None if *forward => blocked = Some("this is the end of the log"),

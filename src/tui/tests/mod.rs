@@ -125,7 +125,7 @@ fn click_on(model: &mut Model, text: &str, double: bool) -> Option<Effect> {
 #[test]
 fn keys_request_side_effects() {
     let mut model = open_tree(DYNAMIC, (80, 24));
-    assert_eq!(press(&mut model, Key::Char('R')), Some(Effect::Load(vec![DYNAMIC.into()], None)));
+    assert_eq!(press(&mut model, Key::Char('R')), Some(Effect::Load { paths: vec![DYNAMIC.into()], copy: None }));
     // once is enough
     assert_eq!(press(&mut model, Key::Char('R')), None);
     assert_eq!(press(&mut model, Key::Ctrl('z')), Some(Effect::Suspend));
@@ -193,7 +193,7 @@ fn several_nodes_open_newest_copy_and_c_switches() {
     line_with(&model, &["broker-1", "records"]);
     assert_eq!(
         press(&mut model, Key::Char('C')),
-        Some(Effect::Load(vec![cluster.into()], Some(copies[1].path.clone())))
+        Some(Effect::Load { paths: vec![cluster.into()], copy: Some(copies[1].path.clone()) })
     );
     let other =
         LoadedState::open(&[cluster.into()], Some(&copies[3].path), &Default::default(), &TaskProgress::default());
@@ -201,7 +201,10 @@ fn several_nodes_open_newest_copy_and_c_switches() {
     assert!(browser(&model).ctx.log_position.offset.0 < 235);
     line_with(&model, &["copy 4 of 4"]);
     keys(&mut model, "g");
-    assert_eq!(press(&mut model, Key::Enter), Some(Effect::Load(vec![cluster.into()], Some(copies[0].path.clone()))));
+    assert_eq!(
+        press(&mut model, Key::Enter),
+        Some(Effect::Load { paths: vec![cluster.into()], copy: Some(copies[0].path.clone()) })
+    );
 }
 
 #[test]

@@ -76,7 +76,7 @@ fn write_steps(all: &RestoreSteps, out: &mut dyn Write) -> io::Result<()> {
         writeln!(out, "\n# == {}", phase.name())?;
         for step in steps {
             match step {
-                RestoreStep::Note(path, message) => {
+                RestoreStep::Note { path, message } => {
                     let line = shell_comment(message);
                     let message = line.strip_prefix("# ").unwrap_or(&line);
                     writeln!(out, "# {path}: {message}")?;
@@ -91,7 +91,7 @@ fn write_steps(all: &RestoreSteps, out: &mut dyn Write) -> io::Result<()> {
 fn commands(steps: &RestoreSteps) -> impl Iterator<Item = &RestoreCommand> {
     steps.values().flatten().filter_map(|step| match step {
         RestoreStep::Run(command) => Some(command),
-        RestoreStep::Note(..) => None,
+        RestoreStep::Note { .. } => None,
     })
 }
 

@@ -135,7 +135,7 @@ fn add_fixes(context: &Context<'_>, ids: &[i32], offline: Option<PartitionName<'
     let is_only_one = view.elr.len() < 2;
     let when = if is_only_one { "if a disk is lost" } else { "if all disks are lost" };
     let fix = if alive {
-        let election = context.command(AdminCommand::ElectUnclean(topic.name().to_string(), id));
+        let election = context.command(AdminCommand::ElectUnclean { topic: topic.name().to_string(), partition: id });
         Fix::new("elect another replica, which loses any records it lacks").command(election)
     } else if partition.replica_count() > 1 {
         Fix::new(format!(

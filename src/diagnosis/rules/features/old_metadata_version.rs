@@ -19,7 +19,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.set_summary_if_one(format!("no node of Kafka 4.x starts on metadata.version {version}"));
         let detail = format!("{version} {}", context.format_since(record));
         violations.add(Id::Feature(METADATA_VERSION.into()), record, detail);
-        let upgrade = context.command(AdminCommand::UpgradeMetadata("3.9".to_owned()));
+        let upgrade = context.command(AdminCommand::UpgradeMetadata { release: "3.9".to_owned() });
         violations
             .add_fix(Fix::new("raise it while all nodes run Kafka 3.9, before you upgrade to 4.x").command(upgrade));
     }

@@ -43,7 +43,8 @@ pub(crate) fn add_remove_voter_fixes(context: &Context<'_>, violations: &mut Vio
     violations.add_fix_per_object(when, |object| {
         let (Id::Voter(id) | Id::Controller(id)) = object else { return None };
         let voter = set.voters.iter().find(|voter| voter.id.0 == *id)?;
-        Some((format!("remove voter {id}"), AdminCommand::RemoveController(voter.id, voter.directory_id)))
+        let remove = AdminCommand::RemoveController { id: voter.id, directory_id: voter.directory_id };
+        Some((format!("remove voter {id}"), remove))
     });
 }
 

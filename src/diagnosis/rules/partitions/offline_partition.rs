@@ -70,8 +70,8 @@ fn fix_for(prediction: ElectionPrediction, partition: &PartitionContext<'_>) -> 
     let LeaderCandidates { electable: ready, last_known_leader: last_known, unclean, .. } =
         partition.leader_candidates();
     let name = partition.name();
-    let election =
-        partition.context.command(AdminCommand::ElectUnclean(partition.topic.name().to_string(), partition.state.id()));
+    let (topic, id) = (partition.topic.name().to_string(), partition.state.id());
+    let election = partition.context.command(AdminCommand::ElectUnclean { topic, partition: id });
     let leader = match prediction {
         ElectionPrediction::CleanElection => ready.first().copied(),
         ElectionPrediction::ElectableFromElr => partition.unclean_candidate_in_elr(),

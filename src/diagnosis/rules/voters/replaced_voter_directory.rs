@@ -47,7 +47,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             "node {node} does not have the disk that voter {node} registered, so it has no vote"
         ));
         violations.add_fix_when(Fix::WHEN_NO_LEADER, "start the other voters first");
-        let remove = context.command(AdminCommand::RemoveController(node, voter.directory_id));
+        let remove = context.command(AdminCommand::RemoveController { id: node, directory_id: voter.directory_id });
         violations.add_fix(Fix::new("remove the old voter").when(Fix::WHEN_QUORUM_HAS_LEADER).command(remove));
         let add = context.command(AdminCommand::AddController);
         violations.add_fix(

@@ -241,7 +241,7 @@ impl View for TimelineView {
     }
 
     fn commands(&self) -> &'static [Command] {
-        let commands = &[Command::ToggleFold, Command::Diff, Command::Zoom(true), Command::Zoom(false)];
+        let commands = &[Command::ToggleFold, Command::Diff, Command::ZoomIn, Command::ZoomOut];
         if self.history.as_ref().is_some_and(|history| history.range.is_none()) { &[] } else { commands }
     }
 
@@ -265,10 +265,10 @@ impl View for TimelineView {
             (Command::ToggleFold, ..) => drop(self.toggle_fold()),
             (Command::Left, Some((window, time)), _) => drop(self.move_to_column(window.column(time) as isize - 1)),
             (Command::Right, Some((window, time)), _) => drop(self.move_to_column(window.column(time) as isize + 1)),
-            (Command::Zoom(closer), Some((window, time)), _) => {
-                let deeper = self.zoom + u32::from(window.length() >= 2 * MIN_WINDOW_MS);
-                (self.zoom, self.center_ms) = (if closer { deeper } else { self.zoom.saturating_sub(1) }, time);
+            (Command::ZoomIn, Some((window, time)), _) => {
+                (self.zoom, self.center_ms) = (self.zoom + u32::from(window.length() >= 2 * MIN_WINDOW_MS), time);
             }
+            (Command::ZoomOut, Some((_, time)), _) => (self.zoom, self.center_ms) = (self.zoom.saturating_sub(1), time),
             _ if self.list.handle(command, height) => self.lane_cursor = None,
             _ => {}
         }
