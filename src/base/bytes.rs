@@ -250,7 +250,8 @@ impl<'a> Cursor<'a> {
 }
 
 /// Appends an unsigned varint.
-pub(crate) fn put_uvarint(out: &mut Vec<u8>, mut value: u32) {
+pub(crate) fn put_uvarint(out: &mut Vec<u8>, value: impl Into<u64>) {
+    let mut value = value.into();
     while value > 0x7f {
         out.push(value as u8 | 0x80);
         value >>= 7;
@@ -260,12 +261,7 @@ pub(crate) fn put_uvarint(out: &mut Vec<u8>, mut value: u32) {
 
 /// Appends a zigzag varint, as records frame their lengths and deltas.
 pub(crate) fn put_varlong(out: &mut Vec<u8>, value: i64) {
-    let mut raw = (value.wrapping_shl(1) ^ (value >> 63)) as u64;
-    while raw > 0x7f {
-        out.push(raw as u8 | 0x80);
-        raw >>= 7;
-    }
-    out.push(raw as u8);
+    put_uvarint(out, (value.wrapping_shl(1) ^ (value >> 63)) as u64);
 }
 
 /// CRC-32C (Castagnoli) of some bytes.

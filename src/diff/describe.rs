@@ -7,6 +7,7 @@ use crate::image::{Broker, Image, Resource};
 use crate::kafka::codes::{ConfigResourceType, ScramMechanism};
 use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::model::{FieldChange, Id, Kind, Object, ObjectData, Value, entity_name};
+use itertools::Itertools as _;
 
 /// The risks of a partition that was removed or recreated. They are shown in the row of its topic.
 pub(super) const PARTITION_LOSS_RISKS: [RiskCode; 3] =
@@ -264,13 +265,9 @@ impl Describer<'_> {
             }
             (Id::Token(_), Action::Added) => format!("issued to {}", text("owner")),
             (Id::Token(_), Action::Removed) => format!("removed; it was issued to {}", text("owner")),
-            (Id::ZkMigration, _) => difference
-                .old_and_new("state")
-                .into_iter()
-                .flatten()
-                .map(Value::inline)
-                .collect::<Vec<_>>()
-                .join(" -> "),
+            (Id::ZkMigration, _) => {
+                difference.old_and_new("state").into_iter().flatten().map(Value::inline).join(" -> ")
+            }
             _ => self.describe_fields(difference),
         }
     }
@@ -304,7 +301,7 @@ impl Describer<'_> {
 
     fn describe_fields(self, difference: &Difference) -> String {
         let fields = difference.fields.iter().filter(|field| !field.is_empty());
-        fields.map(|field| self.describe_field(&field.name, field)).collect::<Vec<_>>().join(", ")
+        fields.map(|field| self.describe_field(&field.name, field)).join(", ")
     }
 
     fn describe_field(self, label: &str, field: &FieldChange) -> String {
@@ -337,10 +334,7 @@ fn format_brokers(ids: &[i64]) -> String {
 /// The ids in a list, sorted and distinct.
 fn sorted_ids(value: Option<&Value>) -> Vec<i64> {
     let Some(Value::List(all)) = value else { return Vec::new() };
-    let mut ids: Vec<i64> = all.iter().filter_map(Value::as_i64).collect();
-    ids.sort_unstable();
-    ids.dedup();
-    ids
+    all.iter().filter_map(Value::as_i64).sorted_unstable().dedup().collect()
 }
 
 /// The ids that are only in the old list of a field, and those only in the new one.

@@ -8,6 +8,7 @@ use crate::model::{
     FieldChange, Id, Kind, Object, Value, ValueFormat, ValueWriter, WriteValue as _, diff_fields, find_data_in_image,
     ids_in_image,
 };
+use itertools::Itertools as _;
 use rayon::prelude::*;
 
 /// Passes the selected facts of `image` to `write`, some complete lines at a time, sorted by their bytes.
@@ -38,9 +39,7 @@ pub fn write_state_lines<E>(
             let round: Vec<_> = runs.by_ref().take(OBJECTS_PER_ROUND).collect();
             let text = round.into_par_iter().map(|run| {
                 let objects = run.iter().filter_map(|(label, id)| object_lines(image, label, id, selection, reveal));
-                let mut lines: Vec<String> = objects.flatten().collect();
-                lines.sort_unstable();
-                lines.into_iter().map(|line| line + "\n").collect::<String>()
+                objects.flatten().sorted_unstable().map(|line| line + "\n").collect::<String>()
             });
             write(&text.collect::<String>())?;
         }

@@ -2,6 +2,7 @@
 
 use super::levels::{self, CLUSTER_MIRRORS, METADATA_VERSION};
 use super::releases::Release;
+use itertools::Itertools as _;
 
 /// The feature that lives in control records and not among feature level records.
 pub(crate) const KRAFT_VERSION: &str = "kraft.version";
@@ -110,11 +111,8 @@ pub fn supported_range(name: &str, release: Release) -> Option<(i16, i16)> {
 
 /// All ranges that a release's registrations list, by name.
 pub fn supported_ranges(release: Release) -> impl Iterator<Item = (&'static str, i16, i16)> {
-    let mut names: Vec<_> = FEATURES.iter().map(|f| f.name).chain([METADATA_VERSION]).collect();
-    names.sort_unstable();
-    names
-        .into_iter()
-        .filter_map(move |name| supported_range(name, release).map(|(lowest, latest)| (name, lowest, latest)))
+    let names = FEATURES.iter().map(|f| f.name).chain([METADATA_VERSION]).sorted_unstable();
+    names.filter_map(move |name| supported_range(name, release).map(|(lowest, latest)| (name, lowest, latest)))
 }
 
 #[cfg(test)]

@@ -133,7 +133,7 @@ pub fn control_key(type_id: i16) -> [u8; 4] {
 
 /// Appends the frame of a metadata record. Negative numbers produce an invalid frame.
 pub fn put_frame(out: &mut Vec<u8>, api_key: i16, version: i16) {
-    put_uvarint(out, 1);
+    put_uvarint(out, 1_u32);
     put_uvarint(out, i32::from(api_key) as u32);
     put_uvarint(out, i32::from(version) as u32);
 }

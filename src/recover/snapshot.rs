@@ -12,13 +12,13 @@ use crate::kafka::features::ELR_VERSION;
 use crate::kafka::levels;
 use crate::log::writer::SnapshotWriter;
 use crate::model::Id;
+use crate::model::analysis::MIN_ISR;
 use crate::record::{Fields, KRaftVersionRecord, RecordBuilder, VotersRecord, fields, record};
 use crate::source::RecordRef;
 use std::collections::BTreeSet;
 
 /// How far the next producer id is above every known one. It covers ids that were handed out but are in no log's end.
 const PRODUCER_ID_MARGIN: i64 = 1_000_000;
-const MIN_ISR: &str = "min.insync.replicas";
 
 /// All that goes into the snapshot.
 pub(super) struct SnapshotContent<'a> {

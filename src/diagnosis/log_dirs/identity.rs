@@ -10,6 +10,7 @@ use crate::evidence::log_dirs::{LogDir, MetaPropertiesError, is_controller, regi
 use crate::image::{Image, State};
 use crate::kafka::levels;
 use crate::predict::replicas::ReplicaInventory;
+use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
 /// A problem in the `meta.properties` of a log directory.
@@ -119,9 +120,7 @@ pub(super) fn check_registration(
     let is_known = brokers.contains_key(&id.0) || is_controller(image, id);
     if !is_known && lists_all_nodes && image.log().find_missing_records().is_none() {
         let summary = format!("node.id {id} belongs to no registered broker or controller, and to no voter");
-        let mut known: Vec<i32> = brokers.keys().chain(image.cluster().controllers().keys()).copied().collect();
-        known.sort_unstable();
-        known.dedup();
+        let known = brokers.keys().chain(image.cluster().controllers().keys()).sorted().dedup().collect_vec();
         let expected = if known.is_empty() { "none".to_owned() } else { format!("one of {}", join_and(&known)) };
         let kafka =
             "refuses to start if server.properties has a different node.id; otherwise registers it as a new node";
@@ -136,14 +135,13 @@ pub(super) fn check_registration(
     // A separate metadata.log.dir is not in the broker's log.dirs.
     for dir in dirs.iter().filter(|dir| !registered.is_empty() && !dir.has_only_metadata()) {
         if let Some(own) = dir.directory_id().filter(|own| !registered.contains(own) && voter_dir != Some(*own)) {
-            let ids: Vec<String> = registered.iter().map(Uuid::to_string).collect();
             problems.push(
                 meta_properties_problem(
                     Code::UnregisteredDirectory,
                     dir,
                     format!("broker {id} has not registered this log directory"),
                 )
-                .expected_found(format!("one of {}", ids.join(", ")), format!("directory.id {own}"))
+                .expected_found(format!("one of {}", registered.iter().join(", ")), format!("directory.id {own}"))
                 .kafka_behavior("registers it at the next start of the broker"),
             );
         }

@@ -1,10 +1,6 @@
 //! Screens as pictures for the guide: SVG made from the cells that are drawn.
 
-use super::{DEMO, DYNAMIC, keys, open_overview};
-use crate::tui::frame;
-use crate::tui::theme::Theme;
-use ratatui::Terminal;
-use ratatui::backend::TestBackend;
+use super::{DEMO, DYNAMIC, keys, open_overview, screen};
 use ratatui::buffer::{Buffer, Cell};
 use ratatui::style::{Color, Modifier};
 use std::fmt::Write as _;
@@ -114,9 +110,7 @@ fn guide_pictures_are_current() {
     for (name, sample, size, typed) in PICTURES {
         let mut model = open_overview(sample, *size);
         keys(&mut model, typed);
-        let mut terminal = Terminal::new(TestBackend::new(size.0, size.1)).unwrap();
-        terminal.draw(|frame| frame::draw(&model, Theme::Color, frame)).unwrap();
-        let picture = svg(terminal.backend().buffer());
+        let picture = svg(screen(&model).backend().buffer());
         let file = format!("docs/pictures/{name}.svg");
         if std::env::var_os("KRAFTLENS_REWRITE").is_some() {
             std::fs::write(&file, &picture).unwrap();

@@ -13,6 +13,7 @@ use crate::image::State;
 use crate::query::tree::Tree;
 use clap::FromArgMatches as _;
 use clap::error::ErrorKind;
+use itertools::Itertools as _;
 use std::ffi::OsString;
 use std::path::PathBuf;
 
@@ -49,11 +50,8 @@ impl<'a> NativeShell<'a> {
 
     fn command_names(&self) -> Vec<&str> {
         let all = self.command.get_subcommands().map(clap::Command::get_name);
-        let mut names: Vec<&str> = all.filter(|name| !UNAVAILABLE_COMMANDS.contains(name)).collect();
-        names.extend(BUILTINS.iter().map(|(name, ..)| *name));
-        names.sort_unstable();
-        names.dedup();
-        names
+        let available = all.filter(|name| !UNAVAILABLE_COMMANDS.contains(name));
+        available.chain(BUILTINS.iter().map(|(name, ..)| *name)).sorted_unstable().dedup().collect()
     }
 
     fn cd(&mut self, target: &[String], console: &mut Console<'_>) -> LineResult {

@@ -50,12 +50,11 @@ fn describe(node: &NodeRegistrations, flapping: &Flapping) -> String {
         description.push_str(&format!(" ({rate:.1} a minute)"));
     }
     if flapping.reappearances > 0 {
-        let processes = node.processes.iter().take(MAX_LISTED).map(|process| {
+        let mut processes = node.processes.iter().take(MAX_LISTED).map(|process| {
             let host = process.host.as_deref().unwrap_or("no host");
             let count = counted(process.registration_count, "registration", "registrations");
             format!("{} at {host} ({count})", process.incarnation)
         });
-        let processes: Vec<String> = processes.collect();
         description.push_str(&format!("; several processes use this id: {}", processes.join(", ")));
     }
     description

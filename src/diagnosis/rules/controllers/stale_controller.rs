@@ -29,8 +29,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let own = nodes.controllers.get(&controller.id).map(|node| node.range(METADATA_VERSION).1);
         blocking += usize::from(own < newest);
         let since = context.format_since(controller.registration);
-        let voters: Vec<String> = voters.iter().map(ToString::to_string).collect();
-        let detail = format!("registered {since}; voters are {}", voters.join(", "));
+        let detail = format!("registered {since}; voters are {}", voters.iter().join(", "));
         violations.add(Id::Controller(controller.id), controller.registration, detail);
         stale_ids.push(controller.id);
     }

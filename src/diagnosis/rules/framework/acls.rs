@@ -10,6 +10,7 @@ use crate::kafka::codes::{
 };
 use crate::record::{MetadataRecord, Text};
 use crate::source::RecordRef;
+use itertools::Itertools as _;
 use std::collections::HashMap;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -173,7 +174,7 @@ impl<'a> Acls<'a> {
         let with_permission =
             |permission| self.iter().filter(is_relevant).filter(move |acl| acl.permission == permission);
         let denied: Vec<&Acl<'a>> = with_permission(Permission::DENY).collect();
-        let mut who: Vec<String> = with_permission(Permission::ALLOW)
+        with_permission(Permission::ALLOW)
             .filter(|acl| !denied.iter().any(|deny| deny.covers_principal_and_host(acl)))
             .map(|acl| {
                 let overlaps = |deny: &&&Acl<'a>| {
@@ -188,10 +189,9 @@ impl<'a> Acls<'a> {
                     exceptions => format!("{} but not {}", acl.describe_principal(), exceptions.join(" or ")),
                 }
             })
-            .collect();
-        who.sort();
-        who.dedup();
-        who
+            .sorted()
+            .dedup()
+            .collect()
     }
 
     /// Returns the ACLs that duplicate an older one, each paired with the original.

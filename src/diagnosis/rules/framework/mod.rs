@@ -41,5 +41,6 @@ pub(crate) use crate::model::Id;
 pub(crate) use crate::model::analysis::{ConfigSource, ReplicaSet};
 pub(crate) use crate::record::MetadataRecord;
 pub(crate) use crate::source::RecordRef;
+pub(crate) use itertools::Itertools as _;
 pub(crate) use std::collections::{BTreeMap, BTreeSet};
 pub(crate) use std::sync::Arc;

@@ -14,8 +14,6 @@ pub(crate) const RULE: Rule = rule!("missing-snapshot", Severity::Warning, Check
 
 const SNAPSHOT_BYTES_KEY: &str = "metadata.log.max.record.bytes.between.snapshots";
 const SNAPSHOT_INTERVAL_KEY: &str = "metadata.log.max.snapshot.interval.ms";
-/// The level of 3.4, the first release with time-based snapshots.
-const LEVEL_3_4: i16 = 8;
 const MINUTE_MS: u64 = 60_000;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
@@ -57,7 +55,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let far_exceeds = |amount: u64, limit: u64| limit > 0 && amount > limit.saturating_mul(2);
     // A log that nobody writes to needs no snapshot, however much time it spans.
     let is_busy = batches >= longest_run_ms / MINUTE_MS;
-    let has_interval = context.metadata_version() >= LEVEL_3_4;
+    // 3.4, which brought the migration, is also the first release with time-based snapshots.
+    let has_interval = context.metadata_version() >= levels::ZK_MIGRATION;
     let is_late =
         has_interval && is_busy && limit(SNAPSHOT_INTERVAL_KEY).is_some_and(|limit| far_exceeds(longest_run_ms, limit));
     if !is_late && !limit(SNAPSHOT_BYTES_KEY).is_some_and(|limit| far_exceeds(bytes, limit)) {

@@ -19,7 +19,6 @@ const CHECK: Check =
 
 /// The highest level of the releases that can migrate. Later ones do not record the migration state.
 pub(super) const LAST_MIGRATION_LEVEL: i16 = 21;
-const LEVEL_3_4: i16 = 8;
 
 /// Reports a migration that is in this state.
 pub(crate) fn report_migration_state(context: &Context<'_>, violations: &mut Violations<'_>, wanted: ZkMigrationState) {
@@ -72,7 +71,7 @@ pub(crate) fn report_migration_state(context: &Context<'_>, violations: &mut Vio
     if !in_zk_mode.is_empty() {
         detail.push_str(&format!("; brokers in ZooKeeper mode: {}", in_zk_mode.join(", ")));
     }
-    if level <= LEVEL_3_4 {
+    if level <= levels::ZK_MIGRATION {
         detail.push_str("; if 3.4 wrote this, PRE_MIGRATION and MIGRATION are swapped");
     }
     violations.add(Id::ZkMigration, record_ref, detail);

@@ -53,9 +53,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         // The newest run decides. A single voter is elected each time it starts.
         let is_over = activity.uptime_ms(last.time, context.now) > 86_400_000;
         violations.set_severity(if is_over || voters.len() == 1 { Severity::Info } else { Severity::Warning });
-        let leaders: BTreeSet<i32> = run.iter().map(|election| election.leader.0).collect();
-        let leaders: Vec<String> = leaders.iter().map(i32::to_string).collect();
-        let (duration, leaders) = (HumanDuration(last.time.0.saturating_sub(first.time.0)), leaders.join(", "));
+        let leaders = run.iter().map(|election| election.leader.0).sorted().dedup().join(", ");
+        let duration = HumanDuration(last.time.0.saturating_sub(first.time.0));
         let (from, epoch) = (Utc(first.time), last.epoch);
         let detail =
             format!("{count} elections within {duration} from {from}, up to epoch {epoch}; leaders were {leaders}");

@@ -16,8 +16,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             continue;
         }
         violations.add_lazy(|| {
-            let voters: Vec<String> = led.voters.iter().map(ToString::to_string).collect();
-            let detail = format!("led by {}; voters are {}", led.leader, voters.join(", "));
+            let detail = format!("led by {}; voters are {}", led.leader, led.voters.iter().join(", "));
             (Id::EpochLeader(led.epoch), Some(led.record), detail)
         });
     }
