@@ -34,6 +34,8 @@ pub(super) struct Replica<'a> {
     pub disk: &'a Disk<'a>,
     pub dir: &'a PartitionDir,
     pub log: &'a PartitionSummary,
+    /// The gaps between its segments that compaction is not known to explain, newest first.
+    pub gaps: &'a [Range<Offset>],
 }
 
 /// The directories of one topic, by partition.
@@ -63,6 +65,22 @@ impl Replica<'_> {
     // Checked with Kafka 4.4.0: retention and DeleteRecords cut the list of epochs along with the log.
     pub(super) fn lost_prefix(&self) -> Option<Range<Offset>> {
         self.log.epochs.first().map(|(_, start)| *start..self.log.start_offset).filter(|lost| !lost.is_empty())
+    }
+
+    /// The offsets that it should have, and has not.
+    pub(super) fn lost_ranges(&self) -> impl Iterator<Item = Range<Offset>> {
+        self.lost_prefix().into_iter().chain(self.gaps.iter().rev().cloned())
+    }
+
+    pub(super) fn has_any_in(&self, range: &Range<Offset>) -> bool {
+        let (start, end) = (range.start.max(self.log.start_offset), range.end.min(self.log.end_offset));
+        let gap = self.log.gaps.get(self.log.gaps.partition_point(|gap| gap.start > start));
+        start < end && gap.is_none_or(|gap| gap.end < end)
+    }
+
+    /// Its partition's entry in one of the offset checkpoints of its disk.
+    pub(super) fn entry_in(&self, offsets: &BTreeMap<(String, i32), Offset>) -> Option<Offset> {
+        offsets.get(&(self.dir.topic().to_owned(), self.dir.partition)).copied()
     }
 
     /// How far its log got. Of two replicas, the greater one has all that was acknowledged.
@@ -142,7 +160,7 @@ pub(super) fn index_partitions<'a>(disks: &'a [Disk<'a>], notes: &mut Notes) -> 
     let mut dirs = PartitionDirs::default();
     for (disk_index, disk) in disks.iter().enumerate() {
         for (dir, log) in disk.dir.partitions.iter().zip(&disk.summaries) {
-            let replica = Replica { disk_index, disk, dir, log };
+            let replica = Replica { disk_index, disk, dir, log, gaps: &log.gaps };
             match dir.valid_topic_id().filter(|id| *id != Uuid::ZERO) {
                 Some(id) => dirs.by_topic.entry(id).or_default().entry(dir.partition).or_default().push(replica),
                 None if !replica.has_messages() => dirs.without_id.push(replica),

@@ -44,16 +44,14 @@ pub(super) struct ReplicaPlacer<'a, 'b, 'c> {
     pub notes: &'a mut Notes,
     /// Whether the metadata proves nothing about where replicas belong.
     pub is_outdated: bool,
-    /// Whether some copy of the metadata has the topic, and so its configs.
-    pub is_in_metadata: bool,
 }
 
 impl ReplicaPlacer<'_, '_, '_> {
-    pub(super) fn place_topic(&mut self, topic: &mut TopicDefinition, dirs: &TopicDirs<'_>) {
+    pub(super) fn place_topic(&mut self, topic: &mut TopicDefinition, dirs: &TopicDirs<'_>, is_in_metadata: bool) {
         let last = topic.partitions.keys().chain(dirs.keys()).max().copied().unwrap_or(0);
         for number in 0..=last {
             let subject = format!("partition:{}-{number}", topic.name);
-            if self.is_in_metadata && !topic.partitions.contains_key(&number) {
+            if is_in_metadata && !topic.partitions.contains_key(&number) {
                 self.notes.add(NoteCode::AdoptedPartition, &subject, "");
             }
             let assignment = self.place_one(topic, number, dirs.get(&number).map_or(&[], Vec::as_slice), &subject);
@@ -67,13 +65,17 @@ impl ReplicaPlacer<'_, '_, '_> {
         let rank =
             |replica: &Replica<'_>| old.replicas.iter().position(|id| *id == replica.broker()).unwrap_or(usize::MAX);
         let mut all = all.to_vec();
+        // A follower copies the gaps that its leader's cleaner has made, and they outlast a change of cleanup.policy.
+        let compacted_below = all.iter().filter_map(|own| own.entry_in(&own.disk.dir.compacted_offsets)).max();
+        let is_lost = |gap: &Range<Offset>| !topic.may_be_compacted() && Some(gap.end) > compacted_below;
+        all.iter_mut().for_each(|own| own.gaps = &own.gaps[..own.gaps.partition_point(is_lost)]);
         // A leader makes its followers drop what is before its own start, so among equals the longest log leads.
         all.sort_by_key(|own| {
             (
                 Reverse(own.last_epoch_and_end()),
                 own.dir.suffix.is_some(),
+                own.lost_ranges().map(|lost| lost.end.0.abs_diff(lost.start.0)).fold(0, u64::saturating_add),
                 own.log.start_offset,
-                gaps(topic, own).iter().map(|gap| gap.end.0.abs_diff(gap.start.0)).fold(0, u64::saturating_add),
                 own.epoch_missing_from_checkpoint(),
                 rank(own),
             )
@@ -96,7 +98,7 @@ impl ReplicaPlacer<'_, '_, '_> {
                 self.notes.add(NoteCode::DivergedMessages, subject, detail);
                 self.nodes.set_aside(replica);
                 loses_messages = true;
-            } else if is_wanted && differs_by_lost_segments(topic, replica, leader) {
+            } else if is_wanted && differs_by_lost_segments(replica, leader) {
                 self.notes.add(NoteCode::IncompleteReplica, replica.path().display(), "");
                 self.nodes.set_aside(replica);
             } else if is_wanted && used.iter().all(|other| other.broker() != replica.broker()) {
@@ -123,7 +125,7 @@ impl ReplicaPlacer<'_, '_, '_> {
                 .collect(),
             None => replicas.clone(),
         };
-        loses_messages |= self.note_missing_messages(topic, &old, &used, subject);
+        loses_messages |= self.note_missing_segments(&all, subject) | self.note_missing_messages(&old, &used, subject);
         if loses_messages && topic.name == CONSUMER_OFFSETS_TOPIC {
             self.notes.add(NoteCode::GroupOffsets, subject, "it loses messages");
         }
@@ -173,28 +175,27 @@ impl ReplicaPlacer<'_, '_, '_> {
         brokers
     }
 
-    /// Announces messages that no disk has. Returns whether there may be any.
-    fn note_missing_messages(
-        &mut self,
-        topic: &TopicDefinition,
-        old: &Assignment,
-        used: &[Replica<'_>],
-        subject: &str,
-    ) -> bool {
+    /// Announces the messages that the leader, the first of `all`, has lost. Returns whether there are any.
+    fn note_missing_segments(&mut self, all: &[Replica<'_>], subject: &str) -> bool {
+        let describe = |lost: Range<Offset>| {
+            let other = all.iter().find(|own| own.has_any_in(&lost));
+            let rescue = other.map(|own| format!(" (some are in {})", own.path().display())).unwrap_or_default();
+            format!("{} to {}{rescue}", lost.start, lost.end.plus(-1))
+        };
+        let ranges = all.iter().take(1).flat_map(Replica::lost_ranges).map(describe).join(", ");
+        if !ranges.is_empty() {
+            self.notes.add(NoteCode::MissingSegments, subject, format!("offsets {ranges}"));
+        }
+        !ranges.is_empty()
+    }
+
+    /// Announces the newest messages, if no disk has them. Returns whether there may be any.
+    fn note_missing_messages(&mut self, old: &Assignment, used: &[Replica<'_>], subject: &str) -> bool {
         let Some(leader) = used.first() else {
             self.notes.add(NoteCode::NoReplica, subject, "");
             return true;
         };
-        // A topic that only the disks know may have been compacted.
-        let gaps = gaps(topic, leader).iter().rev().filter(|_| self.is_in_metadata).cloned();
-        let missing: Vec<_> = leader.lost_prefix().into_iter().chain(gaps).collect();
-        if !missing.is_empty() {
-            let ranges = missing.iter().map(|range| format!("{} to {}", range.start, range.end.plus(-1))).join(", ");
-            self.notes.add(NoteCode::MissingSegments, subject, format!("offsets {ranges}"));
-        }
-        let recorded = |own: &Replica<'_>| {
-            own.disk.dir.checkpointed_offsets.get(&(own.dir.topic().to_owned(), own.dir.partition)).copied()
-        };
+        let recorded = |own: &Replica<'_>| own.entry_in(&own.disk.dir.checkpointed_offsets);
         let recorded = used.iter().filter(|own| own.dir.suffix.is_none()).filter_map(recorded).max();
         if let Some(end) = recorded.filter(|end| *end > leader.log.end_offset) {
             self.notes.add(
@@ -215,7 +216,7 @@ impl ReplicaPlacer<'_, '_, '_> {
                 format!("the new leader is {}, whose log ends at offset {}", leader.broker(), leader.log.end_offset);
             self.notes.add(NoteCode::LastReplica, subject, detail);
         }
-        may_be_short || !missing.is_empty()
+        may_be_short
     }
 
     /// The first offset of a replica's messages that the leader does not have.
@@ -258,21 +259,13 @@ impl ReplicaPlacer<'_, '_, '_> {
     }
 }
 
-/// The gaps between a replica's segments, unless compaction explains them.
-fn gaps<'a>(topic: &TopicDefinition, replica: &Replica<'a>) -> &'a [Range<Offset>] {
-    if topic.may_be_compacted() { &[] } else { &replica.log.gaps }
-}
-
 /// A follower only fetches what is after its own end, and would hide what it lacks once it leads. And it deletes what is
 /// before its leader's start.
 // Checked with Kafka 4.4.0: a leader without a middle segment serves the rest, and nothing reports the gap.
-fn differs_by_lost_segments(topic: &TopicDefinition, replica: &Replica<'_>, leader: &Replica<'_>) -> bool {
+fn differs_by_lost_segments(replica: &Replica<'_>, leader: &Replica<'_>) -> bool {
     let starts_later = |one: &Replica<'_>, other: &Replica<'_>| {
         one.lost_prefix().is_some() && one.log.start_offset > other.log.start_offset
     };
-    let leader_lacks = |gap: &Range<Offset>| {
-        let covers = |own: &Range<Offset>| own.start <= gap.start && gap.end <= own.end;
-        gap.end <= leader.log.start_offset || leader.log.gaps.iter().any(covers)
-    };
-    starts_later(replica, leader) || starts_later(leader, replica) || !gaps(topic, replica).iter().all(leader_lacks)
+    let hides_messages = replica.gaps.iter().any(|gap| leader.has_any_in(gap));
+    starts_later(replica, leader) || starts_later(leader, replica) || hides_messages
 }

@@ -156,9 +156,8 @@ pub(super) fn reconcile_with_disks(
     let allows_unclean = may_elect_unclean(copies.image(), nodes);
     let mut topics = Vec::new();
     for CandidateTopic { mut topic, origin, dirs } in wanted {
-        let (is_outdated, is_in_metadata) =
-            (is_outdated || origin != TopicOrigin::Source, origin != TopicOrigin::Disks);
-        ReplicaPlacer { copies, nodes, notes, is_outdated, is_in_metadata }.place_topic(&mut topic, dirs);
+        let is_outdated = is_outdated || origin != TopicOrigin::Source;
+        ReplicaPlacer { copies, nodes, notes, is_outdated }.place_topic(&mut topic, dirs, origin != TopicOrigin::Disks);
         let old_retention = RETENTION_KEYS.map(|key| (key, topic.configs.get(key).cloned()));
         for key in options.drop_configs.iter().filter(|key| topic.configs.remove(*key).is_some()) {
             notes.add(NoteCode::DroppedConfig, format!("config:TOPIC:{}/{key}", topic.name), "");

@@ -172,6 +172,8 @@ pub struct LogDir {
     pub clean_shutdown_epoch: Option<i64>,
     /// The partitions that the broker last had here, each with the highest offset in its offset checkpoints.
     pub checkpointed_offsets: BTreeMap<(String, i32), Offset>,
+    /// The partitions that the log cleaner has worked on, each with the offset up to which it got.
+    pub compacted_offsets: BTreeMap<(String, i32), Offset>,
     /// Whether this is a copy of only the small files: partitions had messages, but none has a segment or an index.
     pub is_copy_without_segments: bool,
     /// Offset files that Kafka cannot parse.
@@ -203,6 +205,7 @@ impl LogDir {
             metadata_dir: None,
             clean_shutdown_epoch: read_clean_shutdown(&storage, path),
             checkpointed_offsets: BTreeMap::new(),
+            compacted_offsets: BTreeMap::new(),
             is_copy_without_segments: false,
             malformed_checkpoints: Vec::new(),
         };
@@ -232,20 +235,19 @@ impl LogDir {
 
     fn read_offset_checkpoints(&mut self, storage: &Storage) {
         const MAX_BYTES: u64 = 4 << 20;
-        for name in ["replication-offset-checkpoint", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint"]
-        {
+        const CLEANER: &str = "cleaner-offset-checkpoint";
+        let ends = ["replication-offset-checkpoint", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint"];
+        for name in ends.into_iter().chain([CLEANER]) {
             let file = Some(self.path.join(name)).filter(|file| !storage.is_link(file) && storage.is_file(file));
             let head = file.and_then(|file| storage.head(&file, MAX_BYTES).ok());
             let Some((bytes, _)) = head.filter(|(bytes, _)| (bytes.len() as u64) < MAX_BYTES) else { continue };
             let Some(entries) = parse_offset_checkpoint(&String::from_utf8_lossy(&bytes)) else {
-                self.malformed_checkpoints.push(name);
+                self.malformed_checkpoints.extend((name != CLEANER).then_some(name));
                 continue;
             };
+            let offsets = if name == CLEANER { &mut self.compacted_offsets } else { &mut self.checkpointed_offsets };
             for (partition, offset) in entries {
-                self.checkpointed_offsets
-                    .entry(partition)
-                    .and_modify(|known| *known = offset.max(*known))
-                    .or_insert(offset);
+                offsets.entry(partition).and_modify(|known| *known = offset.max(*known)).or_insert(offset);
             }
         }
     }

@@ -74,7 +74,7 @@ fn plans_are_those_that_kafka_has_judged() {
 }
 
 #[test]
-fn lost_segments_are_noticed_but_retention_and_deleted_records_are_not() {
+fn lost_segments_are_noticed_but_not_those_that_kafka_removed() {
     let recovery = Drill::new("segments-lost").recover(&none());
     let dirs = subjects(&recovery, NoteCode::IncompleteReplica);
     let damaged = ["broker-4/data/journal-0", "broker-5/data/journal-1", "broker-6/data/journal-2"];

@@ -263,6 +263,39 @@ fn replica_without_a_middle_segment_is_copied_again() {
 }
 
 #[test]
+fn gaps_below_the_offset_of_the_log_cleaner_are_not_lost() {
+    let drill = Drill::healthy();
+    let gap = [4, 5, 6].map(|broker| remove_batch(&drill, &format!("broker-{broker}/data/orders-1"), 2))[0].clone();
+    for (offset, is_lost) in [(gap.end.0, false), (gap.end.0 - 1, true)] {
+        fs::write(drill.path("broker-5/data/cleaner-offset-checkpoint"), format!("0\n1\norders 1 {offset}\n")).unwrap();
+        assert_eq!(drill.recover(&none()).has_losses(), is_lost);
+    }
+}
+
+#[test]
+fn gap_in_an_adopted_topic_is_announced_with_the_replica_that_has_it() {
+    let drill = Drill::new("metadata-lost");
+    for (node, batch) in [(1, 1), (2, 3), (3, 3)] {
+        remove_batch(&drill, &format!("node-{node}/data/orders-1"), batch);
+    }
+    let recovery = drill.recover(&with_release("4.4"));
+    let lost = recovery.notes.iter().find(|note| note.code == NoteCode::MissingSegments).unwrap();
+    assert!(lost.items[0].subject == "partition:orders-1" && lost.items[0].detail.contains("/orders-1"), "{lost:?}");
+}
+
+#[test]
+fn replica_that_retention_has_cut_leads_before_one_with_a_gap() {
+    let drill = Drill::healthy();
+    let start = remove_batch(&drill, "broker-6/data/orders-1", 0).end;
+    drill.edit("broker-6/data/orders-1/leader-epoch-checkpoint", |text| {
+        text.replacen(" 0\n", &format!(" {start}\n"), 1)
+    });
+    (4..=5).for_each(|broker| _ = remove_batch(&drill, &format!("broker-{broker}/data/orders-1"), 2));
+    let recovery = drill.recover(&none());
+    assert_eq!((assignment(&repaired(&recovery), "orders", 1).1, recovery.has_losses()), (vec![6], false));
+}
+
+#[test]
 fn plan_by_hand_is_not_offered_if_an_incomplete_replica_could_lead() {
     let drill = Drill::new("old-backup");
     assert!(drill.recover(&none()).simpler_repair(&drill.evidence()).is_some());
