@@ -6,7 +6,7 @@ use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::{Console, Tone};
 use crate::history::activity::{
-    Flapping, LeaderElection, LogActivity, LogSpan, NodeProcess, RecordType, SnapshotInfo, TimeBucket, WritePause,
+    ControllerGap, Flapping, LeaderElection, LogActivity, LogSpan, NodeProcess, RecordType, SnapshotInfo, TimeBucket,
 };
 use crate::image::TypeTally;
 use crate::log::Log;
@@ -53,7 +53,7 @@ struct GrowthSummary<'a> {
     bytes: u64,
     /// Null for less than a minute of activity.
     bytes_per_day: Option<u64>,
-    silences: &'a [WritePause],
+    silences: &'a [ControllerGap],
     elections: &'a [LeaderElection],
     snapshots: &'a [SnapshotInfo],
     flapping: Vec<FlappingNode<'a>>,
@@ -93,7 +93,7 @@ pub(crate) fn run(args: &GrowthArgs, global: &GlobalArgs, console: &mut Console<
         records: activity.record_count(),
         bytes: activity.bytes(),
         bytes_per_day: activity.bytes_per_day(),
-        silences: &activity.silences,
+        silences: &activity.controller_gaps,
         elections: &activity.elections,
         snapshots: &activity.snapshots,
         flapping: flapping

@@ -39,8 +39,8 @@ pub struct LogActivity {
     pub bucket_ms: i64,
     /// At most 21 buckets from the first batch to the last, including empty ones.
     pub buckets: Vec<TimeBucket>,
-    /// Periods without writes, see [`WritePause`].
-    pub silences: Vec<WritePause>,
+    /// Periods without writes, see [`ControllerGap`].
+    pub controller_gaps: Vec<ControllerGap>,
     /// Elections, in the order of the log.
     pub elections: Vec<LeaderElection>,
     /// The directory's snapshots by end offset, excluding the one from `format`.
@@ -71,7 +71,7 @@ pub struct LogSpan {
 /// also be ten times the average interval.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct WritePause {
+pub struct ControllerGap {
     /// The last offset before it.
     pub after: Offset,
     /// The latest batch time before it.
@@ -112,7 +112,7 @@ pub struct SnapshotInfo {
 }
 
 impl LogActivity {
-    const MIN_WRITE_PAUSE_MS: i64 = 60_000;
+    const MIN_CONTROLLER_GAP_MS: i64 = 60_000;
     const UNUSUAL_GAP_FACTOR: i64 = 10;
     const DAY_MS: i128 = 86_400_000;
 
@@ -134,8 +134,8 @@ impl LogActivity {
             let (last, time) = (header.last_offset(), header.max_timestamp);
             match before {
                 None => activity.first_batch_bytes = header.length.into(),
-                Some((after, from)) if time.millis_since(from) >= Self::MIN_WRITE_PAUSE_MS => {
-                    activity.silences.push(WritePause { after, from, to: time });
+                Some((after, from)) if time.millis_since(from) >= Self::MIN_CONTROLLER_GAP_MS => {
+                    activity.controller_gaps.push(ControllerGap { after, from, to: time });
                 }
                 Some(_) => {}
             }
@@ -149,22 +149,22 @@ impl LogActivity {
             let index = activity.buckets.partition_point(|bucket| bucket.start <= time) - 1;
             activity.buckets[index].batch_count += 1;
             add_tallies(&mut activity.buckets[index].tallies_by_type, &shares);
-            activity.scan_batch(&batch, &mut collector);
+            activity.collect_node_records(&batch, &mut collector);
         }
         let elapsed_ms = span.map_or(0, |span| span.to.millis_since(span.from));
         let unusual_gap = (elapsed_ms / activity.batch_count.max(1) as i64).saturating_mul(Self::UNUSUAL_GAP_FACTOR);
         // One very long pause raises the average, and must not hide the shorter ones.
-        let are_rare = activity.silences.len() as u64 * 10 <= activity.batch_count;
-        let is_long = |s: &WritePause| are_rare || s.to.millis_since(s.from) >= unusual_gap;
+        let are_rare = activity.controller_gaps.len() as u64 * 10 <= activity.batch_count;
+        let is_long = |s: &ControllerGap| are_rare || s.to.millis_since(s.from) >= unusual_gap;
         let has_no_ops = activity.no_ops().records > 0;
-        activity.silences.retain(|silence| has_no_ops && is_long(silence));
+        activity.controller_gaps.retain(|gap| has_no_ops && is_long(gap));
 
         activity.registrations = collector.finish();
         activity
     }
 
     /// Collects the elections and registrations in a batch.
-    fn scan_batch(&mut self, batch: &Batch<'_>, collector: &mut RegistrationCollector) {
+    fn collect_node_records(&mut self, batch: &Batch<'_>, collector: &mut RegistrationCollector) {
         let header = &batch.header;
         if let Some(election) = self.elections.last_mut().filter(|e| e.epoch == header.epoch && !header.is_control()) {
             election.active_until = Some(header.max_timestamp);
@@ -203,18 +203,18 @@ impl LogActivity {
         self.tallies_by_type.get(&kind).copied().unwrap_or_default()
     }
 
-    /// Milliseconds from the first batch to the last, without the silences.
+    /// Milliseconds from the first batch to the last, without the controller gaps.
     pub(crate) fn active_ms(&self) -> i64 {
         self.span.map_or(0, |span| self.uptime_ms(span.from, span.to))
     }
 
     /// Milliseconds that the cluster ran between two times.
     pub(crate) fn uptime_ms(&self, from: Timestamp, to: Timestamp) -> i64 {
-        let silent = self.silences.iter().map(|s| s.to.min(to).millis_since(s.from.max(from)).max(0));
+        let silent = self.controller_gaps.iter().map(|s| s.to.min(to).millis_since(s.from.max(from)).max(0));
         silent.fold(to.millis_since(from), i64::saturating_sub).max(0)
     }
 
-    /// The average growth in bytes per day, excluding silences. `None` for less than a minute of activity, which may be
+    /// The average growth in bytes per day, excluding gaps. `None` for less than a minute of activity, which may be
     /// just a startup.
     pub fn bytes_per_day(&self) -> Option<u64> {
         let active_ms = i128::from(self.active_ms());
@@ -227,7 +227,7 @@ impl LogActivity {
 
     /// The elections at the end of the log whose winners wrote nothing else, although a leader writes NoOp records as
     /// soon as a majority has fetched its leader change. Empty in a cluster that does not write them.
-    pub(crate) fn failed_elections(&self) -> &[LeaderElection] {
+    pub(crate) fn trailing_failed_elections(&self) -> &[LeaderElection] {
         /// More batches than a new leader writes before its first NoOp record.
         const MAX_STARTUP_BATCHES: usize = 4;
         if self.no_ops().records == 0 && self.batch_count > (self.elections.len() + MAX_STARTUP_BATCHES) as u64 {

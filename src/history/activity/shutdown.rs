@@ -20,7 +20,7 @@ const MAX_FENCING_SPREAD_MS: i64 = 60_000;
 /// A controller elects leaders at once when it fences a broker.
 const MAX_FAILOVER_MS: i64 = 10_000;
 /// A minute without a record means that no controller was active.
-const MIN_WRITE_PAUSE_MS: i64 = 60_000;
+const MIN_CONTROLLER_GAP_MS: i64 = 60_000;
 /// How many batches to search backwards: about half a day of an idle cluster.
 const MAX_SCANNED_BATCHES: usize = 100_000;
 
@@ -290,7 +290,7 @@ fn read_log_tail(log: &Log) -> LogTail {
         let (batch_index, time) = (batch.index, batch.header.max_timestamp);
         if let Some(later) = next_batch {
             let gap = later.header.max_timestamp.millis_since(time).max(0);
-            let silent = gap >= MIN_WRITE_PAUSE_MS && (has_seen_no_op || later.header.epoch > batch.header.epoch);
+            let silent = gap >= MIN_CONTROLLER_GAP_MS && (has_seen_no_op || later.header.epoch > batch.header.epoch);
             elapsed_ms = elapsed_ms.saturating_add(if silent { 0 } else { gap });
             if last_event_ms.is_none() && is_controller_restart(&batch, &later) {
                 controller_restart.get_or_insert((later.header.base_offset, later.header.max_timestamp));

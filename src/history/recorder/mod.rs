@@ -107,7 +107,7 @@ impl HistoryRecorder {
             interval.end = end;
         }
         self.finish_nodes(end);
-        let offline_counts = self.finish_partitions(end);
+        let offline_counts = self.finish_offline_counts(end);
         let (events, mut intervals) = (std::mem::take(&mut self.events), std::mem::take(&mut self.intervals));
         // Leaders that the snapshot has outlived are not part of this history.
         let ended_before_history = |one: &Interval| {

@@ -34,7 +34,7 @@ pub(super) struct PartitionTracker {
     /// How many partitions have replicas out of sync.
     out_of_sync: u64,
     /// The lowest such count so far: these have been out of sync since before the log begins.
-    initial_out_of_sync_count: u64,
+    always_out_of_sync_count: u64,
     /// The open intervals for the preexisting ones, and for those beyond them.
     initial_out_of_sync_interval: Option<usize>,
     out_of_sync_interval: Option<usize>,
@@ -50,8 +50,8 @@ struct PartitionTransition {
     new_leader: NodeId,
     is_unclean: bool,
     has_isr_shrunk: bool,
-    /// Whether a reassignment began or ended, if either.
-    began_reassignment: Option<bool>,
+    /// `None` unless a reassignment began or ended.
+    new_is_reassigning: Option<bool>,
 }
 
 /// Which of the fields of a partition are selected.
@@ -206,12 +206,12 @@ impl HistoryRecorder {
             new_leader: after.leader(),
             is_unclean: selected.leader && after.is_recovering() && !before.is_recovering(),
             has_isr_shrunk: selected.isr && keeps_replicas && after.isr_count() < before.isr_count(),
-            began_reassignment: (selected.replicas && !keeps_replicas).then_some(after.is_reassigning()),
+            new_is_reassigning: (selected.replicas && !keeps_replicas).then_some(after.is_reassigning()),
         };
         if selected.isr {
             self.track_out_of_sync(before.is_under_replicated(), after.is_under_replicated(), change.record);
         }
-        if change.old_leader != change.new_leader || change.has_isr_shrunk || change.began_reassignment.is_some() {
+        if change.old_leader != change.new_leader || change.has_isr_shrunk || change.new_is_reassigning.is_some() {
             self.partitions.transitions.push(change);
             self.partitions.pending_since = self.partitions.pending_since.or(self.current_batch_end);
         }
@@ -263,8 +263,8 @@ impl HistoryRecorder {
             }
             effects.unclean_elections += u64::from(change.is_unclean);
             effects.out_of_sync += u64::from(change.has_isr_shrunk && !has_cause);
-            effects.reassignments_begun += u64::from(change.began_reassignment == Some(true));
-            effects.reassignments_ended += u64::from(change.began_reassignment == Some(false));
+            effects.reassignments_begun += u64::from(change.new_is_reassigning == Some(true));
+            effects.reassignments_ended += u64::from(change.new_is_reassigning == Some(false));
         }
         for change in transitions {
             match (change.old_leader.0 >= 0, change.new_leader.0 >= 0) {
@@ -331,7 +331,7 @@ impl HistoryRecorder {
     /// Opens the interval of the partitions that are out of sync where the log begins.
     pub(super) fn open_initial_out_of_sync(&mut self) {
         let peak = self.partitions.out_of_sync;
-        self.partitions.initial_out_of_sync_count = peak;
+        self.partitions.always_out_of_sync_count = peak;
         self.partitions.initial_out_of_sync_interval =
             (peak > 0).then(|| self.open_interval(IntervalKind::OutOfSync { peak }, self.history_start));
     }
@@ -342,7 +342,7 @@ impl HistoryRecorder {
         if was_out_of_sync == is_out_of_sync || self.is_initial_state {
             return;
         }
-        if count > self.partitions.initial_out_of_sync_count {
+        if count > self.partitions.always_out_of_sync_count {
             let open = self.partitions.out_of_sync_interval;
             let index =
                 open.unwrap_or_else(|| self.open_interval(IntervalKind::OutOfSync { peak: 0 }, self.point(record)));
@@ -353,14 +353,14 @@ impl HistoryRecorder {
             return;
         }
         let state = &mut self.partitions;
-        state.initial_out_of_sync_count = count;
+        state.always_out_of_sync_count = count;
         for index in [state.out_of_sync_interval.take(), state.initial_out_of_sync_interval.take_if(|_| count == 0)] {
             index.into_iter().for_each(|index| self.close_interval(index, self.point(record)));
         }
     }
 
     /// Returns the number of offline partitions over time.
-    pub(super) fn finish_partitions(&mut self, end: LogPoint) -> Vec<(LogPoint, u64)> {
+    pub(super) fn finish_offline_counts(&mut self, end: LogPoint) -> Vec<(LogPoint, u64)> {
         let PartitionTracker { outages, offline_counts, .. } = std::mem::take(&mut self.partitions);
         for outage in outages.into_iter().filter(|outage| outage.still_offline > 0) {
             self.set_offline_duration(outage.event_index, end, true);

@@ -59,7 +59,7 @@ pub(crate) fn check_empty_last_segment(snapshot_end: Option<Offset>, segments: &
 
 /// Reports the offsets before the first segment that no snapshot covers. Unless a whole directory was read, they may
 /// only have been left out.
-pub(crate) fn check_log_start(first: &ScannedFile, snapshot_end: Option<Offset>, is_whole_dir: bool) -> Option<Defect> {
+pub(crate) fn check_log_start(first: &ScannedFile, snapshot_end: Option<Offset>, is_dir_input: bool) -> Option<Defect> {
     let from = snapshot_end.unwrap_or_default();
     let start = first.kind.base_offset().filter(|start| *start > from)?;
     let defect = |code, message: String| {
@@ -70,7 +70,7 @@ pub(crate) fn check_log_start(first: &ScannedFile, snapshot_end: Option<Offset>,
         let message = format!("offsets {from} to {} are missing between the snapshot and the log", start.plus(-1));
         defect(Code::NoBaseSnapshot, message)
             .kafka_behavior("ignores this snapshot and refuses to start: no snapshot covers the log's start")
-    } else if is_whole_dir {
+    } else if is_dir_input {
         let message = format!("state before offset {start} is unknown: no snapshot covers the log's start");
         defect(Code::NoBaseSnapshot, message).kafka_behavior("refuses to start")
     } else {

@@ -75,7 +75,7 @@ pub(crate) fn record_fields<'a>(batch: &Batch<'a>, record: &Record<'_>, reveal: 
     let key = frame.map(|frame| frame.api_key);
     let schemas = batch.log.schemas();
     let hides_value = !is_control
-        && (redaction::redacts_whole_value(has_valid_crc, key, value)
+        && (redaction::redacts_entire_value(has_valid_crc, key, value)
             || frame.is_some_and(|frame| redaction::reuses_secret_api_key(schemas, &frame)));
     let redacts_unparsed_bytes = redaction::redacts_unparsed_bytes(batch, record);
     let bytes = batch.record_bytes(record);

@@ -75,7 +75,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
         let value = self.context.record.value.unwrap_or_default();
         let frame = Frame::parse(value).ok();
         let key = frame.map(|frame| frame.api_key);
-        let hidden = !self.reveal && redaction::redacts_whole_value(self.context.batch.has_valid_crc(), key, value);
+        let hidden = !self.reveal && redaction::redacts_entire_value(self.context.batch.has_valid_crc(), key, value);
         if !self.value_only {
             f.write_str(&type_name(self.context.batch.log.schemas(), frame))?;
         }

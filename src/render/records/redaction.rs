@@ -31,7 +31,7 @@ pub(crate) fn redacts_supplied_schema_value(has_valid_crc: bool, record: &Dynami
 
 /// Whether to redact a whole value because its fields cannot be identified reliably: its type may carry secrets or may
 /// itself be corrupt.
-pub(crate) fn redacts_whole_value(has_valid_crc: bool, api_key: Option<i16>, value: &[u8]) -> bool {
+pub(crate) fn redacts_entire_value(has_valid_crc: bool, api_key: Option<i16>, value: &[u8]) -> bool {
     match (has_valid_crc, secrets::should_redact_raw_value(api_key)) {
         (true, false) => false,
         (false, true) => true,

@@ -17,7 +17,7 @@ use crate::tui::layout::{Layout, LayoutRequest, content_area};
 use crate::tui::task::{Task, take_result};
 use crate::tui::views::records::{is_at_offset, record_at};
 use crate::tui::views::table::TableView;
-use crate::tui::views::{Response, Selection, Target, View, ViewId, controllers, diff, effective_configs, overview};
+use crate::tui::views::{Response, ScreenId, Selection, Target, View, controllers, diff, effective_configs, overview};
 use crate::tui::widgets::page_view::wrap_line;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
@@ -37,7 +37,7 @@ pub(crate) struct Screen {
 
 /// A main screen and the stack of screens opened from it.
 struct ScreenStack {
-    id: ViewId,
+    id: ScreenId,
     /// Never empty: the last one is shown.
     screens: Vec<Screen>,
     /// The panels for spare room. They never have the focus.
@@ -45,8 +45,8 @@ struct ScreenStack {
 }
 
 impl ScreenStack {
-    fn open(id: ViewId, ctx: &Context) -> Self {
-        let active = if id == ViewId::Overview { overview::INITIAL_FOCUS_PANEL } else { 0 };
+    fn open(id: ScreenId, ctx: &Context) -> Self {
+        let active = if id == ScreenId::Overview { overview::INITIAL_FOCUS_PANEL } else { 0 };
         let screen = Screen { panels: (id.entry().open)(ctx), active_panel: active, max_detail_lines: 0 };
         Self { id, screens: vec![screen], filler_panels: id.open_filler_panels(ctx) }
     }
@@ -83,7 +83,7 @@ pub(crate) struct Browser {
 impl Browser {
     pub(crate) fn new(ctx: Context, time: TimeTravel) -> Self {
         let mut browser = Self {
-            stacks: vec![ScreenStack::open(ViewId::Overview, &ctx)],
+            stacks: vec![ScreenStack::open(ScreenId::Overview, &ctx)],
             closed_stacks: Vec::new(),
             ctx,
             time_travel: time,
@@ -153,7 +153,7 @@ impl Browser {
     fn reload_views(&mut self) {
         for stack in self.stacks.iter_mut().chain(&mut self.closed_stacks) {
             let panels = stack.screens.iter_mut().flat_map(|screen| &mut screen.panels);
-            panels.chain(&mut stack.filler_panels).for_each(|view| view.reload(&self.ctx));
+            panels.chain(&mut stack.filler_panels).for_each(|view| view.on_state_changed(&self.ctx));
         }
     }
 
@@ -163,7 +163,7 @@ impl Browser {
 
     fn show_overview_at(&mut self, to: Destination) {
         self.travel(to);
-        self.show(ViewId::Overview);
+        self.show(ScreenId::Overview);
     }
 
     /// Shows the target of a move in time once it is loaded. Returns a status message.
@@ -177,7 +177,7 @@ impl Browser {
                 let (is_marked, message) = (loaded.mark.is_some(), loaded.message);
                 self.set_context(self.ctx.at_moment(*loaded));
                 if is_marked {
-                    self.show(ViewId::Changes);
+                    self.show(ScreenId::Changes);
                 }
                 message.map(str::to_owned)
             }
@@ -235,7 +235,7 @@ impl Browser {
     }
 
     /// The main screen of the current stack.
-    pub(crate) fn current_view_id(&self) -> ViewId {
+    pub(crate) fn current_screen(&self) -> ScreenId {
         self.stack().id
     }
 
@@ -243,19 +243,19 @@ impl Browser {
     pub(crate) fn breadcrumbs(&self) -> String {
         let mut titles: Vec<_> =
             self.stack().screens.iter().map(|screen| screen.panels[screen.active_panel].title()).collect();
-        if self.current_view_id() == ViewId::Overview {
+        if self.current_screen() == ScreenId::Overview {
             "Overview".clone_into(&mut titles[0]);
         }
         titles.join(" › ")
     }
 
     /// Whether the main screen of `id` is shown.
-    fn shows_main_screen(&self, id: ViewId) -> bool {
-        self.current_view_id() == id && self.stack().screens.len() == 1
+    fn shows_main_screen(&self, id: ScreenId) -> bool {
+        self.current_screen() == id && self.stack().screens.len() == 1
     }
 
     /// Switches to a main screen.
-    pub(crate) fn show(&mut self, id: ViewId) {
+    pub(crate) fn show(&mut self, id: ScreenId) {
         self.close_details();
         let take =
             |stacks: &mut Vec<ScreenStack>| stacks.iter().position(|stack| stack.id == id).map(|i| stacks.remove(i));
@@ -266,7 +266,7 @@ impl Browser {
     }
 
     /// Handles the number of a tab: the first press shows it, the next ones go through its panels.
-    pub(crate) fn select_tab(&mut self, id: ViewId) {
+    pub(crate) fn select_tab(&mut self, id: ScreenId) {
         if self.shows_main_screen(id) && self.focus == Focus::View {
             self.activate_next_panel(true);
         }
@@ -275,7 +275,7 @@ impl Browser {
 
     /// Activates the next or previous panel. The overview hides its empty ones.
     fn activate_next_panel(&mut self, forward: bool) {
-        let skips_empty = self.shows_main_screen(ViewId::Overview);
+        let skips_empty = self.shows_main_screen(ScreenId::Overview);
         let (screen, _) = self.screen_mut();
         let count = screen.panels.len();
         let mut others =
@@ -288,7 +288,7 @@ impl Browser {
     /// Moves the focus through the panels and then, except on the overview, to the details.
     pub(crate) fn cycle_focus(&mut self, forward: bool) {
         let is_last = self.screen().active_panel + 1 == self.screen().panels.len();
-        let stops_at_details = is_last && self.detail.is_some() && !self.shows_main_screen(ViewId::Overview);
+        let stops_at_details = is_last && self.detail.is_some() && !self.shows_main_screen(ScreenId::Overview);
         match (self.focus, forward) {
             (Focus::Detail, false) => {}
             (Focus::View, true) if stops_at_details => return self.focus = Focus::Detail,
@@ -316,27 +316,27 @@ impl Browser {
     pub(crate) fn go(&mut self, target: Target) -> Option<String> {
         match target {
             Target::Details => (self.details_open, self.focus) = (true, Focus::Detail),
-            Target::View(id) => self.show(id),
+            Target::Screen(id) => self.show(id),
             Target::Node(node) => self.open_node(node),
-            Target::NodeInTree(node) => self.show_and_select(ViewId::Tree, &Target::Node(node)),
+            Target::NodeInTree(node) => self.show_and_select(ScreenId::Tree, &Target::Node(node)),
             Target::Path(path) => match self.find_node(&path) {
                 Some(node) => self.open_node(self.ctx.prefer_by_name_node(node)),
                 None => return Some("it does not exist at this point in time".to_owned()),
             },
             Target::Table { kind, title, condition } => self.push(TableView::open_where(kind, &title, condition)),
-            Target::Record(_) => self.show_and_select(ViewId::Records, &target),
+            Target::Record(_) => self.show_and_select(ScreenId::Records, &target),
             Target::RecordAt(offset) => match record_at(self.ctx.state.image().log(), offset) {
                 Some(record) if is_at_offset(&self.ctx, record, offset) => return self.go(Target::Record(record)),
                 // It is in a segment that only an earlier state is built from.
                 _ => {
                     self.travel(Destination::TypedMoment(offset.to_string()));
-                    self.show(ViewId::Records);
+                    self.show(ScreenId::Records);
                 }
             },
             Target::OverviewAtOffset(offset) => self.show_overview_at(Destination::Offset(offset)),
             Target::OverviewAtTime(time) => self.show_overview_at(Destination::TypedMoment(Rfc3339(time).to_string())),
             Target::Changes(from, to) => self.push(diff::open(diff::DiffSource::Offsets(from, to))),
-            Target::TimelineEvent(_) => self.show_and_select(ViewId::Timeline, &target),
+            Target::TimelineEvent(_) => self.show_and_select(ScreenId::Timeline, &target),
             Target::NodeCopy(path) => self.requested_copy = Some(path),
         }
         None
@@ -344,7 +344,7 @@ impl Browser {
 
     /// Opens the best view for a node: the partitions of a topic, otherwise its table.
     fn open_node(&mut self, node: Node) {
-        if let Some(id) = ViewId::for_node(&node) {
+        if let Some(id) = ScreenId::for_node(&node) {
             return self.show(id);
         }
         let mut view = match &node {
@@ -354,14 +354,14 @@ impl Browser {
             Node::Object(id) if matches!(id.kind(), Kind::Broker | Kind::Config | Kind::Acl | Kind::Quota) => {
                 TableView::open(id.kind())
             }
-            _ => return self.show_and_select(ViewId::Tree, &Target::Node(node)),
+            _ => return self.show_and_select(ScreenId::Tree, &Target::Node(node)),
         };
         view.select_target(&Target::Node(node), &self.ctx);
         self.push(view);
     }
 
     /// Shows a main screen, and selects something in it.
-    fn show_and_select(&mut self, id: ViewId, target: &Target) {
+    fn show_and_select(&mut self, id: ScreenId, target: &Target) {
         self.show(id);
         let (view, ctx) = self.active_view_mut();
         view.select_target(target, ctx);
@@ -380,7 +380,7 @@ impl Browser {
 
     /// Whether `q` would close something instead of quitting.
     pub(crate) fn can_close(&self) -> bool {
-        self.focus == Focus::Detail || !self.current_view_id().has_tab() || self.stack().screens.len() > 1
+        self.focus == Focus::Detail || !self.current_screen().has_tab() || self.stack().screens.len() > 1
     }
 
     /// Closes the details, or a screen that was opened from another one. Returns whether there was anything.
@@ -418,7 +418,7 @@ impl Browser {
     pub(crate) fn handle_on_selection(&mut self, command: Command) -> Option<String> {
         let section = match command {
             Command::ShowInTree => {
-                return self.go(self.selected_node().map_or(Target::View(ViewId::Tree), Target::NodeInTree));
+                return self.go(self.selected_node().map_or(Target::Screen(ScreenId::Tree), Target::NodeInTree));
             }
             Command::Configs => match self.selected_node().and_then(|node| effective_configs::open(&node, &self.ctx)) {
                 Some(view) => {
@@ -474,7 +474,7 @@ impl Browser {
             commands.extend(view.commands());
         }
         commands.extend((!self.time_travel.log_position.is_end).then_some(Command::EndOfLog));
-        if self.shows_main_screen(ViewId::Overview) {
+        if self.shows_main_screen(ScreenId::Overview) {
             commands.extend((self.ctx.input.copies.len() > 1).then_some(Command::NextNodeCopy));
             commands.extend(self.ctx.has_timeline().then_some(Command::LastHealthy));
         }
@@ -490,7 +490,7 @@ impl Browser {
     /// The base for relative paths: the selected directory in the tree, otherwise that of the last `cd`.
     pub(crate) fn working_directory(&self) -> Node {
         let tree = self.ctx.tree();
-        match self.selected_node().filter(|_| self.shows_main_screen(ViewId::Tree)) {
+        match self.selected_node().filter(|_| self.shows_main_screen(ScreenId::Tree)) {
             Some(node) if node.is_directory() => node,
             Some(node) => tree.parent(&node),
             None => self.cd_path.as_ref().and_then(|path| tree.find(path).into_iter().next()).unwrap_or(Node::Root),
@@ -504,7 +504,7 @@ impl Browser {
             filler_lines: self.filler_panels().iter().map(|view| view.content_height()).collect(),
             detail_lines: screen.max_detail_lines,
             active_panel: screen.active_panel,
-            is_dashboard: self.shows_main_screen(ViewId::Overview),
+            is_dashboard: self.shows_main_screen(ScreenId::Overview),
             banner_lines: self.banner.len(),
             detail_placement: screen.panels[0].detail_placement(),
             details_open: self.details_open,
@@ -522,7 +522,7 @@ impl Browser {
         let detail = self.detail.as_ref().filter(|_| self.focus == Focus::Detail);
         let mut arguments = match detail.and_then(|detail| detail.command_line(ctx)) {
             Some(arguments) => arguments,
-            None if self.shows_main_screen(ViewId::Overview) => vec!["info".to_owned()],
+            None if self.shows_main_screen(ScreenId::Overview) => vec!["info".to_owned()],
             None => self.active_view().command_line(ctx),
         };
         let command = arguments.first().cloned().unwrap_or_default();
@@ -563,8 +563,8 @@ impl Browser {
         // The verdict comes first, and only the screens that show events pay for them.
         let has_filler_panels =
             self.layout(size).is_some_and(|layout| layout.filler_panels.iter().any(|area| !area.is_empty()));
-        let shows_events = self.current_view_id() == ViewId::Timeline
-            || self.ctx.diagnosis.is_some() && (self.current_view_id() == ViewId::Overview || has_filler_panels);
+        let shows_events = self.current_screen() == ScreenId::Timeline
+            || self.ctx.diagnosis.is_some() && (self.current_screen() == ScreenId::Overview || has_filler_panels);
         if shows_events
             && self.history_task.is_none()
             && (std::mem::take(&mut self.history_is_stale) || self.ctx.events.is_none())
@@ -578,7 +578,7 @@ impl Browser {
             self.ctx.revision += 1;
         }
         let width = usize::from(size.0).saturating_sub(2);
-        let banner = overview::banner(self.current_view_id(), &self.ctx).lines(Some(width));
+        let banner = overview::banner(self.current_screen(), &self.ctx).lines(Some(width));
         self.banner = banner.iter().flat_map(|line| wrap_line(line, width)).collect();
         // Rows and details that arrive change the layout.
         for _ in 0..4 {

@@ -13,7 +13,7 @@ use super::keys::{self, Command, Key, line_delta};
 use super::layout::{Layout, content_area};
 use super::task::TaskProgress;
 use super::terminal::clipboard;
-use super::views::{VIEWS, ViewId};
+use super::views::{SCREENS, ScreenId};
 use super::widgets::cursor::ListCursor;
 use crate::base::text::escape;
 use crate::query::tree::Secrets;
@@ -372,14 +372,14 @@ impl Model {
                     self.mode = Mode::Sort { columns, list };
                 }
             },
-            Command::SelectTab(index) => browser.select_tab(VIEWS[index].id),
+            Command::SelectTab(index) => browser.select_tab(SCREENS[index].id),
             Command::CycleFocus { forward } => browser.cycle_focus(forward),
             Command::StepInTime { size, forward } => browser.travel(Destination::Step { size, forward }),
             Command::LastHealthy => browser.travel(Destination::LastHealthy),
             Command::EndOfLog => browser.travel(Destination::TypedMoment("end".to_owned())),
             Command::Follow => *message = Some(browser.time_travel.toggle_follow(&browser.ctx.executor).to_owned()),
             Command::Mark => *message = Some(browser.toggle_mark().to_owned()),
-            Command::Diff if !browser.active_view().commands().contains(&command) => browser.show(ViewId::Changes),
+            Command::Diff if !browser.active_view().commands().contains(&command) => browser.show(ScreenId::Changes),
             Command::Back | Command::Close if browser.time_travel.cancel() => {}
             Command::Close => return (!browser.close()).then_some(Effect::Quit),
             Command::Back if in_details => browser.close_details(),
@@ -471,7 +471,7 @@ impl Model {
             let command = footer::command_at(browser, layout.footer.width, click.x)?;
             return self.handle_command(command);
         } else if layout.tabs.contains(click) {
-            browser.show(header::tab_at(browser.current_view_id(), layout.tabs.width, click.x)?);
+            browser.show(header::tab_at(browser.current_screen(), layout.tabs.width, click.x)?);
         } else if layout.time_bar.contains(click) {
             browser.travel(Destination::Offset(time_bar::offset_at(browser, layout.time_bar, click)?));
         } else if let Some(position) = relative(layout.detail) {

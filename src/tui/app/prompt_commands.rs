@@ -8,7 +8,7 @@ use crate::query::tree::Tree;
 use crate::tui::data::time_travel::Destination;
 use crate::tui::keys::Command;
 use crate::tui::views::table::TableView;
-use crate::tui::views::{Target, View, ViewId, diff, find_results};
+use crate::tui::views::{ScreenId, Target, View, diff, find_results};
 use std::path::PathBuf;
 
 /// The commands that take an argument.
@@ -39,14 +39,14 @@ impl Browser {
             ("cd" | "ls" | "cat" | "find", _) => return self.run_path_command(name, argument),
             ("open", "") => return Outcome::Failed("open needs a directory, file or archive".to_owned()),
             ("open", path) => return Outcome::Open(path.into()),
-            ("info", "") => self.go(Target::View(ViewId::Overview)),
-            ("audit" | "verify", "") => self.go(Target::View(ViewId::Problems)),
-            ("compare", "") => self.go(Target::View(ViewId::Copies)),
-            ("preflight", _) => self.go(Target::View(ViewId::Features)),
-            ("diff", "") => self.go(Target::View(ViewId::Changes)),
+            ("info", "") => self.go(Target::Screen(ScreenId::Overview)),
+            ("audit" | "verify", "") => self.go(Target::Screen(ScreenId::Problems)),
+            ("compare", "") => self.go(Target::Screen(ScreenId::Copies)),
+            ("preflight", _) => self.go(Target::Screen(ScreenId::Features)),
+            ("diff", "") => self.go(Target::Screen(ScreenId::Changes)),
             ("diff", path) => return self.open_view(diff::open(diff::DiffSource::Path(path.into()))),
             ("history", text) => {
-                self.show(ViewId::Timeline);
+                self.show(ScreenId::Timeline);
                 self.active_view_mut().0.set_filter(text);
                 None
             }
@@ -55,8 +55,8 @@ impl Browser {
                 None => return Outcome::Failed("list needs a kind and no options; / filters the table".to_owned()),
             },
             _ if tree_paths::has_pattern(line) => return self.run_path_command("ls", line),
-            _ => match (ViewId::from_name(line), Kind::from_name(line), tree_paths::find(&tree, &base, line)) {
-                (Some(id), ..) => self.go(Target::View(id)),
+            _ => match (ScreenId::from_name(line), Kind::from_name(line), tree_paths::find(&tree, &base, line)) {
+                (Some(id), ..) => self.go(Target::Screen(id)),
                 (_, Some(kind), _) => return self.open_view(TableView::open(kind)),
                 (.., Ok(nodes)) => self.go(Target::Node(nodes[0].clone())),
                 _ if self.is_absent_topic(line) => return self.execute(&format!("history {line}")),
@@ -139,7 +139,7 @@ impl Browser {
                     .map(|completion| Completion { text: format!("list {}", completion.text), ..completion })
             }
             _ => {
-                let view = ViewId::from_name(line).map(|id| exact(id.entry().name.to_lowercase()));
+                let view = ScreenId::from_name(line).map(|id| exact(id.entry().name.to_lowercase()));
                 view.or_else(|| tree_paths::complete(&tree, &base, line))
                     .or_else(|| complete_keyword(COMMANDS_WITH_ARGUMENT.into_iter(), line))
             }

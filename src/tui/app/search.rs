@@ -14,7 +14,7 @@ use crate::source::RecordRef;
 use crate::tui::data::context::Context;
 use crate::tui::task::{Task, TaskProgress, take_result};
 use crate::tui::views::records::record_at;
-use crate::tui::views::{Target, ViewEntry, ViewId};
+use crate::tui::views::{ScreenEntry, ScreenId, Target};
 use crate::tui::widgets::cursor::ListCursor;
 use nucleo_matcher::pattern::{CaseMatching, Normalization, Pattern};
 use nucleo_matcher::{Config, Matcher, Utf32Str};
@@ -43,7 +43,8 @@ impl PromptSearch {
     pub(crate) fn start(&mut self, text: &str, ctx: &Context) {
         let text = text.trim();
         *self = Self { text: text.to_owned(), ..Self::default() };
-        self.results = ViewId::entries_with_prefix(text).map(|entry: &ViewEntry| Target::View(entry.id)).collect();
+        self.results =
+            ScreenId::entries_with_prefix(text).map(|entry: &ScreenEntry| Target::Screen(entry.id)).collect();
         let command = text.split(' ').next().unwrap_or_default();
         if text.is_empty()
             || text.starts_with(['/', '@'])
@@ -97,7 +98,7 @@ impl PromptSearch {
     pub(crate) fn lines(&self, ctx: &Context) -> (Vec<(String, String)>, Option<usize>) {
         let tree = ctx.tree();
         let line = |found: &Target| match found {
-            Target::View(id) => (id.entry().name.to_lowercase(), id.entry().about.to_owned()),
+            Target::Screen(id) => (id.entry().name.to_lowercase(), id.entry().about.to_owned()),
             Target::Node(node) => {
                 let path = tree.path(node);
                 let path = path.strip_prefix("/image").unwrap_or(&path);

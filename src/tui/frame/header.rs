@@ -14,7 +14,7 @@ use crate::tui::data::context::Context;
 use crate::tui::file_name;
 use crate::tui::layout::Layout;
 use crate::tui::theme::{self, Status};
-use crate::tui::views::{TAB_COUNT, VIEWS, ViewId, round_duration};
+use crate::tui::views::{SCREENS, ScreenId, TAB_COUNT, round_duration};
 use crate::tui::widgets::canvas::LineWriter;
 use ratatui::buffer::Buffer;
 use ratatui::style::{Modifier, Style};
@@ -37,9 +37,9 @@ pub(super) fn draw(browser: &Browser, now: Option<Timestamp>, layout: &Layout, b
         writer.write(if index == 0 { " " } else { " · " }, theme::DIM);
         writer.write(part, *style);
     }
-    let current = browser.current_view_id().has_tab().then_some(browser.current_view_id() as usize);
+    let current = browser.current_screen().has_tab().then_some(browser.current_screen() as usize);
     let tabs =
-        Tabs::new(tab_titles(browser.current_view_id(), layout.tabs.width)).select(current).padding("", "").divider("");
+        Tabs::new(tab_titles(browser.current_screen(), layout.tabs.width)).select(current).padding("", "").divider("");
     tabs.highlight_style(theme::selection_style(Status::Plain, theme::PaneFocus::Focused)).render(layout.tabs, buffer);
 }
 
@@ -101,9 +101,9 @@ fn title_parts(ctx: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
 }
 
 /// The tabs with their padding: as spacious as fits. On a narrow screen only the current one has a name.
-fn tab_titles(current: ViewId, width: u16) -> Vec<Line<'static>> {
+fn tab_titles(current: ScreenId, width: u16) -> Vec<Line<'static>> {
     let with = |[before, between, after]: [&str; 3], all_named: bool| -> Vec<Line<'static>> {
-        let tabs = VIEWS.iter().take(TAB_COUNT).zip(1..).map(|(entry, number)| {
+        let tabs = SCREENS.iter().take(TAB_COUNT).zip(1..).map(|(entry, number)| {
             let name =
                 if all_named || entry.id == current { format!("{between}{}", entry.name) } else { String::new() };
             Line::from_iter([Span::styled(format!("{before}{number}"), theme::ACCENT), Span::raw(name + after)])
@@ -116,13 +116,13 @@ fn tab_titles(current: ViewId, width: u16) -> Vec<Line<'static>> {
 }
 
 /// The view whose tab is at a column.
-pub(crate) fn tab_at(current: ViewId, width: u16, column: u16) -> Option<ViewId> {
+pub(crate) fn tab_at(current: ScreenId, width: u16, column: u16) -> Option<ScreenId> {
     let mut end = 0;
     let found = tab_titles(current, width).iter().position(|title| {
         end += title.width();
         usize::from(column) < end
     });
-    VIEWS.get(found?).map(|entry| entry.id)
+    SCREENS.get(found?).map(|entry| entry.id)
 }
 
 #[cfg(test)]
@@ -133,12 +133,12 @@ mod tests {
     /// Whatever the width, each main view can be seen and clicked; at 80 columns all have their names.
     #[test]
     fn every_tab_fits_at_every_width() {
-        let at_80 = tab_titles(ViewId::Overview, 80);
-        assert!(at_80.iter().zip(VIEWS).all(|(title, entry)| title.to_string().contains(entry.name)), "{at_80:?}");
+        let at_80 = tab_titles(ScreenId::Overview, 80);
+        assert!(at_80.iter().zip(SCREENS).all(|(title, entry)| title.to_string().contains(entry.name)), "{at_80:?}");
         for width in MIN_WIDTH..200 {
-            for entry in VIEWS.iter().take(TAB_COUNT) {
+            for entry in SCREENS.iter().take(TAB_COUNT) {
                 let mut column = 0;
-                for (title, tab) in tab_titles(entry.id, width).iter().zip(VIEWS) {
+                for (title, tab) in tab_titles(entry.id, width).iter().zip(SCREENS) {
                     assert_eq!(tab_at(entry.id, width, column), Some(tab.id), "{width}");
                     column += title.width() as u16;
                     assert!(column <= width, "{width}");

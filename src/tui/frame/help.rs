@@ -4,7 +4,7 @@ use crate::base::text::PadRight;
 use crate::tui::app::{Mode, Model};
 use crate::tui::keys::{BINDINGS, Command, HelpGroup, Key, binding};
 use crate::tui::theme::{self, Status};
-use crate::tui::views::VIEWS;
+use crate::tui::views::SCREENS;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Constraint, Rect};
 use ratatui::style::Style;
@@ -36,7 +36,7 @@ const GLOBAL_COMMANDS: [Command; 7] = [
 /// The keys of a group, each with its help. The tabs come first.
 pub(crate) fn group_help(group: HelpGroup) -> Vec<(Vec<Key>, &'static str)> {
     let tabs =
-        ('1'..='9').zip(VIEWS).filter(|_| group == HelpGroup::Go).map(|(key, view)| (vec![Key::Char(key)], view.about));
+        ('1'..='9').zip(SCREENS).filter(|_| group == HelpGroup::Go).map(|(key, tab)| (vec![Key::Char(key)], tab.about));
     let bindings = BINDINGS.iter().filter(|binding| binding.group == group);
     tabs.chain(bindings.map(|binding| (binding.keys.to_vec(), binding.help))).collect()
 }

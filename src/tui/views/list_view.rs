@@ -284,7 +284,7 @@ impl View for ListView {
         }
     }
 
-    fn reload(&mut self, _: &Context) {
+    fn on_state_changed(&mut self, _: &Context) {
         self.invalidate();
     }
 

@@ -1,8 +1,8 @@
 //! The views and their registry.
 //!
-//! A view fills one panel: a type with [`View`], or a [`list_view::ListView`] of rows. A line in [`VIEWS`] makes a screen
-//! of one or more views; from it follow the number key, the name at `:`, the tab and the line in the help. Views know
-//! nothing of each other; they say with a [`Response`] where a key leads.
+//! A view fills one panel: a type with [`View`], or a [`list_view::ListView`] of rows. A line in [`SCREENS`] makes a
+//! screen of one or more views; from it follow the number key, the name at `:`, the tab and the line in the help. Views
+//! know nothing of each other; they say with a [`Response`] where a key leads.
 
 mod broker_configs;
 pub(super) mod controllers;
@@ -38,7 +38,7 @@ pub(super) use timeline::event_time;
 
 /// A screen of the registry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum ViewId {
+pub(crate) enum ScreenId {
     Overview,
     Timeline,
     Topics,
@@ -60,8 +60,8 @@ pub(crate) enum ViewId {
 type OpenFn = fn(&Context) -> Vec<Box<dyn View>>;
 
 /// A line of the registry.
-pub(super) struct ViewEntry {
-    pub(super) id: ViewId,
+pub(super) struct ScreenEntry {
+    pub(super) id: ScreenId,
     /// Its name on the tabs and, in lowercase, at `:`.
     pub(super) name: &'static str,
     /// One line of help.
@@ -69,43 +69,43 @@ pub(super) struct ViewEntry {
     pub(super) open: OpenFn,
 }
 
-const fn entry(id: ViewId, name: &'static str, about: &'static str, open: OpenFn) -> ViewEntry {
-    ViewEntry { id, name, about, open }
+const fn row(id: ScreenId, name: &'static str, about: &'static str, open: OpenFn) -> ScreenEntry {
+    ScreenEntry { id, name, about, open }
 }
 
 /// How many of the screens have a tab and a number: the first ones.
 pub(super) const TAB_COUNT: usize = 9;
 
-/// In the order of [`ViewId`].
-pub(super) static VIEWS: &[ViewEntry] = &[
-    entry(ViewId::Overview, "Overview", "how the cluster is, and what to do", |_| overview::open()),
-    entry(ViewId::Timeline, "Timeline", "what happened, and for how long", |_| vec![timeline::open()]),
-    entry(ViewId::Topics, "Topics", "topics and their partitions", |_| vec![TableView::open(Kind::Topic)]),
-    entry(ViewId::Nodes, "Nodes", "controllers, brokers, and each node's copy of the log", |_| {
+/// In the order of [`ScreenId`].
+pub(super) static SCREENS: &[ScreenEntry] = &[
+    row(ScreenId::Overview, "Overview", "how the cluster is, and what to do", |_| overview::open()),
+    row(ScreenId::Timeline, "Timeline", "what happened, and for how long", |_| vec![timeline::open()]),
+    row(ScreenId::Topics, "Topics", "topics and their partitions", |_| vec![TableView::open(Kind::Topic)]),
+    row(ScreenId::Nodes, "Nodes", "controllers, brokers, and each node's copy of the log", |_| {
         vec![controllers::open(false), TableView::open(Kind::Broker), copies::open()]
     }),
-    entry(ViewId::Configs, "Configs", "broker configs that differ; dynamic configs", |_| {
+    row(ScreenId::Configs, "Configs", "broker configs that differ; dynamic configs", |_| {
         vec![broker_configs::open(), TableView::open(Kind::Config)]
     }),
-    entry(ViewId::Security, "Security", "ACLs, SCRAM users, quotas and delegation tokens", |_| {
+    row(ScreenId::Security, "Security", "ACLs, SCRAM users, quotas and delegation tokens", |_| {
         [Kind::Acl, Kind::Scram, Kind::Quota, Kind::Token].map(TableView::open).into()
     }),
-    entry(ViewId::Tree, "Tree", "the tree of kafka-metadata-shell", |_| vec![tree::open()]),
-    entry(ViewId::Records, "Records", "the log, record by record", |ctx| vec![records::open(ctx)]),
-    entry(ViewId::Problems, "Problems", "what is wrong, and how to fix it", |_| vec![problems::open(true)]),
-    entry(ViewId::Partitions, "Partitions", "the partitions of all topics", |_| vec![TableView::open(Kind::Partition)]),
-    entry(ViewId::Controllers, "Controllers", "voters, and decommissioned controllers", |_| {
+    row(ScreenId::Tree, "Tree", "the tree of kafka-metadata-shell", |_| vec![tree::open()]),
+    row(ScreenId::Records, "Records", "the log, record by record", |ctx| vec![records::open(ctx)]),
+    row(ScreenId::Problems, "Problems", "what is wrong, and how to fix it", |_| vec![problems::open(true)]),
+    row(ScreenId::Partitions, "Partitions", "the partitions of all topics", |_| vec![TableView::open(Kind::Partition)]),
+    row(ScreenId::Controllers, "Controllers", "voters, and decommissioned controllers", |_| {
         vec![controllers::open(false)]
     }),
-    entry(ViewId::Copies, "Copies", "each node's copy of the log, and its lag", |_| vec![copies::open()]),
-    entry(ViewId::Features, "Features", "feature levels, and which upgrades are possible", |_| vec![features::open()]),
-    entry(ViewId::Files, "Files", "the files that were read or ignored", |_| vec![TableView::open(Kind::File)]),
-    entry(ViewId::Changes, "Changes", "what changed since the mark", |_| vec![diff::open(diff::DiffSource::Mark)]),
+    row(ScreenId::Copies, "Copies", "each node's copy of the log, and its lag", |_| vec![copies::open()]),
+    row(ScreenId::Features, "Features", "feature levels, and which upgrades are possible", |_| vec![features::open()]),
+    row(ScreenId::Files, "Files", "the files that were read or ignored", |_| vec![TableView::open(Kind::File)]),
+    row(ScreenId::Changes, "Changes", "what changed since the mark", |_| vec![diff::open(diff::DiffSource::Mark)]),
 ];
 
-impl ViewId {
-    pub(super) fn entry(self) -> &'static ViewEntry {
-        &VIEWS[self as usize]
+impl ScreenId {
+    pub(super) fn entry(self) -> &'static ScreenEntry {
+        &SCREENS[self as usize]
     }
 
     pub(super) fn has_tab(self) -> bool {
@@ -157,8 +157,8 @@ impl ViewId {
     }
 
     /// The screens with this prefix.
-    pub(super) fn entries_with_prefix(name: &str) -> impl Iterator<Item = &'static ViewEntry> {
-        VIEWS.iter().filter(move |entry| {
+    pub(super) fn entries_with_prefix(name: &str) -> impl Iterator<Item = &'static ScreenEntry> {
+        SCREENS.iter().filter(move |entry| {
             entry.name.get(..name.len()).is_some_and(|start| !start.is_empty() && start.eq_ignore_ascii_case(name))
         })
     }
@@ -189,7 +189,7 @@ pub(super) struct CustomDetails {
 pub(crate) enum Target {
     /// The details of the selection.
     Details,
-    View(ViewId),
+    Screen(ScreenId),
     /// The view in which a node is best seen.
     Node(Node),
     /// The same by its path or its notation (`broker:2`); it may not exist in this state.
@@ -259,7 +259,7 @@ pub(super) trait View {
     fn draw(&self, ctx: &Context, canvas: &mut Canvas<'_>);
 
     /// Prepares for another state, keeping the position. It starts no work, since the view may be hidden.
-    fn reload(&mut self, _ctx: &Context) {}
+    fn on_state_changed(&mut self, _ctx: &Context) {}
 
     /// The equivalent command, without PATH.
     fn command_line(&self, _ctx: &Context) -> Vec<String> {
@@ -371,13 +371,13 @@ mod tests {
 
     #[test]
     fn views_are_found_by_unique_prefix() {
-        for entry in VIEWS {
-            assert_eq!(ViewId::from_name(entry.name), Some(entry.id));
+        for entry in SCREENS {
+            assert_eq!(ScreenId::from_name(entry.name), Some(entry.id));
             assert_eq!(entry.id.entry().name, entry.name);
         }
-        assert_eq!(ViewId::from_name("topi"), Some(ViewId::Topics));
-        assert_eq!(ViewId::from_name("t"), None);
-        assert_eq!(ViewId::from_name(""), None);
-        assert_eq!(ViewId::from_name("日本"), None);
+        assert_eq!(ScreenId::from_name("topi"), Some(ScreenId::Topics));
+        assert_eq!(ScreenId::from_name("t"), None);
+        assert_eq!(ScreenId::from_name(""), None);
+        assert_eq!(ScreenId::from_name("日本"), None);
     }
 }

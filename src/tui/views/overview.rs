@@ -1,7 +1,7 @@
 //! The first screen: the verdict, and panels that each lead to a view with more.
 
 use super::list_view::{ListRow, ListView, Listing};
-use super::{Target, View, ViewId, bar, controllers, problems, round_duration, timeline};
+use super::{ScreenId, Target, View, bar, controllers, problems, round_duration, timeline};
 use crate::base::problem::Severity;
 use crate::base::text::{ByteSize, Quoted, Thousands, counted};
 use crate::history::{BrokerPhase, IntervalKind};
@@ -53,22 +53,22 @@ fn untitled_columns() -> Vec<Column> {
 }
 
 /// The text above the panels of a screen: the verdict, or why everything looks offline.
-pub(crate) fn banner(screen: ViewId, ctx: &Context) -> Page {
+pub(crate) fn banner(screen: ScreenId, ctx: &Context) -> Page {
     let mut page = Page::default();
 
     match (screen, &ctx.diagnosis) {
-        (ViewId::Overview, Some(diagnosis)) => {
+        (ScreenId::Overview, Some(diagnosis)) => {
             let worst = diagnosis.problems.iter().map(|problem| problem.severity).max();
             let tone =
                 if diagnosis.is_incomplete { Some(Severity::Error) } else { worst }.and_then(Tone::from_severity);
             page.line(&diagnosis.verdict, tone.unwrap_or(Tone::Heading));
             page.line(&diagnosis.next_step, None);
         }
-        (ViewId::Overview, None) => {
+        (ScreenId::Overview, None) => {
             page.line("Checking the cluster …", Tone::Dim);
             page.blank_line();
         }
-        (ViewId::Topics | ViewId::Partitions | ViewId::Nodes, _) if ctx.is_cluster_stopped() => {
+        (ScreenId::Topics | ScreenId::Partitions | ScreenId::Nodes, _) if ctx.is_cluster_stopped() => {
             page.line("Shut down, so no partition has a leader. Press L to see the state before.", Tone::Warning);
         }
         _ => {}
@@ -199,15 +199,15 @@ fn describe_cluster(ctx: &Context, _: bool, _: &TaskProgress) -> Option<Listing>
     let bytes = ByteSize(log.files().iter().map(|file| file.size).sum());
     let copies = ctx.input.copies.len();
     let copies = if copies > 1 { format!("{copies}; C opens the next") } else { "only this one".to_owned() };
-    let no_log = (!ctx.has_timeline()).then(|| ("log", "none, so no timeline".to_owned(), ViewId::Files));
+    let no_log = (!ctx.has_timeline()).then(|| ("log", "none, so no timeline".to_owned(), ScreenId::Files));
     let facts = [
-        ("id", log.side_files().cluster_id().unwrap_or("unknown").to_owned(), ViewId::Files),
-        ("version", format!("metadata.version {level}"), ViewId::Features),
-        ("files", format!("to offset {}, {bytes:#}", ctx.log_position.offset), ViewId::Files),
-        ("copies", copies, ViewId::Copies),
+        ("id", log.side_files().cluster_id().unwrap_or("unknown").to_owned(), ScreenId::Files),
+        ("version", format!("metadata.version {level}"), ScreenId::Features),
+        ("files", format!("to offset {}, {bytes:#}", ctx.log_position.offset), ScreenId::Files),
+        ("copies", copies, ScreenId::Copies),
     ];
     let row = |(label, text, view): (&str, String, _)| {
-        ListRow::new(Status::Plain, [label, &text]).styled(0, theme::DIM).with_target(Target::View(view))
+        ListRow::new(Status::Plain, [label, &text]).styled(0, theme::DIM).with_target(Target::Screen(view))
     };
     Some(Listing::new(facts.into_iter().chain(no_log).map(row).collect(), "").with_summary(""))
 }

@@ -26,7 +26,7 @@ fn idle_cluster_growth_per_day() {
     // What a day of it takes: 172,800 NoOp records of 72 bytes.
     let day = growth.bytes_per_day().unwrap() as f64;
     assert!((day / 12_441_600.0 - 1.0).abs() < 0.05, "{day}");
-    assert_eq!(growth.flapping_nodes().count() + growth.silences.len(), 0);
+    assert_eq!(growth.flapping_nodes().count() + growth.controller_gaps.len(), 0);
 }
 
 #[test]
@@ -81,8 +81,8 @@ fn registration(process: u8) -> RecordBuilder {
 fn silence_does_not_lower_growth_rate() {
     let busy = (0..600).chain(50_000..50_600);
     let growth = activity_of_records(&busy.map(|second| (second, idle())).collect::<Vec<_>>());
-    let [silence] = growth.silences.as_slice() else {
-        panic!("{:?}", growth.silences);
+    let [silence] = growth.controller_gaps.as_slice() else {
+        panic!("{:?}", growth.controller_gaps);
     };
     assert_eq!(silence.after, Offset(599));
     let time = |second: i64| Timestamp(START + second * 1000);
@@ -91,7 +91,7 @@ fn silence_does_not_lower_growth_rate() {
     assert!((day / (86_400.0 * 72.0) - 1.0).abs() < 0.01, "{day}");
     // One that is told to write every five minutes is not silent between them.
     let slow: Vec<_> = (0..50).map(|n| (n * 300, idle())).collect();
-    assert_eq!(activity_of_records(&slow).silences, []);
+    assert_eq!(activity_of_records(&slow).controller_gaps, []);
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use crate::base::problem::Code;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::commands::shell::complete::{self, Candidates};
-use crate::cli::commands::shell::tokens::{TREE_PATH_COMMANDS, operands};
+use crate::cli::commands::shell::tokens::{TREE_PATH_COMMANDS, find_operands};
 use crate::cli::commands::tree::entries::WorkingDir;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
@@ -97,7 +97,7 @@ fn candidates(before: &[String], last: &str, global: &GlobalArgs) -> Candidates 
         let visible = program.get_subcommands().filter(|command| !command.is_hide_set());
         return complete::matching_names(visible.map(clap::Command::get_name), last, 0);
     };
-    let operand_indexes = operands(&program, before).0;
+    let operand_indexes = find_operands(&program, before).0;
     let path = operand_indexes.first().and_then(|index| before.get(*index));
     match path {
         Some(path) if TREE_PATH_COMMANDS.contains(&name.as_str()) && !last.starts_with('-') => {

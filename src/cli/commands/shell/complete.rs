@@ -76,7 +76,7 @@ pub(crate) fn arguments(program: &clap::Command, before: &[String], last: &str, 
     let Some(command) = before.first().and_then(|name| program.find_subcommand(name)) else {
         return Candidates::default();
     };
-    let (operands, pending_flag) = tokens::operands(program, before);
+    let (operands, pending_flag) = tokens::find_operands(program, before);
     let mut positionals = command.get_positionals().filter(|arg| !arg.is_hide_set());
     let positional = positionals.nth(operands.len());
     let names: Vec<String> = if last.starts_with("--") {
@@ -152,7 +152,7 @@ mod tests {
             ("cat a /image/\"x y", 2, 6, "/image/\"x y"),
             ("cat a  ", 2, 7, ""),
         ] {
-            let (tokens, position, last) = split_last_token(&tokens::split_native(line), line);
+            let (tokens, position, last) = split_last_token(&tokens::split_keeping_quotes(line), line);
             assert_eq!((tokens.len(), position, last.as_str()), (before, from, text), "{line}");
         }
     }
@@ -168,7 +168,7 @@ mod tests {
             ("list topics --where ", ""),
             ("nothing ", ""),
         ] {
-            let (before, from, last) = split_last_token(&tokens::split_native(line), line);
+            let (before, from, last) = split_last_token(&tokens::split_keeping_quotes(line), line);
             let found = arguments(&program, &before, &last, from);
             let found: Vec<&str> = found.list.iter().map(|(_, typed)| &**typed).collect();
             assert_eq!(found.join("|"), expected, "{line}");

@@ -146,7 +146,7 @@ impl<'a> NativeShell<'a> {
 
 impl Interpreter for NativeShell<'_> {
     fn tokenize(&self, line: &str) -> Vec<String> {
-        tokens::tokenize(line)
+        tokens::split_prompt_line(line)
     }
 
     fn run(&mut self, tokens: &[String], lines: &[String], console: &mut Console<'_>) -> LineResult {
@@ -182,7 +182,7 @@ impl Interpreter for NativeShell<'_> {
     }
 
     fn complete(&self, line: &str) -> Candidates {
-        let (before, from, last) = complete::split_last_token(&tokens::split_native(line), line);
+        let (before, from, last) = complete::split_last_token(&tokens::split_keeping_quotes(line), line);
         match complete::target(&before, &last) {
             CompletionTarget::Command(prefix) => {
                 complete::matching_names(self.command_names().into_iter(), prefix, from)

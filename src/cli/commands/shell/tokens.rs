@@ -14,7 +14,7 @@ pub(super) struct Token {
 }
 
 /// The indexes of the positional arguments, and the flag that still awaits a value, if any.
-pub(crate) fn operands<'c>(program: &'c Command, tokens: &[String]) -> (Vec<usize>, Option<&'c Arg>) {
+pub(crate) fn find_operands<'c>(program: &'c Command, tokens: &[String]) -> (Vec<usize>, Option<&'c Arg>) {
     let command = tokens.first().and_then(|name| program.find_subcommand(name));
     let own = command.into_iter().flat_map(Command::get_arguments);
     let flags: Vec<&Arg> = program.get_arguments().chain(own).collect();
@@ -46,13 +46,13 @@ pub(super) fn implicit_path_index(program: &Command, tokens: &[String]) -> Optio
     let name = tokens.first()?;
     let mut arguments = program.find_subcommand(name)?.get_arguments();
     arguments.find(|arg| ["path", "paths"].contains(&arg.get_id().as_str()))?;
-    let other = operands(program, tokens).0.first().copied();
+    let other = find_operands(program, tokens).0.first().copied();
     Some(other.filter(|_| ["diff", "list"].contains(&name.as_str())).unwrap_or(0) + 1)
 }
 
 /// Splits at spaces. Double quotes group words and are kept, because they mark a literal path component. Single quotes
 /// are removed, and so are double quotes around a whole absolute path.
-pub(super) fn split_native(line: &str) -> Vec<Token> {
+pub(super) fn split_keeping_quotes(line: &str) -> Vec<Token> {
     let mut tokens = Vec::new();
     let mut rest = line.char_indices().peekable();
     while let Some(&(start, first)) = rest.peek() {
@@ -115,9 +115,9 @@ pub(super) fn split_kafka(line: &str) -> Vec<Token> {
 /// Commands that take tree paths, in which double quotes have a meaning.
 pub(crate) const TREE_PATH_COMMANDS: [&str; 5] = ["cat", "cd", "find", "ls", "tree"];
 
-/// Splits a line of our prompt: with [`split_native`] for [`TREE_PATH_COMMANDS`] or an unclosed quote, else like a shell.
-pub(super) fn tokenize(line: &str) -> Vec<String> {
-    let tokens = into_texts(split_native(line));
+/// Uses [`split_keeping_quotes`] for [`TREE_PATH_COMMANDS`] or an unclosed quote, and else splits like a shell.
+pub(super) fn split_prompt_line(line: &str) -> Vec<String> {
+    let tokens = into_texts(split_keeping_quotes(line));
     let takes_tree_paths = tokens.first().is_none_or(|name| TREE_PATH_COMMANDS.contains(&&**name));
     match shlex::split(line) {
         Some(split) if !takes_tree_paths => split,
@@ -133,19 +133,19 @@ pub(super) fn into_texts(tokens: Vec<Token>) -> Vec<String> {
 mod tests {
     use super::*;
 
-    fn split_native(line: &str) -> Vec<String> {
-        into_texts(super::split_native(line))
+    fn split_keeping_quotes(line: &str) -> Vec<String> {
+        into_texts(super::split_keeping_quotes(line))
     }
 
     #[test]
     fn double_quotes_stay_in_paths() {
-        assert_eq!(split_native("  cat  a  b "), ["cat", "a", "b"]);
+        assert_eq!(split_keeping_quotes("  cat  a  b "), ["cat", "a", "b"]);
         assert_eq!(
-            split_native(r#"cat /image/"a b"/c "/image/x y" '"q'"#),
+            split_keeping_quotes(r#"cat /image/"a b"/c "/image/x y" '"q'"#),
             ["cat", r#"/image/"a b"/c"#, "/image/x y", "\"q"]
         );
-        assert_eq!(split_native(r#"cat "a\" b" o'brien"#), ["cat", r#""a\" b""#, "o'brien"]);
-        assert_eq!(split_native(r"cat clientId(a\(b\)) ''"), ["cat", r"clientId(a\(b\))", ""]);
+        assert_eq!(split_keeping_quotes(r#"cat "a\" b" o'brien"#), ["cat", r#""a\" b""#, "o'brien"]);
+        assert_eq!(split_keeping_quotes(r"cat clientId(a\(b\)) ''"), ["cat", r"clientId(a\(b\))", ""]);
     }
 
     #[test]
@@ -158,7 +158,7 @@ mod tests {
             ("history o'brien", &["history", "o'brien"]),
             ("", &[]),
         ] {
-            assert_eq!(tokenize(line), tokens, "{line}");
+            assert_eq!(split_prompt_line(line), tokens, "{line}");
         }
     }
 
@@ -184,8 +184,8 @@ mod tests {
             ("diff --from 3 --to 9", 1),
             ("whatif 3", 1),
         ] {
-            assert_eq!(implicit_path_index(&program, &tokenize(line)), Some(index), "{line}");
+            assert_eq!(implicit_path_index(&program, &split_prompt_line(line)), Some(index), "{line}");
         }
-        assert_eq!(implicit_path_index(&program, &tokenize("explain offline-partition")), None);
+        assert_eq!(implicit_path_index(&program, &split_prompt_line("explain offline-partition")), None);
     }
 }

@@ -71,5 +71,5 @@ fn is_still_flapping(context: &Context<'_>, flapping: &Flapping) -> bool {
     let elections = activity.elections.iter().filter(|election| offsets.contains(&election.offset)).count() as u64;
     // A restart of the whole cluster brings an election each time.
     let is_loop = elections < flapping.restarts || flapping.restarts_per_minute().is_some_and(|rate| rate >= 1.0);
-    is_loop && quiet_ms < 600_000 && !activity.silences.iter().any(|silence| silence.after >= flapping.last.offset)
+    is_loop && quiet_ms < 600_000 && !activity.controller_gaps.iter().any(|gap| gap.after >= flapping.last.offset)
 }

@@ -32,7 +32,7 @@ pub(super) fn failed_start_elections<'a>(context: &'a Context<'_>) -> &'a [Leade
         image.cluster().brokers().contains_key(&voter.0)
             || context.identity.is_some_and(|(own, _)| own == voter) && has_broker_files(context.log())
     };
-    if activity.failed_elections().len() >= MIN_FAILED_STARTS {
+    if activity.trailing_failed_elections().len() >= MIN_FAILED_STARTS {
         // The very first start gets as far as writing the bootstrap records.
         let has_led =
             |start: &LeaderElection| start.active_until.is_some_and(|end| end.0.abs_diff(start.time.0) >= 1000);

@@ -31,7 +31,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         .filter(|node| node.role == NodeRole::Controller || voters.iter().any(|id| id.0 == node.id));
     let mut starts: Vec<i64> = controllers.flat_map(|node| &node.registrations).map(|start| start.time.0).collect();
     // A machine that wakes up elects a leader, too.
-    starts.extend(activity.silences.iter().map(|silence| silence.to.0));
+    starts.extend(activity.controller_gaps.iter().map(|gap| gap.to.0));
     starts.sort_unstable();
     let is_without_restart = |election: &&LeaderElection| {
         let after = starts.partition_point(|start| *start < election.time.0);

@@ -20,7 +20,7 @@ const MIN_ELECTIONS: usize = 4;
 
 /// The elections that this rule reports; empty if there are too few.
 pub(super) fn elections_without_followers<'a>(context: &'a Context<'_>) -> &'a [LeaderElection] {
-    let elections = context.activity().failed_elections();
+    let elections = context.activity().trailing_failed_elections();
     if elections.len() >= MIN_ELECTIONS && context.image().quorum().voter_ids().len() > 1 { elections } else { &[] }
 }
 

@@ -11,17 +11,17 @@ pub(crate) const RULE: Rule = rule!("no-controller-activity", Severity::Info, Ch
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let log = context.log();
-    for silence in &context.activity().silences {
-        let Some(batch) = log.batch_at_offset(silence.after) else {
+    for gap in &context.activity().controller_gaps {
+        let Some(batch) = log.batch_at_offset(gap.after) else {
             continue;
         };
         let record = batch.records().next().and_then(Result::ok);
         let detail = format!(
             "nothing after offset {} from {} to {}, for {}",
-            silence.after,
-            Utc(silence.from),
-            Utc(silence.to),
-            HumanDuration(silence.to.0.saturating_sub(silence.from.0))
+            gap.after,
+            Utc(gap.from),
+            Utc(gap.to),
+            HumanDuration(gap.to.0.saturating_sub(gap.from.0))
         );
         violations.add_file(&batch.file.path, record.map(|record| record.reference), detail);
     }

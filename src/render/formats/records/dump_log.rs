@@ -69,7 +69,7 @@ impl DumpLogFormatter {
         match crate::record::decode_as_kafka(Schemas::builtin(), value) {
             Ok(record) => {
                 let key = record.frame.api_key;
-                if !self.reveal && redaction::redacts_whole_value(batch.has_valid_crc(), Some(key), value) {
+                if !self.reveal && redaction::redacts_entire_value(batch.has_valid_crc(), Some(key), value) {
                     out.push_str(redaction::REDACTED);
                 } else {
                     let json = JsonWriter { is_lossless: false, redact: redaction::redactor(self.reveal, key) };

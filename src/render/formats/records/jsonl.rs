@@ -143,7 +143,7 @@ impl RecordJson<'_, '_, '_> {
         let trusted = batch.has_valid_crc();
         let hidden = !self.reveal
             && match content {
-                RecordContent::Data(_) => redaction::redacts_whole_value(trusted, key, value),
+                RecordContent::Data(_) => redaction::redacts_entire_value(trusted, key, value),
                 RecordContent::SuppliedSchema(external) => {
                     external.dynamic().is_none_or(|decoded| redaction::redacts_supplied_schema_value(trusted, decoded))
                 }

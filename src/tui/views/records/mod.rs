@@ -58,7 +58,7 @@ struct RecordsView {
 /// The records around the moment being shown: at the end of the log the last ones.
 pub(super) fn open(ctx: &Context) -> Box<dyn View> {
     let mut view = RecordsView::default();
-    view.reload(ctx);
+    view.on_state_changed(ctx);
     Box::new(view)
 }
 
@@ -336,7 +336,7 @@ impl View for RecordsView {
         }
     }
 
-    fn reload(&mut self, ctx: &Context) {
+    fn on_state_changed(&mut self, ctx: &Context) {
         (self.pre_filter_position, self.names, self.names_task) = Default::default();
         let log = log(ctx);
         (self.filter.secrets, self.batch_count) = (ctx.secrets, log.batch_count());

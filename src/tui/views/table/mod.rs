@@ -381,7 +381,7 @@ impl View for TableView {
         }
     }
 
-    fn reload(&mut self, ctx: &Context) {
+    fn on_state_changed(&mut self, ctx: &Context) {
         // Handles of rows mean nothing in another state.
         self.saved_selection = self.save_selection(ctx);
         (self.result, self.task, self.pre_filter_row) = (None, None, None);

@@ -260,7 +260,7 @@ impl View for TimelineView {
                 return Response::Go(Target::OverviewAtTime(Timestamp(time)));
             }
             (Command::Open, _, Some((_, last))) => return Response::Go(Target::OverviewAtOffset(last)),
-            (Command::Diff, ..) if ctx.mark.is_some() => return Response::Go(Target::View(super::ViewId::Changes)),
+            (Command::Diff, ..) if ctx.mark.is_some() => return Response::Go(Target::Screen(super::ScreenId::Changes)),
             (Command::Diff, _, Some((first, last))) => return Response::Go(Target::Changes(first.plus(-1), last)),
             (Command::ToggleFold, ..) => drop(self.toggle_fold()),
             (Command::Left, Some((window, time)), _) => drop(self.move_to_column(window.column(time) as isize - 1)),
@@ -369,7 +369,7 @@ impl View for TimelineView {
         }
     }
 
-    fn reload(&mut self, _: &Context) {
+    fn on_state_changed(&mut self, _: &Context) {
         // The handle of its record belongs to the old state.
         self.details = None;
     }

@@ -264,7 +264,7 @@ impl View for TreeView {
         }
     }
 
-    fn reload(&mut self, _: &Context) {
+    fn on_state_changed(&mut self, _: &Context) {
         self.rebuild_and_select(self.selected_node());
         self.is_stale = true;
     }
