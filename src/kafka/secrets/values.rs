@@ -46,9 +46,11 @@ fn has_sensitive_pair(value: &str) -> bool {
             " " => before,
             _ => before.trim_end_matches([' ', '"', '\'', '\\']),
         };
-        let (_, name) = bare.split_at(bare.trim_end_matches(is_name_char).len());
+        let (prefix, name) = bare.split_at(bare.trim_end_matches(is_name_char).len());
         let is_assignment = match separator {
             "=" => true,
+            // A line of a properties file that a stray backslash has joined to the one before.
+            _ if name.ends_with(".password") => true,
             // Not `PRIVATE:SASL_SSL`, which names a listener, nor the port of a host.
             ":" => bare.len() < before.len() || after.starts_with(' '),
             _ => name.starts_with('-'),
@@ -57,7 +59,8 @@ fn has_sensitive_pair(value: &str) -> bool {
             && !after.trim().is_empty()
             && (name_heuristics::is_sensitive(name)
                 || name_heuristics::ends_in_key(name)
-                || name.eq_ignore_ascii_case("authorization"))
+                || name.eq_ignore_ascii_case("authorization")
+                || prefix.ends_with(['?', '&']) && ["sig", "signature", "key", "code"].contains(&name))
     })
 }
 
@@ -82,6 +85,8 @@ mod tests {
             "--db-password hunter2 -v",
             "AccountName=a;AccountKey=hunter2",
             "https://host/x?api_key=hunter2",
+            "https://host/x?v=1&sig=hunter2",
+            "/a,ssl.key.password hunter2",
             "-----BEGIN ENCRYPTED PRIVATE KEY-----",
             "eyJhbGciOi.eyJzdWIi.c2ln",
         ] {
@@ -101,6 +106,7 @@ mod tests {
             "RULE:^CN=(.*?),OU=x.*$/$1/L,DEFAULT",
             "User:kafka@EXAMPLE.COM;User:1",
             "password=",
+            "https://host/x?v=1,code=2",
             "the password of nobody",
             "basic",
             "/etc/kafka/secrets/ca.pem",
