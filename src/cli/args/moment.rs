@@ -60,14 +60,20 @@ impl BoundsArgs {
     /// Resolves them against the log at a path.
     pub(crate) fn resolve(self, path: &Path, global: &GlobalArgs) -> Result<HistoryBounds, Failure> {
         let resolve = |when: Option<MomentSpec>| when.map(|when| when.resolve(path, global)).transpose();
+        let (from, to) = (resolve(self.from)?, resolve(self.to)?);
+        if matches!((from, to), (Some(Moment::Offset(from)), Some(Moment::Offset(to))) if from > to)
+            || matches!((from, to), (Some(Moment::Time(from)), Some(Moment::Time(to))) if from > to)
+        {
+            return Err(usage("--from is after --to, so nothing would be shown"));
+        }
         // Start after these states, not with the record that led to them.
-        let from = match (resolve(self.from)?, self.from) {
+        let from = match (from, self.from) {
             (Some(Moment::Offset(offset)), Some(MomentSpec::LastHealthy | MomentSpec::End)) => {
                 Some(Moment::Offset(offset.plus(1)))
             }
             (from, _) => from,
         };
-        Ok(HistoryBounds { from, to: resolve(self.to)? })
+        Ok(HistoryBounds { from, to })
     }
 }
 

@@ -72,6 +72,18 @@ fn period_limits_the_history_but_not_the_verdict() {
 }
 
 #[test]
+fn reversed_period_is_refused() {
+    for (from, to, status) in [("200", "10", 2), ("2026-12-08", "2026-12-07", 2), ("10", "10", 0)] {
+        let path = case("brokers/cluster-stopped/one-broker-down");
+        assert_eq!(
+            kraftlens(["report", arg(&path), "--from", from, "--to", to, "--out", "-"]).status,
+            status,
+            "{from}"
+        );
+    }
+}
+
+#[test]
 fn only_a_cluster_without_doubt_is_green() {
     let healthy = samples().join("kafka-4.4.0-dynamic");
     assert_eq!(verdict(&report(&[arg(&healthy)])), "good");
