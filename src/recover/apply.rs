@@ -306,18 +306,19 @@ impl<'a> NodeRepair<'a> {
                 dir: dir.clone(),
                 backup: dir.join(format!("{BACKUP_DIR_PREFIX}{id}-{index}-{suffix}")),
             };
-            let name = dir.canonicalize().unwrap_or_default();
+            let paths = [dir.clone(), dir.canonicalize().unwrap_or_default()];
+            let has_name = |disk: &DiskPlan| paths.iter().any(|path| path.ends_with(&disk.name));
             let match_score = |entry: &(usize, &'a DiskPlan)| {
-                (
-                    exists(&repair(entry).backup),
-                    entry.1.checksum == combine_checksums(&sums),
-                    name.ends_with(&entry.1.name),
-                )
+                (exists(&repair(entry).backup), entry.1.checksum == combine_checksums(&sums), has_name(entry.1))
             };
             let best = unmatched_disks.iter().copied().max_set_by_key(match_score);
             if best.iter().any(|entry| match_score(entry).1 && entry.1.has_metadata != best[0].1.has_metadata) {
                 let message = format!("{} could be any of the empty disks of node {node}", dir.display());
                 return Err(Reason::Inconsistent.refuse(message, "format them, and run `kraftlens recover` again"));
+            }
+            if sums.is_empty() && match_score(&best[0]) == (false, true, false) {
+                let message = format!("{} is empty, but the plan's empty disk is {}", dir.display(), best[0].1.name);
+                return Err(Reason::DiskMismatch.refuse(message, "if it is that disk, give a link of that name to it"));
             }
             let chosen = repair(&best[0]);
             chosen.check_matches_plan(plan, sums)?;

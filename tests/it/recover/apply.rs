@@ -113,6 +113,16 @@ fn wrong_directories_are_refused() {
 }
 
 #[test]
+fn empty_disk_must_have_its_name_in_the_plan() {
+    let drill = Drill::new("several-disks");
+    let (plan, mount) = (drill.recover(&none()).plan, drill.path("controller-3/mount"));
+    fs::rename(drill.path("controller-3/data"), &mount).unwrap();
+    assert_eq!(NodeRepair::open(&plan, 3, std::slice::from_ref(&mount)).unwrap_err().reason, Reason::DiskMismatch);
+    std::os::unix::fs::symlink(&mount, drill.path("controller-3/data")).unwrap();
+    NodeRepair::open(&plan, 3, &[drill.path("controller-3/data")]).unwrap();
+}
+
+#[test]
 fn unpacked_bundle_and_damaged_snapshot_are_refused() {
     let (drill, temp) = (Drill::healthy(), tempfile::tempdir().unwrap());
     let plan = drill.recover(&none()).plan;
