@@ -43,8 +43,10 @@ macro_rules! note_codes {
 
 note_codes! {
     Lost NoReplica "No disk has these partitions. They come back empty.";
+    Lost VanishedPartition "The brokers once had messages in these partitions, but nothing is left of them. They do not come back.";
     Lost ShortLog "The brokers once had these messages, but all logs now end before them.";
     Lost MissingSegments "The log of the new leader lacks these messages. Retention did not remove them, and there is no sign of compaction.";
+    Lost CorruptBatch "Only these logs have these messages, behind a corrupt batch. Kafka may cut them off: copy the directories first.";
     Lost LastReplica "No replica that was in sync has its messages. Any newer than these are lost.";
     Lost UnknownReplicas "These nodes are lost or empty, and the metadata is too old to show what only they had.";
     Lost DivergedMessages "These replicas have messages that the new leader lacks. Their directories are set aside.";

@@ -92,6 +92,11 @@ impl ReplicaPlacer<'_, '_, '_> {
                 Some(DirSuffix::Delete | DirSuffix::Future) => is_assigned && is_newest && leader.dir.suffix.is_some(),
                 _ => is_assigned || self.is_outdated,
             };
+            if let Some(end) = replica.log.end_behind_damage.filter(|end| *end > leader.log.end_offset) {
+                let detail = format!("up to offset {} in {}", end.plus(-1), replica.path().display());
+                self.notes.add(NoteCode::CorruptBatch, subject, detail);
+                loses_messages = true;
+            }
             if let Some(from) = self.find_divergence(topic, number, replica, leader) {
                 let detail =
                     format!("offsets {from} to {} in {}", replica.log.end_offset.plus(-1), replica.path().display());

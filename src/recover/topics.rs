@@ -14,7 +14,7 @@ use crate::model::{Kind, Object, ids};
 use crate::record::MetadataRecord;
 use crate::source::RecordRef;
 use itertools::Itertools as _;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 
 pub(super) const CONSUMER_OFFSETS_TOPIC: &str = "__consumer_offsets";
@@ -186,7 +186,23 @@ pub(super) fn reconcile_with_disks(
         }
         topics.push(topic);
     }
+    if is_outdated {
+        note_vanished_partitions(&topics, nodes, notes);
+    }
     Ok(topics)
+}
+
+/// Finds partitions that had messages, and of which nothing is left but a line in an offset checkpoint.
+fn note_vanished_partitions(topics: &[TopicDefinition], nodes: &Nodes<'_>, notes: &mut Notes) {
+    let dirs = || nodes.disks.iter().map(|disk| disk.dir);
+    let on_disks = dirs().flat_map(|dir| &dir.partitions).map(|own| (own.topic(), own.partition));
+    let planned = topics.iter().flat_map(|topic| topic.partitions.keys().map(|number| (&*topic.name, *number)));
+    let mut seen: HashSet<_> = on_disks.chain(planned).collect();
+    for ((name, number), end) in dirs().flat_map(|dir| &dir.checkpointed_offsets) {
+        if end.0 > 0 && seen.insert((name, *number)) {
+            notes.add(NoteCode::VanishedPartition, format!("partition:{name}-{number}"), "");
+        }
+    }
 }
 
 fn describe_acl(object: Option<Object<'_>>) -> String {

@@ -35,6 +35,9 @@ pub struct PartitionSummary {
     /// gaps too.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub gaps: Vec<Range<Offset>>,
+    /// Where the valid batches end that follow a corrupt one at `end_offset`. Kafka's log recovery cuts them off.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub end_behind_damage: Option<Offset>,
 }
 
 impl PartitionSummary {
@@ -70,6 +73,7 @@ impl PartitionSummary {
             let end =
                 SegmentEnd::read(&segment, base, index.as_ref(), if is_older { 0 } else { MAX_CRC_CHECKED_BYTES })?;
             summary.gaps.extend(next_base.replace(base).map(|next| end.offset..next).filter(|gap| !gap.is_empty()));
+            summary.end_behind_damage = summary.end_behind_damage.max(end.behind_damage);
             if !is_older {
                 summary.end_offset = summary.end_offset.max(end.offset);
                 (summary.last_epoch, summary.max_producer_id) = (end.epoch, end.max_producer_id);
@@ -97,6 +101,7 @@ struct SegmentEnd {
     /// Of that batch, if there is one.
     epoch: Option<Epoch>,
     max_producer_id: Option<i64>,
+    behind_damage: Option<Offset>,
 }
 
 impl SegmentEnd {
@@ -113,7 +118,7 @@ impl SegmentEnd {
             let middle = used.midpoint(end);
             if position(middle).is_some() { used = middle + 1 } else { end = middle }
         }
-        let mut found = Self { offset: base, epoch: None, max_producer_id: None };
+        let mut found = Self { offset: base, epoch: None, max_producer_id: None, behind_damage: None };
         let earlier = (0..u64::BITS).map_while(|step| used.checked_sub(1 << step)).filter_map(position);
         for start in earlier.chain([0]) {
             found.read_batches(segment, start, crc_bytes)?;
@@ -124,9 +129,10 @@ impl SegmentEnd {
         Ok(found)
     }
 
-    /// Follows the batch headers from `position` up to the first invalid one.
+    /// Follows the batch headers from `position` up to the first invalid one. The log ends at the first wrong CRC.
     // Kafka: LogSegment.recover.
     fn read_batches(&mut self, segment: &FileReader, mut position: u64, mut crc_bytes: u64) -> io::Result<()> {
+        let mut is_cut = false;
         while let Ok(header) = BatchHeader::parse_any_magic(&segment.read_at(position, HEADER_SIZE as u64)?) {
             let length = u64::from(header.length);
             let min_length = if header.magic == 2 { HEADER_SIZE as u64 } else { 26 };
@@ -135,14 +141,17 @@ impl SegmentEnd {
             if !fits || !(0..=2).contains(&header.magic) || !is_in_sequence {
                 break;
             }
-            if let Some(left) = crc_bytes.checked_sub(length) {
-                crc_bytes = left;
-                if header.compute_crc(&segment.read_at(position, length)?) != header.crc {
-                    break;
-                }
+            let is_corrupt =
+                length <= crc_bytes && header.compute_crc(&segment.read_at(position, length)?) != header.crc;
+            (position, crc_bytes) = (position + length, crc_bytes.checked_sub(length).unwrap_or(crc_bytes));
+            if is_corrupt {
+                is_cut = true;
+                continue;
+            } else if is_cut {
+                self.behind_damage = Some(header.next_offset());
+            } else {
+                (self.offset, self.epoch) = (header.next_offset(), Some(header.epoch));
             }
-            position += length;
-            (self.offset, self.epoch) = (header.next_offset(), Some(header.epoch));
             self.max_producer_id = self.max_producer_id.max(Some(header.producer_id).filter(|id| *id >= 0));
         }
         Ok(())

@@ -51,6 +51,7 @@ fn empty_active_segment_takes_the_epoch_of_the_one_before() {
         max_producer_id: Some(1041),
         newest_segment: Some((Offset(42), 0)),
         gaps: Vec::new(),
+        end_behind_damage: None,
     };
     assert_eq!(read(dir.path()), expected);
 }

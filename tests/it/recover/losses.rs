@@ -296,6 +296,28 @@ fn replica_that_retention_has_cut_leads_before_one_with_a_gap() {
 }
 
 #[test]
+fn messages_behind_a_corrupt_batch_are_announced_unless_the_leader_has_them() {
+    let drill = Drill::healthy();
+    for broker in 4..=6 {
+        let path = drill.path(&format!("broker-{broker}/data/orders-1")).join(writer::segment_name(Offset(0)));
+        let mut bytes = fs::read(&path).unwrap();
+        bytes[100] ^= 1;
+        fs::write(path, bytes).unwrap();
+        assert_eq!(subjects(&drill.recover(&none()), NoteCode::CorruptBatch).len(), if broker == 6 { 3 } else { 0 });
+    }
+}
+
+#[test]
+fn partition_that_only_a_checkpoint_names_is_announced() {
+    let drill = Drill::new("metadata-lost");
+    let vanished = || subjects(&drill.recover(&with_release("4.4")), NoteCode::VanishedPartition).join(" ");
+    (1..=2).for_each(|node| drill.remove(&format!("node-{node}/data/orders-3")));
+    assert_eq!(vanished(), "");
+    drill.remove("node-3/data/orders-3");
+    assert_eq!(vanished(), "partition:orders-3");
+}
+
+#[test]
 fn plan_by_hand_is_not_offered_if_an_incomplete_replica_could_lead() {
     let drill = Drill::new("old-backup");
     assert!(drill.recover(&none()).simpler_repair(&drill.evidence()).is_some());
