@@ -30,8 +30,7 @@ impl Describer<'_> {
         match (&difference.id, difference.action) {
             (Id::Topic(id), _) => self.describe_topic(*id, difference),
             (Id::Partition(..), Action::Changed) => {
-                let messages = self.describe_partition(change, true).into_iter().map(|(_, message)| message);
-                messages.collect::<Vec<_>>().join("; ")
+                self.describe_partition(change, true).into_iter().map(|(_, message)| message).join("; ")
             }
             (Id::Partition(..), action) => self.describe_presence(action).to_owned(),
             (Id::Voter(_), Action::Added | Action::Removed) if self.is_cross_cluster => "in the quorum".to_owned(),

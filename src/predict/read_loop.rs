@@ -2,9 +2,8 @@
 //! one.
 
 use super::StartupEvent;
-use crate::base::ids::Offset;
 use crate::base::problem::{Code, StartupEffect};
-use crate::log::{Batch, Log};
+use crate::log::Log;
 
 /// Finds the first such segment, which prevents the node from starting.
 // Kafka: KRaftControlRecordStateMachine.handleLog reads on from the end of the last batch, and gets the rest of the
@@ -17,10 +16,9 @@ pub(super) fn find_read_loop(log: &Log) -> Option<StartupEvent> {
         if next <= log.first_applied_offset() || truncation.is_some_and(|truncation| file.path >= *truncation) {
             return None;
         }
-        let end = |batch: &Batch<'_>| batch.header.last_offset().plus(1);
         let last = log.file_batches(file).next_back()?;
-        let next_read: Offset = end(&last);
-        let reread = log.file_batches(file).find(|batch| end(batch) > next_read);
+        let next_read = last.header.next_offset();
+        let reread = log.file_batches(file).find(|batch| batch.header.next_offset() > next_read);
         let reread = reread.filter(|_| next_read < next)?;
         let name = file.path.file_name().unwrap_or_default().to_string_lossy();
         let description = format!(

@@ -58,13 +58,10 @@ pub(super) fn find_reapplied_record(log: &Log) -> Option<StartupEvent> {
     // Which objects exist in the snapshot, inferred from these records.
     let mut existing: BTreeMap<Id, bool> = BTreeMap::new();
     for (_, (key, effect), _) in records() {
-        match effect {
-            ObjectEffect::RequiresExisting => {
-                existing.entry(key).or_insert(true);
-            }
-            _ => {
-                existing.insert(key, effect == ObjectEffect::Creates);
-            }
+        if effect == ObjectEffect::RequiresExisting {
+            existing.entry(key).or_insert(true);
+        } else {
+            existing.insert(key, effect == ObjectEffect::Creates);
         }
     }
     for (record, (key, effect), api_key) in records() {

@@ -218,10 +218,7 @@ fn predict_truncation(log: &Log, defects: &Defects) -> Option<StartupEvent> {
 
 /// The offset range, end exclusive, of the batches found only by scanning damaged bytes.
 fn salvageable_range(log: &Log, defects: &Defects) -> Option<(Offset, Offset)> {
-    let in_log = |defect: &&Defect| {
-        let file = defect.location.file.as_ref();
-        file.is_some_and(|file| log.has_segment(file))
-    };
+    let in_log = |defect: &&Defect| defect.location.file.as_ref().is_some_and(|file| log.has_segment(file));
     let damaged = defects.stored().iter().filter(|defect| defect.code == Code::NotABatch);
     let salvageable = damaged.filter(in_log).flat_map(|defect| &defect.salvageable);
     let spans = salvageable.filter(|o| o.crc.is_some()).map(|o| o.offsets);
@@ -301,11 +298,8 @@ fn predict_replay(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupE
         let is_cut_off = truncation.is_some_and(|truncation| {
             (&defect.location.file, defect.location.position) >= (&truncation.file, truncation.position)
         });
-        defect
-            .location
-            .file
-            .as_ref()
-            .is_none_or(|file| !(is_unread(file) || (drops_log || is_cut_off) && is_segment(file)))
+        let file = defect.location.file.as_ref();
+        file.is_none_or(|file| !(is_unread(file) || (drops_log || is_cut_off) && is_segment(file)))
     };
     let reached: Vec<&Defect> = defects.stored().iter().filter(is_reached).collect();
     let is_in_log = |defect: &Defect| {

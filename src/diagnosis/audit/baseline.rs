@@ -52,8 +52,7 @@ impl Baseline {
     pub(crate) fn parse(text: &str) -> Result<Self, InvalidBaseline> {
         let document: BaselineFile = serde_json::from_str(text).map_err(|error| InvalidBaseline(error.to_string()))?;
         if document.version != Self::VERSION {
-            let version = document.version;
-            return Err(InvalidBaseline(format!("its version is {version}, not 1")));
+            return Err(InvalidBaseline(format!("its version is {}, not 1", document.version)));
         }
         Ok(Self(document.accepted))
     }

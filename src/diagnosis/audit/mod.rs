@@ -129,10 +129,8 @@ fn reaudit_before_shutdown(mut audit: Audit, options: &AuditOptions) -> Audit {
     if found.is_orderly(audit.state.image())
         && audit.state.image().cluster().brokers().values().all(|broker| broker.fenced)
     {
-        for problem in &mut audit.rule_problems {
-            if SHUTDOWN_SYMPTOMS.contains(&problem.code) {
-                problem.severity = Severity::Info;
-            }
+        for problem in audit.rule_problems.iter_mut().filter(|problem| SHUTDOWN_SYMPTOMS.contains(&problem.code)) {
+            problem.severity = Severity::Info;
         }
         let mut state = audit.state.clone();
         if let Some((down, earliest)) = find_brokers_down_before(log, &found, options) {

@@ -54,7 +54,6 @@ impl AuditOptions {
     }
 
     pub(super) fn new_violations<'a>(&'a self, rule: &'static Rule, image: &'a Image) -> Violations<'a> {
-        let baseline = self.baseline.accepted_for(rule.code.id);
-        Violations::new(rule, image, self.max_objects, baseline)
+        Violations::new(rule, image, self.max_objects, self.baseline.accepted_for(rule.code.id))
     }
 }

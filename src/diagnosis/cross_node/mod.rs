@@ -137,10 +137,8 @@ fn check_forks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
             [(&winning, &other), (&other, &winning)].into_iter().filter(|_| fork.kind != ForkKind::UncommittedTail)
         {
             let objects = at_risk_detail(&cluster.nodes[nodes[0]], fork.offset, Some(cluster.nodes[rest[0]].state()));
-            cause
-                .problem
-                .details
-                .extend(objects.map(|(_, text)| (format!("only on {}", cluster.node_names(nodes)), text)));
+            let detail = objects.map(|(_, text)| (format!("only on {}", cluster.node_names(nodes)), text));
+            cause.problem.details.extend(detail);
         }
         Some(match fork.kind {
             ForkKind::Reformatted => cause.map_problem(|problem| {

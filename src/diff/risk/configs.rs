@@ -85,14 +85,12 @@ impl EffectiveValue {
     }
 
     fn is_true(&self) -> bool {
-        let value = self.value.as_deref().unwrap_or_default();
-        value.trim().eq_ignore_ascii_case("true")
+        self.value.as_deref().is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
     }
 
     fn list_items(&self) -> BTreeSet<&str> {
         let value = self.value.as_deref().unwrap_or_default();
-        let parts = value.split(',').map(str::trim);
-        parts.filter(|part| !part.is_empty()).collect()
+        value.split(',').map(str::trim).filter(|part| !part.is_empty()).collect()
     }
 }
 
@@ -115,8 +113,7 @@ fn inherited_value(image: &Image, resource: &Resource, key: &str) -> Option<Stri
         let record = names.into_iter().find_map(|name| configs.get(*name))?;
         image.config_value(*record)
     });
-    let value = dynamic.map(|value| value.into_owned());
-    value.or_else(|| definition.default_value().map(str::to_owned))
+    dynamic.map(String::from).or_else(|| definition.default_value().map(str::to_owned))
 }
 
 /// Assesses a config change. `name` is the topic config name if there is one, otherwise the broker config name.

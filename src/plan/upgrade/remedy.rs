@@ -68,8 +68,7 @@ pub(crate) struct Remedy {
 }
 
 /// Finds the actions that make stock or patched Kafka accept a request.
-pub(crate) fn find_remedy(cluster: &ClusterFeatures, request: &Request, variant: KafkaVariant) -> Remedy {
-    let start = cluster;
+pub(crate) fn find_remedy(start: &ClusterFeatures, request: &Request, variant: KafkaVariant) -> Remedy {
     let (mut cluster, mut changes) = (start.clone(), request.changes.clone());
     let mut actions = Vec::new();
     let upgrades = changes.iter().filter(|change| change.kind == UpgradeType::Upgrade);

@@ -239,10 +239,7 @@ impl<'a> Outage<'a> {
         let left: Vec<i32> = left.map(|(id, _)| id).collect();
         // Only a malicious log has this many replicas.
         let many: Option<BTreeSet<i32>> = (left.len() > 32).then(|| left.iter().copied().collect());
-        let is_left = |id| match &many {
-            Some(many) => many.contains(&id),
-            None => left.contains(&id),
-        };
+        let is_left = |id| many.as_ref().map_or_else(|| left.contains(&id), |many| many.contains(&id));
         let brokers = self.image.cluster().brokers();
         let active = |id| is_left(id) && brokers.get(&id).is_some_and(|b| !b.fenced && !b.in_controlled_shutdown);
         let candidates = LeaderCandidates::with_failed_brokers(view, self.elr_enabled, active, |id| !is_left(id));

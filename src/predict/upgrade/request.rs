@@ -73,8 +73,7 @@ impl Request {
     /// If an argument is invalid, a feature is repeated, or a release is combined with other arguments.
     // Kafka: FeatureCommand.handleUpgradeOrDowngrade.
     pub(crate) fn parse(args: &[String], kind: UpgradeType) -> Result<Self, InvalidRequest> {
-        let plain = args.iter().find(|arg| !arg.contains('='));
-        if let Some(arg) = plain {
+        if let Some(arg) = args.iter().find(|arg| !arg.contains('=')) {
             if args.len() > 1 {
                 return Err(InvalidRequest(format!(
                     "the release {arg} sets all features and cannot be combined with other arguments"
@@ -82,9 +81,8 @@ impl Request {
             }
             let mut request = parse_release(arg).map(|level| Self::for_release(level, kind))?;
             request.release_as_typed = Some(arg.clone());
-            let (next, levels) = (levels::NEXT_RELEASE, levels::NEXT_RELEASE_CANDIDATES);
-            if arg.parse() == Ok(next) && levels::level_by_name(arg).is_none() {
-                request.candidate_levels = levels;
+            if arg.parse() == Ok(levels::NEXT_RELEASE) && levels::level_by_name(arg).is_none() {
+                request.candidate_levels = levels::NEXT_RELEASE_CANDIDATES;
             }
             return Ok(request);
         }

@@ -6,7 +6,6 @@ use crate::plan::Assessment;
 use crate::predict::replicas::DirClass;
 use crate::render::{Page, Row, Tone};
 use itertools::Itertools as _;
-use std::collections::BTreeMap;
 
 /// How the logs of a cluster relate, if there is no problem between them.
 pub(crate) fn describe_agreement(cluster: &Cluster) -> String {
@@ -72,14 +71,9 @@ impl Page {
                 rows.push(Row::new("at start", format!("Kafka loads everything{needs}")));
             }
             for (dir, classifications) in node.log_dirs.iter().zip(&diagnosis.inventories[index].classifications) {
-                let mut classes: BTreeMap<DirClass, u64> = BTreeMap::new();
-                classifications
-                    .iter()
-                    .for_each(|classification| *classes.entry(classification.class).or_default() += 1);
-                let classes: Vec<String> = classes
-                    .into_iter()
-                    .map(|(class, count)| format!("{} {}", Thousands(count), describe_class(class)))
-                    .collect();
+                let counts = classifications.iter().map(|dir| dir.class).sorted().dedup_with_count();
+                let classes = counts.map(|(n, class)| format!("{} {}", Thousands(n as u64), describe_class(class)));
+                let classes: Vec<String> = classes.collect();
                 if classes.is_empty() && node.log_dirs.len() == 1 && node.has_records() {
                     continue;
                 }

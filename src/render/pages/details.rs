@@ -160,11 +160,8 @@ impl<'a> DetailsBuilder<'_, 'a> {
         if listed.len() > self.row_limit() {
             listed.sort_by_key(|partition| Reverse((partition.is_offline(), partition.is_under_replicated())));
         }
-        let rows = listed
-            .into_iter()
-            .take(self.row_limit())
-            .map(|partition| self.partition_row(&object(partition), partition));
-        let rows = rows.collect();
+        listed.truncate(self.row_limit());
+        let rows = listed.into_iter().map(|partition| self.partition_row(&object(partition), partition)).collect();
         self.add_section("Partitions", rows, topic.partitions().len());
 
         let changed = topic.partitions().iter().filter(|partition| partition.partition_epoch().0 > 0);
@@ -250,12 +247,10 @@ pub(crate) fn stopped_cluster_note(image: &Image) -> Option<String> {
     if brokers.is_empty() || brokers.values().any(|broker| !broker.fenced && !broker.in_controlled_shutdown) {
         return None;
     }
-    let left = brokers
-        .values()
-        .map(|broker| if broker.in_controlled_shutdown { broker.shutdown_record } else { broker.fencing_record });
-    let last = left
-        .zip(brokers.values())
-        .filter_map(|(record, broker)| Some((EventTime::from(image.log().origin(record)?), broker)));
+    let last = brokers.values().filter_map(|broker| {
+        let record = if broker.in_controlled_shutdown { broker.shutdown_record } else { broker.fencing_record };
+        Some((EventTime::from(image.log().origin(record)?), broker))
+    });
     let (since, last) = last.max_by_key(|(since, _)| since.offset)?;
     let what = if last.in_controlled_shutdown { "the cluster was shut down" } else { "the last broker went down" };
     let offline =

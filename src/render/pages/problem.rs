@@ -42,21 +42,18 @@ impl Page {
 
     fn add_cause_block(&mut self, assessment: &Assessment, index: usize, mut rows: Vec<Row>) {
         let cause = &assessment.diagnosis.causes[index];
-        self.add_heading(cause.problem.severity, &cause.title(&assessment.cluster), cause.problem.code.as_str());
-        if assessment.plan.has_only_fixes() || !cause.needs_action() {
-            rows.extend(super::plan::fix_rows(assessment, index));
-        }
-        self.indented_rows(SEVERITY_WIDTH, rows);
-    }
-
-    fn add_heading(&mut self, severity: Severity, summary: &str, code: &'static str) {
-        let label = match severity {
+        let label = match cause.problem.severity {
             Severity::Error => "ERROR",
             Severity::Warning => "WARN",
             Severity::Info => "INFO",
         };
-        let row = Row::new(label, capitalize(summary)).with_tone(Tone::from_severity(severity));
-        self.blocks.push(Block::Headline(row, code));
+        let tone = Tone::from_severity(cause.problem.severity);
+        let heading = Row::new(label, capitalize(&cause.title(&assessment.cluster))).with_tone(tone);
+        self.blocks.push(Block::Headline(heading, cause.problem.code.as_str()));
+        if assessment.plan.has_only_fixes() || !cause.needs_action() {
+            rows.extend(super::plan::fix_rows(assessment, index));
+        }
+        self.indented_rows(SEVERITY_WIDTH, rows);
     }
 }
 

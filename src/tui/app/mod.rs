@@ -155,6 +155,7 @@ impl Model {
     /// Handles a key, or queues it until the data is loaded.
     pub(super) fn handle_key(&mut self, key: Key) -> Option<Effect> {
         let command = self.command_for_key(key);
+        let selects = matches!(command, Some(Command::Accept | Command::NextMatch | Command::PreviousMatch));
         let must_wait = match &self.mode {
             Mode::Help { .. } | Mode::Sort { .. } => false,
             _ if !self.type_ahead.is_empty() => true,
@@ -165,16 +166,9 @@ impl Model {
                     || self.is_traveling() && needs_moment
             }
             // Wait for the results of the full input, not of a prefix.
-            Mode::Filter { .. } => {
-                use Command::{Accept, NextMatch, PreviousMatch};
-                let selects = matches!(command, Some(Accept | NextMatch | PreviousMatch));
-                selects && !self.has_loaded_rows()
-            }
+            Mode::Filter { .. } => selects && !self.has_loaded_rows(),
             // Enter and the arrows choose among the matches.
-            Mode::Prompt { .. } => {
-                matches!(command, Some(Command::Accept | Command::NextMatch | Command::PreviousMatch))
-                    && self.search.is_busy()
-            }
+            Mode::Prompt { .. } => selects && self.search.is_busy(),
         };
         let is_typing = self.type_ahead.iter().any(|key| matches!(key, Key::Char(':' | '/')));
         match command {

@@ -14,7 +14,7 @@ use crate::source::RecordRef;
 use crate::tui::data::context::Context;
 use crate::tui::task::{Task, TaskProgress, take_result};
 use crate::tui::views::records::record_at;
-use crate::tui::views::{ScreenEntry, ScreenId, Target};
+use crate::tui::views::{ScreenId, Target};
 use crate::tui::widgets::cursor::ListCursor;
 use nucleo_matcher::pattern::{CaseMatching, Normalization, Pattern};
 use nucleo_matcher::{Config, Matcher, Utf32Str};
@@ -43,8 +43,7 @@ impl PromptSearch {
     pub(crate) fn start(&mut self, text: &str, ctx: &Context) {
         let text = text.trim();
         *self = Self { text: text.to_owned(), ..Self::default() };
-        self.results =
-            ScreenId::entries_with_prefix(text).map(|entry: &ScreenEntry| Target::Screen(entry.id)).collect();
+        self.results = ScreenId::entries_with_prefix(text).map(|entry| Target::Screen(entry.id)).collect();
         let command = text.split(' ').next().unwrap_or_default();
         if text.is_empty()
             || text.starts_with(['/', '@'])
@@ -215,8 +214,7 @@ fn parse_pattern(text: &str) -> Pattern {
 }
 
 fn score(pattern: &Pattern, text: &str, matcher: &mut Matcher) -> Option<u32> {
-    let mut chars = Vec::new();
-    pattern.score(Utf32Str::new(text, &mut chars), matcher)
+    pattern.score(Utf32Str::new(text, &mut Vec::new()), matcher)
 }
 
 fn keep_best(matches: &mut Vec<(Rank, Node)>) {

@@ -17,9 +17,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             continue;
         }
         let open = node.ranges.iter().filter(|(_, range)| range.1 == i16::MAX);
-        let open: Vec<String> = open.map(|(name, (min, max))| format!("{name} {min} to {max}")).collect();
-        let key = Id::Controller(node.id);
-        violations.add(key, node.registration, open.join(", "));
+        let open = open.map(|(name, (min, max))| format!("{name} {min} to {max}")).join(", ");
+        violations.add(Id::Controller(node.id), node.registration, open);
     }
     violations.add_fix_when("if it runs", "restart it: it registers what it supports");
     let when = if can_unregister_controllers(context) { IF_NODE_GONE } else { "if it has left (patched Kafka)" };

@@ -104,13 +104,11 @@ impl Acl<'_> {
 
     /// Sort key of the resource pattern. A prefix sorts before the names it covers.
     fn resource_key(&self) -> (i8, Text<'_>, std::cmp::Reverse<i8>) {
-        let pattern = std::cmp::Reverse(self.pattern_type.0);
-        (self.resource_type.0, self.resource_name, pattern)
+        (self.resource_type.0, self.resource_name, std::cmp::Reverse(self.pattern_type.0))
     }
 
     fn entry_key(&self) -> (Text<'_>, Text<'_>, i8, i8) {
-        let (operation, permission) = (self.operation.0, self.permission.0);
-        (self.principal, self.host, operation, permission)
+        (self.principal, self.host, self.operation.0, self.permission.0)
     }
 
     /// Whether the two ACLs are equal apart from id and record.
@@ -137,8 +135,7 @@ const MAX_PREFIXES: usize = 249;
 impl<'a> Acls<'a> {
     pub(crate) fn from_image(image: &'a Image) -> Self {
         let records = image.records();
-        let all = image.acls().iter();
-        let all = all.filter_map(|(&id, record)| match records.read(record)? {
+        let all = image.acls().iter().filter_map(|(&id, record)| match records.read(record)? {
             MetadataRecord::AccessControlEntry(acl) => Some(Acl {
                 id,
                 record,
@@ -277,10 +274,7 @@ impl<'a, 'l> AclIndex<'a, 'l> {
         };
         for permission in [Permission::DENY, Permission::ALLOW] {
             for &operation in covering_operations(acl, permission) {
-                for resource_pattern in patterns {
-                    let Some(&resource_pattern) = self.patterns.get(resource_pattern) else {
-                        continue;
-                    };
+                for &resource_pattern in patterns.iter().filter_map(|pattern| self.patterns.get(pattern)) {
                     for principal in own_or_wildcard(acl.principal, WILDCARD_PRINCIPAL) {
                         for host in own_or_wildcard(acl.host, WILDCARD) {
                             let key = (resource_pattern, principal, host, operation.0, permission.0);

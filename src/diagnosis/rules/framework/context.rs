@@ -219,11 +219,8 @@ impl<'a> Context<'a> {
     /// Whether the broker came up recently, and after `record` was written.
     pub(crate) fn was_just_unfenced_after(&self, broker: i32, record: RecordRef) -> bool {
         let recently_unfenced = self.recently_unfenced.get_or_init(|| {
-            let brokers = self.registered_brokers();
-            brokers
-                .filter(|b| !b.fenced && self.is_recent(b.fencing_record))
-                .map(|b| (b.id, b.fencing_record))
-                .collect()
+            let unfenced = self.registered_brokers().filter(|b| !b.fenced && self.is_recent(b.fencing_record));
+            unfenced.map(|b| (b.id, b.fencing_record)).collect()
         });
         let offset = |record| self.log().origin(record).map(|origin| origin.offset);
         recently_unfenced.get(&broker).is_some_and(|up| offset(*up) > offset(record))

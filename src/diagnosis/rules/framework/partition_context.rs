@@ -47,21 +47,13 @@ impl<'a> PartitionContext<'a> {
     pub(crate) fn new(
         context: &'a Context<'a>,
         topic: &'a Arc<Topic>,
-        partition: &'a Partition,
+        state: &'a Partition,
         topic_min_isr: Option<i32>,
     ) -> Self {
-        let view = context.image().records().partition_view(partition);
-        let directories = context.brokers.dir_statuses(&view).fold(0, |all, (_, status)| all | 1 << status as u8);
-        let min_isr = context.min_isr.resolve(topic_min_isr, partition.leader().0);
-        Self {
-            context,
-            topic,
-            state: partition,
-            view,
-            min_isr,
-            dir_status_bits: directories,
-            missing_replica_cause: OnceCell::new(),
-        }
+        let view = context.image().records().partition_view(state);
+        let dir_status_bits = context.brokers.dir_statuses(&view).fold(0, |all, (_, status)| all | 1 << status as u8);
+        let min_isr = context.min_isr.resolve(topic_min_isr, state.leader().0);
+        Self { context, topic, state, view, min_isr, dir_status_bits, missing_replica_cause: OnceCell::new() }
     }
 
     /// Its topic and number.

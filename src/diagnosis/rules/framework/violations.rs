@@ -130,18 +130,14 @@ impl<'a> Violations<'a> {
     ) -> bool {
         let room = self.affected.objects.len() < self.max_listed;
         if room || self.baseline.is_some() || self.affected.count < Self::MAX_NAMED_OBJECTS as u64 {
-            let ((object, path), record, detail) = describe();
+            let ((name, path), record, description) = describe();
             if self.baseline.is_some_and(|baseline| baseline.objects.contains(&path)) {
                 self.baselined += 1;
                 return false;
             }
             if room {
-                self.affected.objects.push(AffectedObject {
-                    name: object,
-                    path,
-                    description: detail,
-                    location: record.map(|record| record_location(self.image.log(), record)).unwrap_or_default(),
-                });
+                let location = record.map(|record| record_location(self.image.log(), record)).unwrap_or_default();
+                self.affected.objects.push(AffectedObject { name, path, description, location });
             }
         }
         self.affected.count += 1;
