@@ -317,8 +317,8 @@ impl<'a> NodeRepair<'a> {
                 return Err(Reason::Inconsistent.refuse(message, "format them, and run `kraftlens recover` again"));
             }
             if sums.is_empty() && match_score(&best[0]) == (false, true, false) {
-                let message = format!("{} is empty, but the plan's empty disk is {}", dir.display(), best[0].1.name);
-                return Err(Reason::DiskMismatch.refuse(message, "if it is that disk, give a link of that name to it"));
+                let message = format!("{} is not the empty disk that the plan calls {}", dir.display(), best[0].1.name);
+                return Err(Reason::DiskMismatch.refuse(message, "check the path, or pass a symlink with that name"));
             }
             let chosen = repair(&best[0]);
             chosen.check_matches_plan(plan, sums)?;

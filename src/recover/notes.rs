@@ -77,7 +77,7 @@ note_codes! {
     Changed Identity "These log directories get a new identity in meta.properties.";
     Changed Replicas "These partitions get other replicas, or stop their reassignment.";
     Changed ReplicaBehind "These replicas are behind or empty, and copy from the new leader.";
-    Changed IncompleteReplica "These replicas or their leaders lack segments. They are set aside, and copy from the leader.";
+    Changed IncompleteReplica "These replicas have a corrupt batch, or they or their leaders lack segments. They are set aside, and copy from the leader.";
     Changed RestoredDirectory "These directories are put back in use.";
     Changed EpochList "The leader-epoch-checkpoint of these directories contradicts their log, and is replaced.";
     Changed UnusedDirectory "These directories are not needed, and are set aside.";

@@ -69,7 +69,7 @@ impl ReplicaPlacer<'_, '_, '_> {
         let compacted_below = all.iter().filter_map(|own| own.entry_in(&own.disk.dir.compacted_offsets)).max();
         let is_lost = |gap: &Range<Offset>| !topic.may_be_compacted() && Some(gap.end) > compacted_below;
         all.iter_mut().for_each(|own| own.gaps = &own.gaps[..own.gaps.partition_point(is_lost)]);
-        // A leader makes its followers drop what is before its own start, so among equals the longest log leads.
+        // Among equals the most complete log leads, then the longest: followers drop what is before their leader's start.
         all.sort_by_key(|own| {
             (
                 Reverse(own.last_epoch_and_end()),
@@ -271,6 +271,7 @@ fn differs_by_lost_segments(replica: &Replica<'_>, leader: &Replica<'_>) -> bool
     let starts_later = |one: &Replica<'_>, other: &Replica<'_>| {
         one.lost_prefix().is_some() && one.log.start_offset > other.log.start_offset
     };
-    let hides_messages = replica.gaps.iter().any(|gap| leader.has_any_in(gap));
+    let is_corrupt = replica.log.end_behind_damage.is_some() && !std::ptr::eq(replica.log, leader.log);
+    let hides_messages = is_corrupt || replica.gaps.iter().any(|gap| leader.has_any_in(gap));
     starts_later(replica, leader) || starts_later(leader, replica) || hides_messages
 }

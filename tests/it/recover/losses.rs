@@ -308,6 +308,21 @@ fn messages_behind_a_corrupt_batch_are_announced_unless_the_leader_has_them() {
 }
 
 #[test]
+fn follower_with_a_corrupt_batch_is_set_aside_and_rules_out_a_plan_by_hand() {
+    let drill = Drill::new("old-backup");
+    let path = drill.path("broker-4/data/orders-1").join(writer::segment_name(Offset(0)));
+    let mut bytes = fs::read(&path).unwrap();
+    bytes[100] ^= 1;
+    fs::write(path, bytes).unwrap();
+    let recovery = drill.recover(&none());
+    assert_eq!(
+        subjects(&recovery, NoteCode::IncompleteReplica),
+        [drill.path("broker-4/data/orders-1").to_str().unwrap()]
+    );
+    assert_eq!((recovery.has_losses(), recovery.simpler_repair(&drill.evidence())), (false, None));
+}
+
+#[test]
 fn partition_that_only_a_checkpoint_names_is_announced() {
     let drill = Drill::new("metadata-lost");
     let vanished = || subjects(&drill.recover(&with_release("4.4")), NoteCode::VanishedPartition).join(" ");
