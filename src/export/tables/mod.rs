@@ -43,7 +43,7 @@ impl ObjectRow<'_, '_> {
         field.write(self.object, Some(self.derived), sink);
     }
 
-    /// Whether the previous row has the same value.
+    /// Whether the previous row has the same value. Never true for the first row that a writer asks for.
     fn is_same_as_previous(&self, field: &Field) -> bool {
         (field.same_per_topic && self.same_topic) || (field.same_per_snapshot && self.same_snapshot)
     }

@@ -22,7 +22,7 @@ use std::sync::{Arc, mpsc};
 
 const ROWS_PER_GROUP: usize = 1 << 16;
 /// How many rows are buffered before they are encoded. They should fit into the CPU's cache.
-const ROWS_PER_BATCH: usize = 1 << 10;
+const ROWS_PER_BATCH: usize = 1 << 9;
 /// How many row groups may wait to be written. It limits the memory on machines with many cores.
 const MAX_PENDING_GROUPS: usize = 8;
 /// The end of the year 9999. Spark and DuckDB fail on times near `i64::MAX`, which a token's expiry can be.
@@ -121,7 +121,7 @@ fn encode_group(
     properties: &WriterPropertiesPtr,
 ) -> Result<Vec<(Bytes, ColumnCloseResult)>> {
     let mut pages: Vec<_> = schema.columns().iter().map(|_| TrackedWrite::new(Vec::new())).collect();
-    let new_column = |&Column(_, kind)| ColumnBuffer { kind, reveal, leaves: Vec::new(), texts: TextCache::default() };
+    let new_column = |&Column(_, kind)| ColumnBuffer { kind, reveal, leaves: Vec::new(), ids: HashMap::default() };
     let mut batch = RowBatch { columns: table.columns.iter().map(new_column).collect(), rows: 0..0, next_column: 0 };
     let mut writers = Vec::new();
     for (index, (leaf, out)) in schema.columns().iter().zip(&mut pages).enumerate() {
@@ -162,10 +162,13 @@ impl CellWriter for RowBatch {
     fn write_object(&mut self, row: &ObjectRow<'_, '_>) {
         for (field, column) in row.fields.iter().zip(&mut self.columns) {
             match column.leaves.as_mut_slice() {
-                [leaf] if row.is_same_as_previous(field) && !leaf.is_repeated && !leaf.def_levels.is_empty() => {
-                    leaf.repeat_last()
+                _ if column.kind == T::Fields => column.write(&|sink| row.write(field, sink)),
+                [leaf] if row.is_same_as_previous(field) && !leaf.is_repeated => leaf.repeats += 1,
+                [leaf] if leaf.repeats > 0 => {
+                    leaf.expand_repeats();
+                    column.write(&|sink| row.write(field, sink));
                 }
-                _ => column.write(|sink| row.write(field, sink)),
+                _ => row.write(field, column),
             }
         }
     }
@@ -179,49 +182,84 @@ struct LeafBuffer {
     is_repeated: bool,
     /// The repetition level of the next value: 1 within a list or map, after its first element.
     next_rep_level: i16,
+    /// How many values there are, with the nulls.
+    len: usize,
+    /// How often the last value is yet to be repeated.
+    repeats: usize,
+    /// Up to the last null or empty collection.
     def_levels: Vec<i16>,
     rep_levels: Vec<i16>,
     bools: Vec<bool>,
     ints: Vec<i64>,
     reals: Vec<f64>,
+    /// Those from `text_count` on are left from the previous batch, which mostly had the same.
     texts: Vec<ByteArray>,
+    text_count: usize,
 }
 
 impl LeafBuffer {
-    fn push_level(&mut self, definition: i16) {
+    #[inline]
+    fn push_absent(&mut self, definition: i16) {
+        self.def_levels.resize(self.len, self.max_def_level);
         self.def_levels.push(definition);
-        if self.is_repeated {
-            self.rep_levels.push(self.next_rep_level);
-            self.next_rep_level = i16::from(definition > 1);
-        }
+        self.mark_present().next_rep_level = i16::from(definition > 1);
     }
 
     /// Counts a value, which the caller adds to the list for its type.
+    #[inline]
     fn mark_present(&mut self) -> &mut Self {
-        self.push_level(self.max_def_level);
+        self.len += 1;
+        if self.is_repeated {
+            self.rep_levels.push(std::mem::replace(&mut self.next_rep_level, 1));
+        }
         self
     }
 
-    fn repeat_last(&mut self) {
-        if self.def_levels.last() != Some(&self.max_def_level) {
-            return self.push_level(0);
+    fn push_text(&mut self, text: &[u8]) {
+        let is_same = |own: &&ByteArray| own.data() == text;
+        if self.texts.get(self.text_count).filter(is_same).is_some() {
+            self.mark_present().text_count += 1;
+        } else {
+            let previous = self.texts[..self.text_count].last().filter(is_same).cloned();
+            self.push_shared_text(previous.unwrap_or_else(|| text.to_vec().into()));
         }
-        match (self.ints.last(), self.texts.last(), self.bools.last(), self.reals.last()) {
-            (Some(&number), ..) => self.ints.push(number),
-            (_, Some(text), ..) => self.texts.push(text.clone()),
-            (.., Some(&flag), _) => self.bools.push(flag),
-            (.., number) => self.reals.extend(number.copied()),
+    }
+
+    fn push_shared_text(&mut self, text: ByteArray) {
+        match self.texts.get_mut(self.text_count) {
+            Some(slot) => *slot = text,
+            None => self.texts.push(text),
         }
-        self.mark_present();
+        self.mark_present().text_count += 1;
+    }
+
+    fn expand_repeats(&mut self) {
+        fn repeat_last<V: Copy>(values: &mut Vec<V>, count: usize) {
+            values.extend(values.last().map(|last| std::iter::repeat_n(*last, count)).into_iter().flatten());
+        }
+        let count = std::mem::take(&mut self.repeats);
+        if self.def_levels.len() == self.len {
+            repeat_last(&mut self.def_levels, count);
+        } else if let Some(text) = self.texts[..self.text_count].last().filter(|_| count > 0).cloned() {
+            return (0..count).for_each(|_| self.push_text(text.data()));
+        } else {
+            repeat_last(&mut self.bools, count);
+            repeat_last(&mut self.ints, count);
+            repeat_last(&mut self.reals, count);
+        }
+        self.len += count;
     }
 
     fn flush(&mut self, writer: &mut ColumnWriter<'_>) -> Result<()> {
+        self.expand_repeats();
+        self.def_levels.resize(std::mem::take(&mut self.len), self.max_def_level);
         let (def_levels, rep_levels) = (Some(&*self.def_levels), self.is_repeated.then_some(&*self.rep_levels));
+        let texts = &self.texts[..std::mem::take(&mut self.text_count)];
         match writer {
             ColumnWriter::BoolColumnWriter(out) => out.write_batch(&self.bools, def_levels, rep_levels)?,
             ColumnWriter::Int64ColumnWriter(out) => out.write_batch(&self.ints, def_levels, rep_levels)?,
             ColumnWriter::DoubleColumnWriter(out) => out.write_batch(&self.reals, def_levels, rep_levels)?,
-            ColumnWriter::ByteArrayColumnWriter(out) => out.write_batch(&self.texts, def_levels, rep_levels)?,
+            ColumnWriter::ByteArrayColumnWriter(out) => out.write_batch(texts, def_levels, rep_levels)?,
             _ => return Err(ParquetError::General("the schema has an unsupported type".to_owned())),
         };
         self.def_levels.clear();
@@ -229,16 +267,8 @@ impl LeafBuffer {
         self.bools.clear();
         self.ints.clear();
         self.reals.clear();
-        self.texts.clear();
         Ok(())
     }
-}
-
-/// Avoids an allocation for each value that repeats.
-#[derive(Default)]
-struct TextCache {
-    last: Option<ByteArray>,
-    ids: HashMap<Uuid, ByteArray, foldhash::fast::RandomState>,
 }
 
 /// Splits the values of one column among its leaves: one for most types, the key and each member for a map.
@@ -246,12 +276,12 @@ struct ColumnBuffer {
     kind: T,
     reveal: bool,
     leaves: Vec<LeafBuffer>,
-    texts: TextCache,
+    /// Saves formatting each id again.
+    ids: HashMap<Uuid, ByteArray, foldhash::fast::RandomState>,
 }
 
 impl ColumnBuffer {
-    #[inline(always)]
-    fn write(&mut self, write: impl Fn(&mut dyn ValueSink)) {
+    fn write(&mut self, write: &dyn Fn(&mut dyn ValueSink)) {
         if self.kind != T::Fields {
             return write(self);
         }
@@ -266,8 +296,8 @@ impl ValueSink for ColumnBuffer {
         match (value, self.leaves.as_mut_slice()) {
             (Value::Null | Value::AtOrBefore(_), _) => self.null(),
             (Value::Uuid(id) | Value::Directory(id), [leaf]) => {
-                let text = self.texts.ids.entry(*id).or_insert_with(|| id.to_string().into_bytes().into());
-                leaf.mark_present().texts.push(text.clone());
+                let text = self.ids.entry(*id).or_insert_with(|| id.to_string().into_bytes().into());
+                leaf.push_shared_text(text.clone());
             }
             // The old and new value of an event can have any type.
             _ if self.kind == T::Text => self.text(&value.format(ValueFormat::MachineReadable)),
@@ -280,11 +310,11 @@ impl ValueSink for ColumnBuffer {
                 max_leaf.mark_present().ints.push((*max).into());
             }
             (Value::Endpoint(host, port, protocol), [_, host_leaf, port_leaf, protocol_leaf]) => {
-                host_leaf.mark_present().texts.push(host.as_str().into());
+                host_leaf.push_text(host.as_bytes());
                 port_leaf.mark_present().ints.push((*port).into());
                 match protocol.map(|code| codes::SecurityProtocol(code).display_name().to_string()) {
-                    Some(name) => protocol_leaf.mark_present().texts.push(name.into_bytes().into()),
-                    None => protocol_leaf.push_level(protocol_leaf.max_def_level - 1),
+                    Some(name) => protocol_leaf.push_text(name.as_bytes()),
+                    None => protocol_leaf.push_absent(protocol_leaf.max_def_level - 1),
                 }
             }
             _ => self.null(),
@@ -292,7 +322,7 @@ impl ValueSink for ColumnBuffer {
     }
 
     fn null(&mut self) {
-        self.leaves.iter_mut().for_each(|leaf| leaf.push_level(0));
+        self.leaves.iter_mut().for_each(|leaf| leaf.push_absent(0));
     }
 
     fn bool(&mut self, flag: bool) {
@@ -304,13 +334,13 @@ impl ValueSink for ColumnBuffer {
     }
 
     fn ints(&mut self, numbers: Array<'_, i32>) {
-        numbers.iter().for_each(|number| self.int(number.into()));
+        let leaf = &mut self.leaves[0];
+        numbers.iter().for_each(|number| leaf.mark_present().ints.push(number.into()));
         self.end_collection();
     }
 
     fn text(&mut self, text: &str) {
-        let last = self.texts.last.take().filter(|last| last.data() == text.as_bytes());
-        self.leaves[0].mark_present().texts.push(self.texts.last.insert(last.unwrap_or_else(|| text.into())).clone());
+        self.leaves[0].push_text(text.as_bytes());
     }
 
     fn secret(&mut self, text: &str) {
@@ -329,7 +359,7 @@ impl ValueSink for ColumnBuffer {
         for leaf in &mut self.leaves {
             // The collection is empty.
             if leaf.next_rep_level == 0 {
-                leaf.push_level(1);
+                leaf.push_absent(1);
             }
             leaf.next_rep_level = 0;
         }
