@@ -30,6 +30,7 @@ pub(crate) use batch::records::{Record, RecordError, RecordErrorKind, Records};
 pub(crate) use batch::scan::{ScannedFile, Tail, control_type};
 pub(crate) use directory::discovery::{
     BUNDLE_MANIFEST, BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, DiscoveredDirs, LOG_DIR_FILES, discover,
+    is_reserved_name,
 };
 pub(crate) use directory::file_type::{FileContent, may_be_log_file};
 pub use directory::listing::IgnoredFile;

@@ -4,7 +4,7 @@ use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::NodeId;
 use crate::base::problem::Severity;
 use crate::evidence::{Node, collect};
-use crate::log::{LogOptions, SUPPLIED_CONFIG_FILE, ServerProperties, discover, may_be_log_file};
+use crate::log::{BUNDLE_MANIFEST, LogOptions, SUPPLIED_CONFIG_FILE, ServerProperties, discover, may_be_log_file};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Component, Path, PathBuf};
@@ -121,7 +121,10 @@ impl BundleContents {
         let first = parents.next().unwrap_or(Path::new(""));
         let common =
             parents.fold(first, |base, other| base.ancestors().find(|dir| other.starts_with(dir)).unwrap_or(base));
-        common.to_owned()
+        // The manifest needs its name.
+        let manifest = common.join(BUNDLE_MANIFEST);
+        let is_taken = self.parts.keys().any(|(_, path)| path.starts_with(&manifest));
+        common.parent().filter(|_| is_taken).unwrap_or(common).to_owned()
     }
 }
 

@@ -36,6 +36,12 @@ const ARCHIVE_SUFFIXES: [&str; 5] = [".tar", ".tgz", ".tar.gz", ".tar.zst", ".zi
 const MAX_DIRECTORIES: usize = 50_000;
 const MAX_DEPTH: u32 = 32;
 
+/// Whether a search draws conclusions from an entry of this name.
+pub(crate) fn is_reserved_name(name: &str) -> bool {
+    let others = ["quorum-state", "lost+found", BUNDLE_MANIFEST, BUNDLED_PARTITIONS_DIR];
+    LOG_DIR_FILES.contains(&name) || others.contains(&name) || name.starts_with(crate::log::BACKUP_DIR_PREFIX)
+}
+
 /// Whether a directory directly contains metadata segments or snapshots, by its name or by the content of one of them.
 /// A file that the user may not read counts, so that opening the directory reports it.
 pub(crate) fn contains_metadata(storage: &Storage, dir: &Path) -> bool {

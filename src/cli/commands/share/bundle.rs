@@ -100,7 +100,7 @@ pub(crate) fn run(args: &BundleArgs, global: &GlobalArgs, console: &mut Console<
 fn top_dir_name(args: &BundleArgs, contents: &BundleContents) -> String {
     let name = file_name(&args.out);
     match (name.trim_end_matches(".gz").trim_end_matches(".tar").trim_end_matches(".tgz"), &contents.nodes[..]) {
-        (name, _) if name.starts_with(char::is_alphanumeric) => name.to_owned(),
+        (name, _) if name.starts_with(char::is_alphanumeric) && !crate::log::is_reserved_name(name) => name.to_owned(),
         (_, [Some(id)]) => format!("node{id}"),
         _ => "bundle".to_owned(),
     }

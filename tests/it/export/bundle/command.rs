@@ -56,6 +56,32 @@ fn stream_has_only_the_archive_and_keeps_a_given_config() {
 }
 
 #[test]
+fn names_that_mean_something_to_a_reader_are_not_misread() {
+    let temp = tempfile::tempdir().unwrap();
+    let (data, odd) = (node(temp.path()), temp.path().join("node/kraftlens-manifest.json"));
+    fs::rename(&data, &odd).unwrap();
+    let expected = only_cluster(&["audit", arg(&odd)]);
+    for name in ["lost+found", "meta.properties", "quorum-state", "plain"] {
+        let found = only_cluster(&["audit", arg(&pack(&odd, &temp.path().join(format!("{name}.tgz")), true))]);
+        assert_eq!(crate::cli::codes(&found), crate::cli::codes(&expected), "{name}");
+        assert_eq!(found["nodes"].as_array().unwrap().len(), 1, "{name}");
+    }
+}
+
+#[test]
+fn masked_config_that_a_check_needs_is_reported_as_not_seen() {
+    for (voters, is_masked) in [("1@user:hunter2@host:9093", true), ("1@host:9093", false)] {
+        let temp = tempfile::tempdir().unwrap();
+        node(temp.path());
+        let config = format!("node.id=1\ncontroller.quorum.voters={voters}\nssl.key.password=hunter2\n");
+        fs::write(temp.path().join("node/server.properties"), config).unwrap();
+        let bundle = pack(&temp.path().join("node"), &temp.path().join("b.tgz"), false);
+        let not_seen = only_cluster(&["info", arg(&bundle)])["notSeen"].to_string();
+        assert_eq!((not_seen.contains("controller.quorum.voters"), not_seen.contains("ssl.key")), (is_masked, false));
+    }
+}
+
+#[test]
 fn altered_bundle_fails_and_names_the_file() {
     type Change = fn(&Path);
     let changes: [(&str, Change); 5] = [
