@@ -30,19 +30,23 @@ use crate::base::text::join_and;
 use crate::evidence::checks::{check_snapshot_content, log_and_snapshots_size};
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::image::{Progress, State};
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::secrets::{is_masked_value, should_mask_config};
+use crate::log::ServerProperties;
 use crate::predict::replicas::ReplicaInventory;
 use crate::predict::{Election, StartupPrediction};
 use audit::{Audit, AuditOptions};
 use serde::Serialize;
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 /// What a diagnosis takes besides the evidence.
 #[derive(Clone, Debug, Default)]
 pub struct DiagnoseOptions {
     /// For the rules about the state. Each node's own `server.properties` takes the place of `server_properties`.
     pub rules: AuditOptions,
-    /// Whether to decode the records and snapshots that Kafka never loads, however large they are. This cannot change
-    /// the plan.
+    /// Whether to decode the records and snapshots that Kafka never loads, and to look for lost segments of
+    /// partitions, however long that takes. This cannot change how the nodes are started.
     pub decodes_all_records: bool,
 }
 
@@ -51,6 +55,13 @@ impl DiagnoseOptions {
         /// About 250,000 partitions.
         const MAX_FULL_DECODE_BYTES: u64 = 32 << 20;
         self.decodes_all_records || log_and_snapshots_size(&node.log) <= MAX_FULL_DECODE_BYTES
+    }
+
+    fn reads_segments(&self, cluster: &Cluster) -> bool {
+        /// Each costs a few seeks. A bundle has the result already.
+        const MAX_SEGMENTS: usize = 5_000;
+        let partitions = cluster.log_dirs().flat_map(|dir| &dir.partitions);
+        self.decodes_all_records || partitions.map(|dir| dir.segment_count).sum::<usize>() <= MAX_SEGMENTS
     }
 }
 
@@ -81,7 +92,9 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
     let (mut audit, replayed) = audit_full_replay(best, &audit_options_for(best, options), progress)?;
     let election = Election::new(cluster);
     let (mut causes, mut inventories) = (Vec::new(), Vec::new());
-    for (index, (report, mut dir_problems)) in log_dirs::check_log_dirs(cluster).into_iter().enumerate() {
+    let reads_segments = options.reads_segments(cluster);
+    for (index, (report, mut dir_problems)) in log_dirs::check_log_dirs(cluster, reads_segments).into_iter().enumerate()
+    {
         let node = &cluster.nodes[index];
         let own = (index != cluster.best_node_index)
             .then(|| metadata_files::reopen_from_earliest(&node.log).map(State::read));
@@ -112,6 +125,9 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
     let mut evidence_gaps = find_evidence_gaps(cluster, &audit, &causes);
     if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
         evidence_gaps.push("the records that Kafka does not load, which `verify` reads".to_owned());
+    }
+    if !reads_segments {
+        evidence_gaps.push("whether partitions lack segments, which `verify` checks".to_owned());
     }
     let (audited_state, baselined_count) = (audit.audited_state().clone(), audit.baselined_count);
     Some(Diagnosis {
@@ -183,6 +199,15 @@ fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cause]) -> Vec
     let mut phrases = Vec::new();
     if cluster.nodes.iter().any(|node| node.log.is_masked()) {
         phrases.push(format!("the masked values, for which {} were not checked", join_and(&CHECKS_SKIPPED_IF_MASKED)));
+    }
+    // Not a secret by its key, but there was one in its value.
+    let is_masked = |file: &ServerProperties, key: &str| {
+        file.get(key).is_some_and(is_masked_value) && !should_mask_config(ConfigResourceType::BROKER, key, "text")
+    };
+    let configs = cluster.nodes.iter().filter_map(|node| node.config.as_ref());
+    let masked: BTreeSet<&str> = configs.flat_map(|file| file.keys().filter(|key| is_masked(file, key))).collect();
+    if !masked.is_empty() {
+        phrases.push(format!("{} in server.properties", join_and(&Vec::from_iter(masked))));
     }
     if cluster.best_node().log.cutoff_offset().is_some() {
         phrases.push("the other nodes and the partition directories at that time".to_owned());

@@ -127,7 +127,7 @@ fn read_checksums(dir: &Path) -> Result<BTreeMap<String, u32>, Refusal> {
         let hint = "give the directories that log.dirs and metadata.log.dir name";
         return Err(Reason::DiskMismatch.refuse(message, hint));
     }
-    entry_checksums(&dir, &summarize(&dir, &options)?, &options)
+    entry_checksums(&dir, &summarize(&dir)?)
 }
 
 impl DiskRepair<'_> {

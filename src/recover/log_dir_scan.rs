@@ -61,26 +61,9 @@ impl Replica<'_> {
         self.log.end_offset > self.log.start_offset
     }
 
-    /// The offsets before its first segment, if something other than Kafka removed them.
-    // Checked with Kafka 4.4.0: retention and DeleteRecords cut the list of epochs along with the log.
-    pub(super) fn lost_prefix(&self) -> Option<Range<Offset>> {
-        self.log.epochs.first().map(|(_, start)| *start..self.log.start_offset).filter(|lost| !lost.is_empty())
-    }
-
     /// The offsets that it should have, and has not.
     pub(super) fn lost_ranges(&self) -> impl Iterator<Item = Range<Offset>> {
-        self.lost_prefix().into_iter().chain(self.gaps.iter().rev().cloned())
-    }
-
-    pub(super) fn has_any_in(&self, range: &Range<Offset>) -> bool {
-        let (start, end) = (range.start.max(self.log.start_offset), range.end.min(self.log.end_offset));
-        let gap = self.log.gaps.get(self.log.gaps.partition_point(|gap| gap.start > start));
-        start < end && gap.is_none_or(|gap| gap.end < end)
-    }
-
-    /// Its partition's entry in one of the offset checkpoints of its disk.
-    pub(super) fn entry_in(&self, offsets: &BTreeMap<(String, i32), Offset>) -> Option<Offset> {
-        offsets.get(&(self.dir.topic().to_owned(), self.dir.partition)).copied()
+        self.log.lost_prefix().into_iter().chain(self.gaps.iter().rev().cloned())
     }
 
     /// How far its log got. Of two replicas, the greater one has all that was acknowledged.
@@ -125,7 +108,7 @@ pub(super) fn read_disks(evidence: &Evidence) -> Result<Vec<Disk<'_>>, Refusal> 
             if dir.is_copy_without_segments {
                 return Err(unreadable(&dir.path, "this copy lacks the segments of its partitions"));
             }
-            disks.push(Disk { node_id, node, dir, summaries: summarize(dir, node.log.options())? });
+            disks.push(Disk { node_id, node, dir, summaries: summarize(dir)? });
         }
     }
     disks.sort_by_key(|disk| (disk.node_id, disk.dir.path.file_name(), disk.dir.directory_id()));
@@ -141,15 +124,14 @@ fn has_unfinished_repair(dir: &Path, options: &LogOptions) -> bool {
     entries.iter().filter(is_backup).any(|backup| files.is_file(&backup.join(UNFINISHED_REPAIR_MARKER)))
 }
 
-pub(super) fn summarize(dir: &LogDir, options: &LogOptions) -> Result<Vec<PartitionSummary>, Refusal> {
+pub(super) fn summarize(dir: &LogDir) -> Result<Vec<PartitionSummary>, Refusal> {
     if let Err(MetaPropertiesError::Unreadable(reason)) = &dir.identity {
         return Err(unreadable(&dir.path.join(META_PROPERTIES), reason));
     }
-    let files = options.open_storage(&dir.path).map_err(|error| unreadable(&dir.path, error.kind()))?;
     let read = |partition: &PartitionDir| {
         let summary = match &partition.topic_id {
             TopicIdFile::Unreadable(reason) => Err(reason.to_string()),
-            _ => partition.summarize(&files, &dir.path),
+            _ => partition.summarize(dir),
         };
         summary.map_err(|reason| unreadable(&dir.path.join(&*partition.name), reason))
     };
@@ -184,12 +166,8 @@ pub(super) fn index_partitions<'a>(disks: &'a [Disk<'a>], notes: &mut Notes) -> 
 }
 
 /// A checksum for each entry of a log directory that a plan depends on. A bundle gives the same as its directory.
-pub(super) fn entry_checksums(
-    dir: &LogDir,
-    summaries: &[PartitionSummary],
-    options: &LogOptions,
-) -> Result<BTreeMap<String, u32>, Refusal> {
-    let files = options.open_storage(&dir.path).map_err(|error| unreadable(&dir.path, error.kind()))?;
+pub(super) fn entry_checksums(dir: &LogDir, summaries: &[PartitionSummary]) -> Result<BTreeMap<String, u32>, Refusal> {
+    let files = &dir.storage;
     let partitions = dir.partitions.iter().zip(summaries);
     let mut sums: BTreeMap<String, u32> = partitions
         .map(|(dir, log)| {

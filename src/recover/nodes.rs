@@ -213,7 +213,7 @@ impl<'a> Nodes<'a> {
         snapshot_id: (Offset, Epoch),
         notes: &mut Notes,
     ) -> Result<(), Refusal> {
-        let Disk { node_id, node, dir, summaries } = &self.disks[index];
+        let Disk { node_id, dir, summaries, .. } = &self.disks[index];
         let name = dir.path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let old_id = dir.directory_id().filter(|id| !id.is_reserved());
         let new_id = || derive_directory_id(&format!("{} {node_id} {index} {snapshot_id:?}", self.cluster_id));
@@ -229,7 +229,7 @@ impl<'a> Nodes<'a> {
             notes.add(NoteCode::Identity, dir.path.display(), text.lines().skip(1).join(", "));
             files.insert(META_PROPERTIES.to_owned(), text);
         }
-        let checksum = combine_checksums(&entry_checksums(dir, summaries, node.log.options())?);
+        let checksum = combine_checksums(&entry_checksums(dir, summaries)?);
         self.directory_ids.push(directory_id.unwrap_or(Uuid::ZERO));
         self.plans.push(DiskPlan { node: *node_id, name, checksum, has_metadata, files, ..DiskPlan::default() });
         Ok(())

@@ -65,10 +65,10 @@ impl ReplicaPlacer<'_, '_, '_> {
         let rank =
             |replica: &Replica<'_>| old.replicas.iter().position(|id| *id == replica.broker()).unwrap_or(usize::MAX);
         let mut all = all.to_vec();
-        // A follower copies the gaps that its leader's cleaner has made, and they outlast a change of cleanup.policy.
-        let compacted_below = all.iter().filter_map(|own| own.entry_in(&own.disk.dir.compacted_offsets)).max();
-        let is_lost = |gap: &Range<Offset>| !topic.may_be_compacted() && Some(gap.end) > compacted_below;
-        all.iter_mut().for_each(|own| own.gaps = &own.gaps[..own.gaps.partition_point(is_lost)]);
+        let compacted_below = all.iter().filter_map(|own| own.dir.entry_in(&own.disk.dir.compacted_offsets)).max();
+        for own in &mut all {
+            own.gaps = if topic.may_be_compacted() { &[] } else { own.log.gaps_after(compacted_below) };
+        }
         // Among equals the most complete log leads, then the longest: followers drop what is before their leader's start.
         all.sort_by_key(|own| {
             (
@@ -183,7 +183,7 @@ impl ReplicaPlacer<'_, '_, '_> {
     /// Announces the messages that the leader, the first of `all`, has lost. Returns whether there are any.
     fn note_missing_segments(&mut self, all: &[Replica<'_>], subject: &str) -> bool {
         let describe = |lost: Range<Offset>| {
-            let other = all.iter().find(|own| own.has_any_in(&lost));
+            let other = all.iter().find(|own| own.log.has_any_in(&lost));
             let rescue = other.map(|own| format!(" (some are in {})", own.path().display())).unwrap_or_default();
             format!("{} to {}{rescue}", lost.start, lost.end.plus(-1))
         };
@@ -200,7 +200,7 @@ impl ReplicaPlacer<'_, '_, '_> {
             self.notes.add(NoteCode::NoReplica, subject, "");
             return true;
         };
-        let recorded = |own: &Replica<'_>| own.entry_in(&own.disk.dir.checkpointed_offsets);
+        let recorded = |own: &Replica<'_>| own.dir.entry_in(&own.disk.dir.checkpointed_offsets);
         let recorded = used.iter().filter(|own| own.dir.suffix.is_none()).filter_map(recorded).max();
         if let Some(end) = recorded.filter(|end| *end > leader.log.end_offset) {
             self.notes.add(
@@ -269,9 +269,9 @@ impl ReplicaPlacer<'_, '_, '_> {
 // Checked with Kafka 4.4.0: a leader without a middle segment serves the rest, and nothing reports the gap.
 fn differs_by_lost_segments(replica: &Replica<'_>, leader: &Replica<'_>) -> bool {
     let starts_later = |one: &Replica<'_>, other: &Replica<'_>| {
-        one.lost_prefix().is_some() && one.log.start_offset > other.log.start_offset
+        one.log.lost_prefix().is_some() && one.log.start_offset > other.log.start_offset
     };
     let is_corrupt = replica.log.end_behind_damage.is_some() && !std::ptr::eq(replica.log, leader.log);
-    let hides_messages = is_corrupt || replica.gaps.iter().any(|gap| leader.has_any_in(gap));
+    let hides_messages = is_corrupt || replica.gaps.iter().any(|gap| leader.log.has_any_in(gap));
     starts_later(replica, leader) || starts_later(leader, replica) || hides_messages
 }

@@ -301,6 +301,10 @@ codes! {
     StrayDirectory = "stray-directory", Info;
     /// A replica without a directory.
     MissingReplica = "missing-replica", Warning;
+    /// A replica that lacks segments before the end of its log, which neither retention nor compaction explains.
+    MissingSegments = "missing-segments", Warning;
+    /// A replica with a corrupt batch near its end, and valid ones after it.
+    CorruptReplica = "corrupt-replica", Warning;
     /// A directory or link that could not be read.
     UnreadableDirectory = "unread-directory", Warning;
 

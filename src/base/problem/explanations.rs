@@ -411,6 +411,18 @@ impl Code {
                  complete copy, its records are lost.",
                 "Bring the directory back before the broker starts. If other brokers have the data, start them first.",
             ),
+            Self::MissingSegments => help(
+                "Segment files were deleted or emptied, often to free space. A topic that was compacted earlier has such \
+                 gaps too, and has lost nothing.",
+                "Kafka does not notice, and never copies them again. While this replica leads, consumers skip those \
+                 messages, and followers delete what is before its first segment.",
+                "Unless the topic was once compacted, restore the segments from a backup or from another replica.",
+            ),
+            Self::CorruptReplica => help(
+                "The disk has damaged the segment.",
+                "After an unclean shutdown the broker cuts the log at that batch. Otherwise consumers fail there.",
+                "Save a copy of the directory, and restore the segment from a backup or from another replica.",
+            ),
             Self::UnreadableDirectory => help(
                 "You do not have permission to read the directory, or it is a broken link.",
                 KAFKA_READS_NORMALLY,

@@ -3,6 +3,7 @@
 mod identity;
 mod missing;
 mod partitions;
+mod segments;
 
 use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, Fix, Problem, Problems, Severity, StartupEffect};
@@ -18,7 +19,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// Checks the log directories of every node against the metadata to keep, or against its own if that has diverged.
-pub(super) fn check_log_dirs(cluster: &Cluster) -> Vec<(ReplicaInventory, Problems)> {
+pub(super) fn check_log_dirs(cluster: &Cluster, reads_segments: bool) -> Vec<(ReplicaInventory, Problems)> {
     let load = |node: &Node| StateWithDeletedTopics::new(node.state(), cluster.log_dirs());
     let best = load(cluster.best_node());
     let diverged =
@@ -36,6 +37,10 @@ pub(super) fn check_log_dirs(cluster: &Cluster) -> Vec<(ReplicaInventory, Proble
     let checked = nodes.into_par_iter().map(|(node, metadata, report)| {
         let mut problems = check_node(cluster, node, metadata, &report);
         problems.extend(metadata.and_then(|metadata| check_deleted_topics(node, metadata)).into_iter().collect());
+        if let Some(metadata) = metadata.filter(|_| reads_segments) {
+            problems
+                .extend(segments::check_segments(cluster, node, &report, metadata.state.image()).into_iter().collect());
+        }
         (report, problems)
     });
     checked.collect()

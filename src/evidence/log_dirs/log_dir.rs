@@ -61,6 +61,9 @@ pub struct PartitionDir {
     pub misnamed_file: Option<Box<str>>,
     /// The base offset of its newest segment or index, and whether that segment has any bytes.
     pub(super) newest_segment: Option<(Offset, bool)>,
+    /// How many segments it has on disk; 0 in a bundle.
+    #[serde(skip)]
+    pub segment_count: usize,
     /// Whether its log ends before an offset that the broker has checkpointed: segments were emptied or deleted.
     #[serde(skip)]
     pub has_lost_messages: bool,
@@ -83,12 +86,17 @@ impl PartitionDir {
         self.newest_segment.is_some_and(|(base, has_bytes)| has_bytes || base > Offset(0))
     }
 
+    /// Its partition's entry in one of the offset checkpoints of its log directory.
+    pub(crate) fn entry_in(&self, offsets: &BTreeMap<(String, i32), Offset>) -> Option<Offset> {
+        offsets.get(&(self.topic().to_owned(), self.partition)).copied()
+    }
+
     /// Where its log begins and ends, or why that cannot be read.
-    pub(crate) fn summarize(&self, files: &Storage, log_dir: &Path) -> std::result::Result<PartitionSummary, String> {
+    pub(crate) fn summarize(&self, log_dir: &LogDir) -> std::result::Result<PartitionSummary, String> {
         self.bundled_log
             .as_deref()
             .cloned()
-            .unwrap_or_else(|| PartitionSummary::load(files, &log_dir.join(&*self.name)))
+            .unwrap_or_else(|| PartitionSummary::load(&log_dir.storage, &log_dir.path.join(&*self.name)))
     }
 
     /// Reads the partitions of a bundled log directory from `dir`.
@@ -126,6 +134,7 @@ impl PartitionDir {
             leader_epoch: None,
             misnamed_file: None,
             newest_segment: None,
+            segment_count: 0,
             has_lost_messages: false,
             bundled_log: None,
         };
@@ -142,6 +151,7 @@ impl PartitionDir {
                 // Kafka: LogLoader and ProducerStateManager throw NumberFormatException, which terminates the broker.
                 Some(Err(())) if file.kind == EntryKind::File => dir.misnamed_file = Some(name.into()),
                 Some(Ok(base)) if name.ends_with(".log") || name.ends_with(".index") => {
+                    dir.segment_count += usize::from(name.ends_with(".log"));
                     newest = newest.max(Some((base, file.path)));
                 }
                 _ => {}
@@ -158,6 +168,8 @@ impl PartitionDir {
 pub struct LogDir {
     /// As it was given or found.
     pub path: Arc<Path>,
+    /// The disk or the archive that it is in.
+    pub(crate) storage: Storage,
     /// Its `meta.properties`; `Ok(None)` if the file is absent.
     pub identity: std::result::Result<Option<MetaProperties>, MetaPropertiesError>,
     /// Directories of partitions, by topic and number.
@@ -198,6 +210,7 @@ impl LogDir {
         }
         let mut dir = Self {
             path: path.into(),
+            storage: storage.clone(),
             identity: read_meta_properties(&storage, &path.join("meta.properties")),
             partitions,
             unexpected_dirs: Vec::new(),
@@ -257,10 +270,17 @@ impl LogDir {
         let has_segments = self.partitions.iter().any(|dir| dir.newest_segment.is_some());
         for dir in self.partitions.iter_mut().filter(|dir| dir.suffix.is_none() && dir.valid_topic_id().is_some()) {
             let (base, has_bytes) = dir.newest_segment.unwrap_or_default();
-            if !has_bytes && self.checkpointed_offsets.get(&(dir.topic().to_owned(), dir.partition)) > Some(&base) {
+            if !has_bytes && dir.entry_in(&self.checkpointed_offsets) > Some(base) {
                 (dir.has_lost_messages, self.is_copy_without_segments) = (has_segments, !has_segments);
             }
         }
+    }
+
+    /// The directory in use here for the same partition as `other`, which is on another broker or disk.
+    pub(crate) fn find_replica_of(&self, other: &PartitionDir) -> Option<&PartitionDir> {
+        let key = (other.topic(), other.partition, None);
+        let index = self.partitions.binary_search_by(|dir| (dir.topic(), dir.partition, dir.suffix).cmp(&key)).ok()?;
+        Some(&self.partitions[index]).filter(|dir| dir.topic_id == other.topic_id)
     }
 
     /// The files in partition directories whose names stop a broker.

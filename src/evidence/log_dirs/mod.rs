@@ -1,6 +1,6 @@
 //! A node's log directories as they are on disk, and what the metadata says about their owner.
 //!
-//! A diagnosis reads only names, sizes and small files. A [`PartitionSummary`] also reads the last few batches.
+//! A [`LogDir`] has only names, sizes and small files. A [`PartitionSummary`] also reads the end of each segment.
 
 mod deleted_topics;
 mod dir_name;

@@ -15,7 +15,7 @@ const MAX_CRC_CHECKED_BYTES: u64 = 24 << 10;
 /// More than a million producers.
 const MAX_PRODUCER_SNAPSHOT_BYTES: u64 = 64 << 20;
 
-/// What recovery needs to know about one partition directory. It is the same for the directory and for its bundle.
+/// What diagnosis and recovery need to know about one partition directory. It is the same for the directory and for its bundle.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct PartitionSummary {
@@ -47,6 +47,29 @@ impl PartitionSummary {
     /// The reason why a part of it cannot be read.
     pub fn read(dir: &Path, options: &LogOptions) -> Result<Self, String> {
         Self::load(&options.open_storage(dir).map_err(|error| error.kind().to_string())?, dir)
+    }
+
+    /// The offsets before its first segment, if something other than Kafka removed them.
+    // Checked with Kafka 4.4.0: retention and DeleteRecords cut the list of epochs along with the log.
+    pub(crate) fn lost_prefix(&self) -> Option<Range<Offset>> {
+        self.epochs.first().map(|(_, start)| *start..self.start_offset).filter(|lost| !lost.is_empty())
+    }
+
+    /// The gaps that a log cleaner which got up to `compacted_below` does not explain, newest first. The cleaner of any
+    /// replica counts: a follower copies its leader's gaps, and they outlast a change of `cleanup.policy`.
+    pub(crate) fn gaps_after(&self, compacted_below: Option<Offset>) -> &[Range<Offset>] {
+        &self.gaps[..self.gaps.partition_point(|gap| Some(gap.end) > compacted_below)]
+    }
+
+    pub(crate) fn has_any_in(&self, range: &Range<Offset>) -> bool {
+        let (start, end) = (range.start.max(self.start_offset), range.end.min(self.end_offset));
+        let gap = self.gaps.get(self.gaps.partition_point(|gap| gap.start > start));
+        start < end && gap.is_none_or(|gap| gap.end < end)
+    }
+
+    pub(crate) fn has_all_in(&self, range: &Range<Offset>) -> bool {
+        let is_outside = |gap: &Range<Offset>| gap.end <= range.start || range.end <= gap.start;
+        self.start_offset <= range.start && range.end <= self.end_offset && self.gaps.iter().all(is_outside)
     }
 
     pub(super) fn load(files: &Storage, dir: &Path) -> Result<Self, String> {

@@ -294,14 +294,16 @@ impl Packer<'_> {
         self.progress.set_total(dir.partitions.len() * PROGRESS_BYTES_PER_PARTITION);
         let mut lines = Vec::new();
         for chunk in dir.partitions.chunks(256) {
-            let files = &self.files;
-            let logs: Vec<_> = chunk.par_iter().map(|partition| partition.summarize(files, &dir.path)).collect();
+            let logs: Vec<_> = chunk.par_iter().map(|partition| partition.summarize(dir)).collect();
             for (partition, log) in chunk.iter().zip(logs) {
                 if let Err(reason) = &log {
                     let path = dir.path.join(&*partition.name);
                     let is_on_disk = partition.bundled_log.is_none();
                     // A running broker has renamed or deleted it.
-                    if is_on_disk && files.is_missing(&path) && !partition.name.contains(char::REPLACEMENT_CHARACTER) {
+                    if is_on_disk
+                        && dir.storage.is_missing(&path)
+                        && !partition.name.contains(char::REPLACEMENT_CHARACTER)
+                    {
                         continue;
                     }
                     self.summary.warnings.push(Error::io(io::Error::other(reason.clone()), &path));

@@ -4,7 +4,7 @@ use super::{Drill, contents, none, subjects};
 use crate::cli::{arg, items, kraftlens};
 use crate::support::{project, subdirs};
 use kraftlens::internal::recover::{NoteCode, RecoveryPlan};
-use kraftlens::{DiagnoseOptions, Safety, Scope, assess};
+use kraftlens::{Code, DiagnoseOptions, Safety, Scope, Severity, assess};
 use serde_json::Value;
 use std::fs;
 
@@ -80,6 +80,18 @@ fn lost_segments_are_noticed_but_not_those_that_kafka_removed() {
     let damaged = ["broker-4/data/journal-0", "broker-5/data/journal-1", "broker-6/data/journal-2"];
     assert!(dirs.len() == 3 && dirs.iter().zip(damaged).all(|(dir, name)| dir.ends_with(name)), "{dirs:?}");
     assert!(!recovery.has_losses());
+}
+
+#[test]
+fn diagnosis_reports_the_same_lost_segments_and_none_after_the_repair() {
+    let drill = Drill::new("segments-lost");
+    let damaged = ["broker-4/data/journal-0", "broker-5/data/journal-1", "broker-6/data/journal-2"];
+    assert_eq!(drill.damaged_replicas(), damaged.map(|dir| (Code::MissingSegments, Severity::Error, dir.to_owned())));
+    // By itself, a broker cannot tell whether the topic was once compacted.
+    let alone = crate::cli::only_cluster(&["info", arg(&drill.path("broker-4"))]);
+    assert!(crate::cli::codes(&alone).contains(&"missing-segments"), "{alone}");
+    drill.apply(&drill.recover(&none()).plan);
+    assert_eq!(drill.damaged_replicas(), []);
 }
 
 #[test]

@@ -4,6 +4,7 @@ use super::*;
 use crate::support::builder::{ALLOW, acl, config, remove_scram};
 use crate::support::copy_dir;
 use kraftlens::internal::record::record;
+use kraftlens::{Code, Severity};
 use kraftlens::{Kind, Object, Value, ids};
 
 fn topic_config(state: &State, topic: &str, key: &str) -> Option<String> {
@@ -269,6 +270,41 @@ fn gaps_below_the_offset_of_the_log_cleaner_are_not_lost() {
     for (offset, is_lost) in [(gap.end.0, false), (gap.end.0 - 1, true)] {
         fs::write(drill.path("broker-5/data/cleaner-offset-checkpoint"), format!("0\n1\norders 1 {offset}\n")).unwrap();
         assert_eq!(drill.recover(&none()).has_losses(), is_lost);
+        assert_eq!(drill.damaged_replicas().len(), if is_lost { 3 } else { 0 });
+    }
+}
+
+#[test]
+fn diagnosis_blames_neither_compaction_nor_tiered_storage() {
+    let drill = Drill::healthy();
+    remove_batch(&drill, "broker-4/data/customers-0", 2);
+    remove_batch(&drill, "broker-4/data/orders-1", 0);
+    assert_eq!(drill.damaged_replicas(), [(Code::MissingSegments, Severity::Error, "broker-4/data/orders-1".into())]);
+    drill.append("", &[crate::support::builder::config(2, "orders", "remote.storage.enable", Some("true"))]);
+    assert_eq!(drill.damaged_replicas(), []);
+}
+
+#[test]
+fn diagnosis_advises_no_copy_of_a_replica_that_lacks_other_messages() {
+    let drill = Drill::healthy();
+    for (broker, batch) in [(4, 1), (5, 2), (6, 0)] {
+        remove_batch(&drill, &format!("broker-{broker}/data/orders-1"), batch);
+    }
+    let severities: Vec<_> = drill.damaged_replicas().into_iter().map(|(_, severity, _)| severity).collect();
+    assert_eq!(severities, [Severity::Warning; 3]);
+}
+
+#[test]
+fn only_verify_reads_thousands_of_segments() {
+    let drill = Drill::healthy();
+    remove_batch(&drill, "broker-4/data/orders-1", 2);
+    for base in 0..5_000 {
+        fs::write(drill.path("broker-5/data/customers-0").join(writer::segment_name(Offset(1000 + base))), "").unwrap();
+    }
+    for (command, reads) in [("info", false), ("verify", true)] {
+        let answer = crate::cli::only_cluster(&[command, crate::cli::arg(drill.root())]);
+        assert_eq!(crate::cli::codes(&answer).contains(&"missing-segments"), reads, "{command}");
+        assert_eq!(answer["notSeen"].to_string().contains("segments"), !reads, "{command}");
     }
 }
 
@@ -304,6 +340,8 @@ fn messages_behind_a_corrupt_batch_are_announced_unless_the_leader_has_them() {
         bytes[100] ^= 1;
         fs::write(path, bytes).unwrap();
         assert_eq!(subjects(&drill.recover(&none()), NoteCode::CorruptBatch).len(), if broker == 6 { 3 } else { 0 });
+        let (code, severity, _) = drill.damaged_replicas().remove(0);
+        assert_eq!((code, severity == Severity::Error), (Code::CorruptReplica, broker < 6));
     }
 }
 

@@ -12,7 +12,7 @@ use kraftlens::internal::log::{LogOptions, writer};
 use kraftlens::internal::record::RecordBuilder;
 use kraftlens::internal::recover::apply::NodeRepair;
 use kraftlens::internal::recover::{NoteCode, Reason, RecoverOptions, Recovery, RecoveryPlan, Refusal, recover};
-use kraftlens::{Log, Offset};
+use kraftlens::{Code, Log, Offset, Severity};
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::Read as _;
@@ -96,6 +96,16 @@ impl Drill {
 
     fn evidence(&self) -> Evidence {
         collect(&[self.root().into()], &[], &LogOptions::default())
+    }
+
+    /// What a diagnosis says about segments, with each directory.
+    fn damaged_replicas(&self) -> Vec<(Code, Severity, String)> {
+        let [cluster] = self.evidence().clusters.try_into().unwrap();
+        let diagnosis = kraftlens::assess(cluster, &Default::default(), &()).unwrap().diagnosis;
+        let all = diagnosis.causes.iter().flat_map(|cause| cause.problems());
+        let found = all.filter(|problem| matches!(problem.code, Code::MissingSegments | Code::CorruptReplica));
+        let dir = |file: &Path| file.strip_prefix(self.root()).unwrap().display().to_string();
+        found.map(|problem| (problem.code, problem.severity, dir(problem.location.file.as_ref().unwrap()))).collect()
     }
 
     fn try_recover(&self, options: &RecoverOptions) -> Result<Recovery, Refusal> {
