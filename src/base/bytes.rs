@@ -33,9 +33,6 @@ pub enum CursorErrorKind {
     /// A varint with more bytes than its type allows.
     #[error("varint longer than its type")]
     VarintTooLong,
-    /// A varint beyond the range of what it represents.
-    #[error("varint {0} is out of range")]
-    VarintOutOfRange(u32),
     /// A length below the valid range.
     #[error("invalid length {0}")]
     BadLength(i64),
@@ -58,9 +55,6 @@ pub enum CursorErrorKind {
     /// A tagged field that this record version does not have.
     #[error("tagged field {0} does not exist in this record version")]
     TagNotInVersion(u32),
-    /// Tags that are not in ascending order.
-    #[error("tagged field {0} is out of order")]
-    TagOutOfOrder(u32),
     /// An unknown version of a nested struct.
     #[error("version {0} is unknown")]
     UnknownVersion(i16),

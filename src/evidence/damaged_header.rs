@@ -37,7 +37,7 @@ pub(super) fn find_damaged_header(node: NodeIndex, all_nodes: &[Arc<Node>]) -> O
                     && !batches_around_breaks(other).contains(&intact.index)
             })
         };
-        all_nodes.iter().any(has_intact).then(|| batch.location().with_offset(offset))
+        all_nodes.iter().any(has_intact).then(|| Location { offset: Some(offset), ..batch.location() })
     })
 }
 

@@ -6,7 +6,7 @@ use crate::base::problem::{Code, Defect, Defects, Severity};
 use crate::evidence::checks::{check_epochs, check_startup_files};
 use crate::evidence::log_dirs::LogDir;
 use crate::image::State;
-use crate::log::{Batch, Log, LogOptions, METADATA_DIR, MetaProperties, Record, ServerProperties};
+use crate::log::{Log, LogOptions, METADATA_DIR, MetaProperties, Record, ServerProperties};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
@@ -154,7 +154,7 @@ impl Node {
 
     /// The end of its readable records, damage notwithstanding.
     pub fn log_end(&self) -> LogEnd {
-        let last = self.batches().next_back().map(|batch| batch.header.epoch);
+        let last = self.log.applicable_batches().next_back().map(|batch| batch.header.epoch);
         let snapshot = self.log.snapshot().and_then(|file| file.kind.epoch());
         (last.max(snapshot).unwrap_or(Epoch(-1)), self.log.end_offset().unwrap_or(Offset(0)))
     }
@@ -163,7 +163,7 @@ impl Node {
     pub(crate) fn contiguous_end(&self) -> Offset {
         let mut end = self.log.segments().first().and_then(|file| file.kind.base_offset());
         end = end.max(self.snapshot_end());
-        for batch in self.batches() {
+        for batch in self.log.applicable_batches() {
             if end.is_some_and(|end| batch.header.base_offset > end) {
                 break;
             }
@@ -205,22 +205,16 @@ impl Node {
 
     /// When its first and its last record were written.
     pub(crate) fn time_span(&self) -> Option<(Timestamp, Timestamp)> {
-        let first = self.batches().next()?.header.base_timestamp;
+        let first = self.log.applicable_batches().next()?.header.base_timestamp;
         Some((first, self.state().image().provenance().time.max(first)))
-    }
-
-    /// The applicable batches of its segments.
-    pub(super) fn batches(&self) -> impl DoubleEndedIterator<Item = Batch<'_>> {
-        self.log.segments().iter().flat_map(|file| self.log.file_batches(file)).filter(Batch::may_be_applied)
     }
 }
 
 /// The records from offset `from` on that change the state: all but control records and `NoOpRecord`s.
 pub(crate) fn state_changing_records(log: &Log, from: Offset) -> impl Iterator<Item = Record<'_>> {
-    let batches = log.segments().iter().flat_map(|file| log.file_batches(file));
+    let batches = log.applicable_batches();
     let batches = batches.filter(move |batch| batch.header.next_offset() > from && !batch.header.is_control());
-    let records =
-        batches.filter(Batch::may_be_applied).flat_map(|batch| batch.records().map_while(std::result::Result::ok));
+    let records = batches.flat_map(|batch| batch.records().map_while(std::result::Result::ok));
     records.filter(move |record| record.offset >= from && !record.is_no_op())
 }
 

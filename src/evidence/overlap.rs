@@ -124,9 +124,7 @@ struct LogCursor<'a> {
 
 impl<'a> LogCursor<'a> {
     fn new(log: &'a Log) -> Self {
-        let batches = log.segments().iter().flat_map(|file| log.file_batches(file));
-        let mut side =
-            Self { batches: Box::new(batches.filter(Batch::may_be_applied)), batch: None, records: None, record: None };
+        let mut side = Self { batches: Box::new(log.applicable_batches()), batch: None, records: None, record: None };
         side.next_batch();
         side
     }

@@ -100,7 +100,6 @@ impl Conflict {
 
 /// Returns a record's file, byte position and offset.
 pub(crate) fn record_location(log: &Log, record: RecordRef) -> Location {
-    log.origin(record).map_or_else(Location::default, |origin| {
-        Location::file(origin.file).with_position(origin.position).with_offset(origin.offset)
-    })
+    log.origin(record)
+        .map_or_else(Location::default, |origin| Location::new(&origin.file, origin.position, origin.offset))
 }

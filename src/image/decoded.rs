@@ -51,7 +51,7 @@ impl<'a> DecodedRecord<'a> {
         }
         let (decoded, assumed) = if schemas.metadata_for_version(key, version).is_some() {
             (dynamic::decode(schemas, value), None)
-        } else if log.assumes_compatible() {
+        } else if log.options().assume_compatible {
             (decode_as_newest(schemas, frame, value), Some(frame))
         } else {
             return Self::decode_builtin(value);

@@ -20,17 +20,8 @@ fn escape_parentheses(name: &str) -> Cow<'_, str> {
 
 /// Formats an entity as `clientId(x)_user(y)`, and a default part as `user<default>`, so that names are unique.
 pub(crate) fn entity_name(entity: &QuotaEntity) -> String {
-    join_parts(entity.parts())
-}
-
-/// Kafka's name for an entity. It omits default parts (`ClientQuotasImageNode`), so it may be empty or ambiguous.
-pub(crate) fn entity_name_as_kafka_prints_it(entity: &QuotaEntity) -> String {
-    join_parts(entity.parts().filter(|(_, name)| name.is_some()))
-}
-
-fn join_parts<'a>(parts: impl Iterator<Item = (&'a str, Option<&'a str>)>) -> String {
     let mut out = String::new();
-    for (kind, name) in parts {
+    for (kind, name) in entity.parts() {
         let kind = if kind == "client-id" { "clientId" } else { kind };
         let separator = if out.is_empty() { "" } else { "_" };
         let _ = match name {

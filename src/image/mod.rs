@@ -232,13 +232,6 @@ impl Image {
         self.records().partition_view(partition)
     }
 
-    /// Whether a broker is in one of a partition's lists. Over millions of partitions, this is faster than reading the
-    /// lists.
-    #[inline]
-    pub fn is_broker_in_list(&self, partition: &Partition, list: BrokerList, broker: i32) -> bool {
-        self.records().is_broker_in_list(partition, list, broker)
-    }
-
     /// Decodes a broker's records. Returns `None` if the file no longer contains them.
     pub(crate) fn broker_view<'a>(&'a self, broker: &'a Broker) -> Option<BrokerView<'a>> {
         self.records().broker_view(broker)

@@ -2,7 +2,7 @@
 //! contiguous.
 
 use super::directory::snapshot_probe::{ends_with_footer, read_header_time};
-use super::{Batch, FileKind, Log};
+use super::{FileKind, Log};
 use crate::base::ids::{Offset, Timestamp};
 
 /// An inclusive range of offsets at which the state is known.
@@ -52,7 +52,7 @@ impl Log {
 
     fn contiguous_ranges(&self) -> Vec<OffsetRange> {
         let mut ranges: Vec<OffsetRange> = Vec::new();
-        for batch in self.segments().iter().flat_map(|file| self.file_batches(file)).filter(Batch::may_be_applied) {
+        for batch in self.applicable_batches() {
             let (first, last, time) =
                 (batch.header.base_offset, batch.header.last_offset(), Some(batch.header.max_timestamp));
             match ranges.last_mut() {

@@ -1,5 +1,6 @@
 //! Segment and snapshot files, and the parsing of their names.
 
+use crate::base::error::Location;
 use crate::base::ids::{Epoch, Offset, Position, Timestamp};
 use crate::source::BufferId;
 use std::borrow::Cow;
@@ -181,4 +182,10 @@ pub struct LogFile {
     pub last_contained_time: Option<Timestamp>,
     /// Whether it ends with a snapshot footer.
     pub has_footer: bool,
+}
+
+impl LogFile {
+    pub(crate) fn location(&self) -> Location {
+        Location::file(Arc::clone(&self.path))
+    }
 }

@@ -334,11 +334,6 @@ impl Log {
         self.options.schemas.as_deref().unwrap_or(Schemas::builtin())
     }
 
-    /// Whether to apply a record of an unknown newer version if the highest known layout consumes all its bytes.
-    pub(crate) fn assumes_compatible(&self) -> bool {
-        self.options.assume_compatible
-    }
-
     /// Whether records are decoded by the built-in typed readers alone.
     pub(crate) fn has_only_built_in_schemas(&self) -> bool {
         self.options.schemas.is_none() && !self.options.assume_compatible
@@ -412,6 +407,11 @@ impl Log {
     /// The batches of one of its files.
     pub fn file_batches(&self, file: &LogFile) -> impl DoubleEndedIterator<Item = Batch<'_>> {
         file.batch_range.clone().filter_map(|index| self.batch(index))
+    }
+
+    /// The batches of the segments whose records may be applied.
+    pub(crate) fn applicable_batches(&self) -> impl DoubleEndedIterator<Item = Batch<'_>> {
+        self.segments().iter().flat_map(|file| self.file_batches(file)).filter(Batch::may_be_applied)
     }
 
     /// The exclusive end offset of the log, or of a snapshot ahead of it. `None` for a standalone snapshot whose end is

@@ -130,28 +130,6 @@ fn object_dirs(path: &[NamePattern]) -> impl Iterator<Item = &'static (&'static 
     OBJECT_TREE_DIRS.iter().filter(|(dir, _)| path.iter().zip(*dir).all(|(part, name)| part.matches(name)))
 }
 
-impl Selector {
-    /// Parses a tree path.
-    pub(crate) fn from_path(text: &str) -> Self {
-        let part = |component| match component {
-            Component::Quoted(name) => NamePattern::from(name),
-            Component::Unquoted(name) => NamePattern::parse(&name),
-        };
-        let mut path: Vec<_> = split(text.strip_suffix("...").unwrap_or(text)).into_iter().map(part).collect();
-        // Some objects have several nodes.
-        match path.as_slice() {
-            [first, ..] if &**first == "decommissioned" => {
-                path.splice(..1, ["image", "cluster", "controllers"].map(NamePattern::from));
-            }
-            [_, topics, _, _, field] if &**topics == "topics" && !is_number_or_wildcard(field) => {
-                path.pop();
-            }
-            _ => {}
-        }
-        Self::Path(path)
-    }
-}
-
 fn is_number_or_wildcard(name: &NamePattern) -> bool {
     name.pattern.is_some() || name.parse::<i32>().is_ok()
 }
@@ -258,6 +236,26 @@ fn owner_kind(subject: &RecordSubject<'_>) -> Option<Kind> {
 }
 
 impl Selector {
+    /// Parses a tree path.
+    pub(crate) fn from_path(text: &str) -> Self {
+        let part = |component| match component {
+            Component::Quoted(name) => NamePattern::from(name),
+            Component::Unquoted(name) => NamePattern::parse(&name),
+        };
+        let mut path: Vec<_> = split(text.strip_suffix("...").unwrap_or(text)).into_iter().map(part).collect();
+        // Some objects have several nodes.
+        match path.as_slice() {
+            [first, ..] if &**first == "decommissioned" => {
+                path.splice(..1, ["image", "cluster", "controllers"].map(NamePattern::from));
+            }
+            [_, topics, _, _, field] if &**topics == "topics" && !is_number_or_wildcard(field) => {
+                path.pop();
+            }
+            _ => {}
+        }
+        Self::Path(path)
+    }
+
     /// Whether the selector matches `subject`.
     pub(crate) fn matches(&self, subject: &RecordSubject<'_>) -> bool {
         let Some(kind) = subject.kind else { return *self == Self::All };

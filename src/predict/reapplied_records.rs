@@ -2,8 +2,8 @@
 
 use super::StartupEvent;
 use crate::base::problem::{Code, StartupEffect};
-use crate::image::DecodedRecord;
-use crate::log::{Batch, Log};
+use crate::image::{DecodedRecord, type_name};
+use crate::log::Log;
 use crate::model::Id;
 use crate::record::MetadataRecord;
 use std::collections::BTreeMap;
@@ -40,10 +40,7 @@ pub(super) fn find_reapplied_record(log: &Log) -> Option<StartupEvent> {
     let end = log.first_applied_offset();
     log.snapshot()?;
     let batch = log
-        .segments()
-        .iter()
-        .flat_map(|file| log.file_batches(file))
-        .filter(Batch::may_be_applied)
+        .applicable_batches()
         .take_while(|batch| batch.header.base_offset < end)
         .last()
         .filter(|batch| end <= batch.header.last_offset() && !batch.header.is_control())?;
@@ -69,8 +66,7 @@ pub(super) fn find_reapplied_record(log: &Log) -> Option<StartupEvent> {
         if exists != (effect == ObjectEffect::Creates) {
             continue;
         }
-        let schema = crate::record::schema::Schemas::builtin().metadata(api_key);
-        let name = schema.map_or("record", |schema| schema.name());
+        let name = type_name(api_key);
         let description = format!(
             "stops as a controller at offset {}: it applies offsets {} to {} again, and a {name} cannot apply twice",
             record.offset,

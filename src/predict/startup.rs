@@ -6,7 +6,7 @@ use crate::base::ids::{Epoch, Offset, Position};
 use crate::base::problem::{Code, DataLoss, Defect, Defects, Severity, StartupEffect};
 use crate::evidence::{LogEnd, Node};
 use crate::image::State;
-use crate::log::{Batch, FileKind, Log};
+use crate::log::{Batch, FileKind, Log, file_name};
 use serde::Serialize;
 use std::borrow::Borrow;
 use std::collections::HashSet;
@@ -200,13 +200,11 @@ fn predict_truncation(log: &Log, defects: &Defects) -> Option<StartupEvent> {
     let index = location.file.as_ref().map(|file| file.with_extension("index"));
     let index = index.filter(|index| truncation.deleted_segments > 0 && !log.storage().is_file(index));
     let exception = index.map_or_else(String::new, |index| {
-        format!(
-            " (without {}, as here, it keeps the later segments, after missing records)",
-            file_name(&Location::file(index))
-        )
+        format!(" (without {}, as here, it keeps the later segments, after missing records)", file_name(&index))
     });
     let deletions = truncation.describe_deletions();
-    let description = format!("truncates {} at byte {position}{deletions}{loss}{exception}", file_name(location));
+    let name = location.file.as_deref().map(file_name).unwrap_or_default();
+    let description = format!("truncates {name} at byte {position}{deletions}{loss}{exception}");
     Some(StartupEvent {
         effect: StartupEffect::Truncates,
         code: Code::CrcMismatch,
@@ -223,11 +221,6 @@ fn salvageable_range(log: &Log, defects: &Defects) -> Option<(Offset, Offset)> {
     let salvageable = damaged.filter(in_log).flat_map(|defect| &defect.salvageable);
     let spans = salvageable.filter(|o| o.crc.is_some()).map(|o| o.offsets);
     spans.map(|(first, last)| (first, last.plus(1))).reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)))
-}
-
-fn file_name(location: &Location) -> String {
-    let file_name = location.file.as_ref().and_then(|path| path.file_name());
-    file_name.unwrap_or_default().to_string_lossy().into_owned()
 }
 
 /// The snapshot that Kafka would load. It chooses by name and does not check for a footer.
@@ -248,7 +241,7 @@ fn latest_snapshot(log: &Log) -> Option<(Epoch, Offset, Arc<Path>)> {
 fn dropped_log_event(log: &Log, end: Offset, snapshot: &Path) -> StartupEvent {
     let lost = log.segments_end().filter(|log_end| *log_end > end).map(|log_end| DataLoss::from_offsets(end..log_end));
     let location = Location::file(snapshot);
-    let name = file_name(&location);
+    let name = file_name(snapshot);
     let description =
         format!("deletes the whole log and begins it again at offset {end}: {name} is ahead of what is left");
     StartupEvent { effect: StartupEffect::DropsLog, code: Code::SnapshotAhead, location, description, lost }
@@ -261,7 +254,7 @@ fn predict_snapshot_load(log: &Log, path: &Arc<Path>, defects: &Defects) -> Opti
         let mut own = defects.stored().iter().filter(|defect| defect.location.file.as_ref() == Some(path));
         own.find(|defect| codes.contains(&defect.code) && defect.effect != Some(StartupEffect::LoadsPartialSnapshot))
     };
-    let file = file_name(&Location::file(Arc::clone(path)));
+    let file = file_name(path);
     let fails = |defect| StartupEvent::new(StartupEffect::FailsLoading, defect, format!("stops while it loads {file}"));
     if let Some(defect) = first(&[CrcMismatch, ZeroTail, NotABatch, UnsupportedMagic, UnreadableFile, NoHeader]) {
         return Some(fails(defect));

@@ -78,34 +78,33 @@ impl<'a> Labeler<'a> {
 
     // Kafka: DefaultRecord.
     fn label_frame(&mut self, cursor: &mut Cursor<'a>, is_control: bool) -> CursorResult<()> {
-        self.label_number("length", cursor, |cursor| cursor.varint().map(i64::from))?;
-        self.label_number("attributes", cursor, |cursor| cursor.i8().map(i64::from))?;
+        self.label_number("length", cursor, Cursor::varint)?;
+        self.label_number("attributes", cursor, Cursor::i8)?;
         self.label_number("timestampDelta", cursor, Cursor::varlong)?;
-        self.label_number("offsetDelta", cursor, |cursor| cursor.varint().map(i64::from))?;
-        let key_size = self.label_number("keyLength", cursor, |cursor| cursor.varint().map(i64::from))?;
+        self.label_number("offsetDelta", cursor, Cursor::varint)?;
+        let key_size = self.label_number("keyLength", cursor, Cursor::varint)?;
         let key = self.take_block(cursor, key_size)?;
         match self.bytes.get(key.clone()).unwrap_or_default() {
             [_, _, _, _] if is_control => {
                 let mut inner = Cursor::at(self.bytes, key.start);
-                self.label_number("key.version", &mut inner, |cursor| cursor.i16().map(i64::from))?;
-                self.label_number("key.type", &mut inner, |cursor| cursor.i16().map(i64::from))?;
+                self.label_number("key.version", &mut inner, Cursor::i16)?;
+                self.label_number("key.type", &mut inner, Cursor::i16)?;
             }
             _ => self.add_leaf("key", key.clone(), 0, SpanValue::None),
         }
-        let value_size = self.label_number("valueLength", cursor, |cursor| cursor.varint().map(i64::from))?;
+        let value_size = self.label_number("valueLength", cursor, Cursor::varint)?;
         let value = self.take_block(cursor, value_size)?;
         if is_control {
             self.label_control_value(key, value);
         } else {
             self.label_metadata_value(value);
         }
-        let headers = self.label_number("headerCount", cursor, |cursor| cursor.varint().map(i64::from))?;
+        let headers = self.label_number("headerCount", cursor, Cursor::varint)?;
         // The loop is bounded: each header consumes at least two bytes or fails.
         for n in 0..headers {
             for part in ["key", "value"] {
                 let name = format!("headers[{n}].{part}");
-                let size =
-                    self.label_number(&format!("{name}Length"), cursor, |cursor| cursor.varint().map(i64::from))?;
+                let size = self.label_number(&format!("{name}Length"), cursor, Cursor::varint)?;
                 let block = self.take_block(cursor, size)?;
                 self.add_leaf(&name, block, 0, SpanValue::None);
             }
@@ -113,14 +112,14 @@ impl<'a> Labeler<'a> {
         Ok(())
     }
 
-    fn label_number(
+    fn label_number<T: Into<i64>>(
         &mut self,
         name: &str,
         cursor: &mut Cursor<'a>,
-        read: impl FnOnce(&mut Cursor<'a>) -> CursorResult<i64>,
+        read: impl FnOnce(&mut Cursor<'a>) -> CursorResult<T>,
     ) -> CursorResult<i64> {
         let start = cursor.position();
-        let number = read(cursor)?;
+        let number: i64 = read(cursor)?.into();
         self.add_leaf(name, start..cursor.position(), 0, SpanValue::Number(number));
         Ok(number)
     }
@@ -135,10 +134,7 @@ impl<'a> Labeler<'a> {
     fn label_control_value(&mut self, key: Range<usize>, range: Range<usize>) {
         let (key, value) = (self.bytes.get(key).unwrap_or_default(), self.bytes.get(range.clone()).unwrap_or_default());
         match dynamic::decode_control(self.schemas, key, value) {
-            Ok(Some(control)) => {
-                self.label_body(&control.data, range.start);
-                self.label_leftover(range.end.saturating_sub(control.leftover.len())..range.end);
-            }
+            Ok(Some(control)) => self.label_body(&control.data, control.leftover, range),
             _ => self.add_leaf("value", range, 0, SpanValue::Unreadable("unknown control record")),
         }
     }
@@ -152,13 +148,10 @@ impl<'a> Labeler<'a> {
         let mut cursor = Cursor::at(self.bytes, range.start);
         for name in ["value.frameVersion", "value.apiKey", "value.version"] {
             // Cannot fail: `Frame::parse` has already read these.
-            let _ = self.label_number(name, &mut cursor, |cursor| cursor.uvarint().map(i64::from));
+            let _ = self.label_number(name, &mut cursor, Cursor::uvarint);
         }
         match dynamic::decode(self.schemas, value) {
-            Ok(record) => {
-                self.label_body(&record.data, range.start);
-                self.label_leftover(range.end.saturating_sub(record.leftover.len())..range.end);
-            }
+            Ok(record) => self.label_body(&record.data, record.leftover, range),
             Err(super::ParseError::MalformedBody(..)) => {
                 let read = self.add_fields_before_error(value, range.start);
                 let rest = range.start.saturating_add(read.max(frame.body_start))..range.end;
@@ -169,10 +162,6 @@ impl<'a> Labeler<'a> {
                 self.add_leaf("data", rest, 1, SpanValue::Unreadable("unknown type or version"));
             }
         }
-    }
-
-    fn label_leftover(&mut self, span: Range<usize>) {
-        self.add_leaf("(leftover)", span, 1, SpanValue::Unreadable("left over after the record"));
     }
 
     /// Adds the fields decoded before the error. Returns the position in the value where they end.
@@ -198,8 +187,10 @@ impl<'a> Labeler<'a> {
         end
     }
 
-    fn label_body(&mut self, data: &Struct<'a>, start: usize) {
-        self.label_struct("data", data, data.span(), start, 1);
+    fn label_body(&mut self, data: &Struct<'a>, leftover: &[u8], range: Range<usize>) {
+        self.label_struct("data", data, data.span(), range.start, 1);
+        let span = range.end.saturating_sub(leftover.len())..range.end;
+        self.add_leaf("(leftover)", span, 1, SpanValue::Unreadable("left over after the record"));
     }
 
     /// Adds a struct's fields and the bytes between them. All spans are relative to the value, which begins at `start`

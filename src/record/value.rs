@@ -392,12 +392,6 @@ impl<T> Field<T> {
             _ => None,
         }
     }
-
-    /// Whether the record holds it.
-    #[inline]
-    pub(crate) fn is_present(&self) -> bool {
-        matches!(self, Self::Present(_))
-    }
 }
 
 /// Reads a field and reports its position to `spans`.

@@ -14,23 +14,7 @@ pub struct PermissionDenied {
     /// The ancestor directory that blocks access; `None` if the path itself does.
     blocking_ancestor: Option<PathBuf>,
     /// Owner and mode.
-    owner_and_mode: Option<(Owner, u32)>,
-}
-
-/// The user that a file belongs to.
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct Owner {
-    uid: u32,
-    name: Option<String>,
-}
-
-impl fmt::Display for Owner {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.name {
-            Some(name) => f.write_str(name),
-            None => write!(f, "uid {}", self.uid),
-        }
-    }
+    owner_and_mode: Option<(String, u32)>,
 }
 
 impl PermissionDenied {
@@ -69,12 +53,12 @@ impl fmt::Display for PermissionDenied {
     }
 }
 
-fn owner_and_mode(metadata: &std::fs::Metadata) -> Option<(Owner, u32)> {
+fn owner_and_mode(metadata: &std::fs::Metadata) -> Option<(String, u32)> {
     use std::os::unix::fs::MetadataExt as _;
     let uid = metadata.uid();
     let passwd = std::fs::read_to_string("/etc/passwd").unwrap_or_default();
-    let name = user_name(uid, &passwd);
-    Some((Owner { uid, name }, metadata.mode() & 0o7777))
+    let owner = user_name(uid, &passwd).unwrap_or_else(|| format!("uid {uid}"));
+    Some((owner, metadata.mode() & 0o7777))
 }
 
 /// Looks up a user name in the contents of `/etc/passwd`.

@@ -40,12 +40,6 @@ impl Location {
         self.position = Some(position);
         self
     }
-
-    /// The same location, at this offset.
-    pub(crate) fn with_offset(mut self, offset: Offset) -> Self {
-        self.offset = Some(offset);
-        self
-    }
 }
 
 /// Formats the known parts as `file, byte 61, offset 7`. The caller must escape names for a terminal.

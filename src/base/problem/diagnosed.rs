@@ -134,8 +134,6 @@ pub enum ConsequenceKind {
     TooFewReplicas,
     /// They have a replica on a broker that is down.
     ReplicaDown,
-    /// Their directories would be renamed to `-stray`.
-    MarkedStray,
     /// Some of a rule's partitions, counted under a label that only people read.
     Custom(&'static str),
 }
@@ -150,7 +148,6 @@ impl ConsequenceKind {
             Self::LeaderDown => "led by it",
             Self::TooFewReplicas => "too few replicas",
             Self::ReplicaDown => "a replica is down",
-            Self::MarkedStray => "may become strays",
             Self::Custom(label) => label,
         }
     }

@@ -20,11 +20,6 @@ impl CodeHelp {
     const fn quorum_advice(self, quorum_advice: &'static str) -> Self {
         Self { quorum_advice, ..self }
     }
-
-    /// `advice` and `quorum_advice` combined.
-    pub(crate) fn all_advice(&self) -> String {
-        [self.advice, self.quorum_advice].join(" ").trim_end().to_owned()
-    }
 }
 
 const BYTES_CHANGED: &str = "The bytes changed after they were written: a bad disk, a bad copy, or an edited file.";

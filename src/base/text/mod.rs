@@ -33,8 +33,8 @@ pub use shell::shell_quote;
 pub(crate) use shell::{escape_sentence, shell_comment};
 pub(crate) use similarity::distance_if_similar;
 pub use time::Rfc3339;
-pub(crate) use time::spec::{TimeSpec, resolve_time};
-pub(crate) use time::{JavaTime, ShortUtc, Utc, parse_time};
+pub(crate) use time::spec::TimeSpec;
+pub(crate) use time::{DAY_MS, JavaTime, ShortUtc, Utc, parse_time};
 pub(crate) use width::{PadLeft, PadRight, display_width, truncate_end, truncate_start};
 
 /// Writes a path as a string, also if it is not UTF-8: for `#[serde(serialize_with)]`.

@@ -27,22 +27,17 @@ impl SelectionArgs {
         Ok(Selection { only, ignore, ..Selection::default() })
     }
 
-    /// Fails if `--only` names an object, without a wildcard, that none of the images has.
-    pub(crate) fn check_names_exist(&self, images: &[&Image]) -> Result<(), Failure> {
-        self.check_names_ever_existed(images, |_| false)
-    }
-
     /// Fails if a comparison with `selection`, which was parsed from these arguments, cannot find what `--only` names.
     pub(crate) fn check_comparable(&self, selection: &Selection, images: [&Image; 2]) -> Result<(), Failure> {
         let mut terms = terms(&self.only).zip(&selection.only);
         match terms.find_map(|(text, term)| Some((text, selection.unmatchable_reason(term, images)?))) {
             Some((text, reason)) => Err(usage(format!("--only: {text} would never differ: {reason}"))),
-            None => self.check_names_exist(&images),
+            None => self.check_names_exist(&images, |_| false),
         }
     }
 
-    /// Like `check_names_exist`, but also accepts the objects for which `existed` is true.
-    pub(crate) fn check_names_ever_existed(
+    /// Fails if `--only` names an object, without a wildcard, that none of the images has and that never `existed`.
+    pub(crate) fn check_names_exist(
         &self,
         images: &[&Image],
         existed: impl Fn(&Selector) -> bool,

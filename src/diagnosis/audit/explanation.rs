@@ -27,13 +27,8 @@ impl Explanation {
             (rule.title, rule.meaning, None, rule.advice.into(), Some(rule.kafka_references))
         } else {
             let help = code.help()?;
-            (
-                code.description().trim_end_matches('.'),
-                help.meaning,
-                Some(help.kafka_behavior),
-                help.all_advice().into(),
-                None,
-            )
+            let advice = [help.advice, help.quorum_advice].join(" ").trim_end().to_owned();
+            (code.description().trim_end_matches('.'), help.meaning, Some(help.kafka_behavior), advice.into(), None)
         };
         Some(Self { id: code.as_str(), severity: code.severity(), title, meaning, behaviour, advice, kafka })
     }

@@ -121,7 +121,7 @@ fn report_violation(rule: &Rule, partition: &PartitionContext<'_>, violations: &
         (Id::Partition(partition.topic.id(), partition.state.id()), Some(record), detail)
     });
     for (kind, _) in categories.iter().filter(|(_, holds)| is_new && holds(partition)) {
-        violations.increment_consequence(*kind);
+        violations.add_to_consequence(*kind, 1);
     }
 }
 

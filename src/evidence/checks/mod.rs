@@ -29,8 +29,7 @@ pub(crate) fn check_startup_files(log: &Log) -> Defects {
     // Opening does not report an empty log, because a new log is empty too.
     let is_empty = log.batch_count() == 0 && log.defects().max_severity() <= Some(Severity::Info);
     if let Some(file) = log.files().first().filter(|_| is_empty) {
-        let location = Location::file(Arc::clone(&file.path));
-        defects.push(Defect::new(Code::EmptyLog, location, "no record in any file: no controller has led yet"));
+        defects.push(Defect::new(Code::EmptyLog, file.location(), "no record in any file: no controller has led yet"));
     }
     defects
 }

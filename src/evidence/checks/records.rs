@@ -3,10 +3,9 @@
 use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, Defects};
 use crate::image::{DecodedRecord, parse_error_defect, type_name, unknown_tags_defect};
-use crate::log::{Batch, Log, LogFile, Record};
+use crate::log::{Batch, Log, Record};
 use crate::record::{self, Frame, LeaderChangeMessage, SnapshotFooterRecord, SnapshotHeaderRecord, SpanSink};
 use rayon::prelude::*;
-use std::sync::Arc;
 
 /// Calls `check` for every trusted batch, on all cores. The defects are in the order of the log.
 fn for_each_batch(log: &Log, check: impl Fn(&Batch<'_>, &mut Defects) + Sync) -> Defects {
@@ -159,8 +158,4 @@ impl InvalidUtf8 {
             );
         }
     }
-}
-
-pub(super) fn file_location(file: &LogFile) -> Location {
-    Location::file(Arc::clone(&file.path))
 }

@@ -1,6 +1,5 @@
 //! Checks a snapshot's structure, and compares its name and header with the log.
 
-use super::records::file_location;
 use crate::base::problem::{Code, Defect, Defects, Severity};
 use crate::base::text::Rfc3339;
 use crate::log::{FileKind, Log, LogFile, control_type};
@@ -42,7 +41,7 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
             end.plus(-1)
         );
         defects.push(
-            Defect::new(Code::SnapshotMismatch, file_location(file), message)
+            Defect::new(Code::SnapshotMismatch, file.location(), message)
                 .expected_found(found.0.to_string(), epoch.0.to_string())
                 .conflicts_with(batch.location(), format!("a batch of epoch {found}"))
                 .kafka_behavior("does not compare them; the newest name wins"),
@@ -59,7 +58,7 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
             Rfc3339(time)
         );
         defects.push(
-            Defect::new(Code::SnapshotMismatch, file_location(file), message)
+            Defect::new(Code::SnapshotMismatch, file.location(), message)
                 .severity(Severity::Warning)
                 .expected_found(time.0.to_string(), header.0.to_string())
                 .conflicts_with(batch.location(), "the batch that holds its last offset")
@@ -72,7 +71,7 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
         let (from, to) = (batch.header.base_offset, batch.header.last_offset());
         let message = format!("the snapshot ends at {end}, inside the batch of offsets {from} to {to}");
         defects.push(
-            Defect::new(Code::SnapshotInsideBatch, file_location(file), message)
+            Defect::new(Code::SnapshotInsideBatch, file.location(), message)
                 .conflicts_with(batch.location(), "the batch"),
         );
     }

@@ -101,7 +101,7 @@ fn difference_defect(difference: &Difference, cause: Option<String>, replayed: &
         defect = defect.expected_found(side(|field| &field.before), side(|field| &field.after));
     }
     if let Some(origin) = difference.before_record.and_then(|record| replayed.image().log().origin(record)) {
-        let other = Location::file(origin.file).with_position(origin.position).with_offset(origin.offset);
+        let other = Location::new(&origin.file, origin.position, origin.offset);
         defect = defect.conflicts_with(other, "the record of the log that last set it");
     }
     let is_volatile = difference.action == Action::Changed && difference.fields.iter().all(|field| field.is_volatile);

@@ -18,7 +18,7 @@ impl Cluster {
         let voters = Voters::from_node(&self.nodes[history.nodes[0]]);
         let rank = |&index: &NodeIndex| {
             let node = &self.nodes[index];
-            let start = node.batches().next().map_or(node.log_end().1, |batch| batch.header.base_offset);
+            let start = node.log.applicable_batches().next().map_or(node.log_end().1, |batch| batch.header.base_offset);
             let extent = (node.has_records(), !self.is_damaged(index), node.log_end());
             (extent, Reverse(node.damage_error_and_warning_counts()), Reverse(start), voters.contains(node))
         };

@@ -93,8 +93,6 @@ pub(super) fn tally_batch(batch: &Batch<'_>) -> BTreeMap<RecordType, TypeTally> 
 /// Adds one batch's shares to the totals.
 pub(super) fn add_tallies(total: &mut BTreeMap<RecordType, TypeTally>, shares: &BTreeMap<RecordType, TypeTally>) {
     for (kind, tally) in shares {
-        let sum = total.entry(*kind).or_default();
-        sum.records += tally.records;
-        sum.bytes += tally.bytes;
+        total.entry(*kind).or_default().merge(*tally);
     }
 }

@@ -66,7 +66,8 @@ pub(crate) struct HistoryRecorder {
 impl HistoryRecorder {
     /// Creates an observer for a pass over `log`.
     pub(crate) fn new(log: &Arc<Log>, options: HistoryOptions) -> Self {
-        let first = log.batches().find(|batch| is_replayed(batch)).map(|batch| batch.header.max_timestamp);
+        let first = log.batches().find(|batch| !batch.in_snapshot() && batch.is_applied());
+        let first = first.map(|batch| batch.header.max_timestamp);
         let time = first.or_else(|| log.snapshot()?.last_contained_time).unwrap_or(Timestamp(-1));
         Self {
             image: Image::empty(Arc::clone(log)),
@@ -277,11 +278,6 @@ impl HistoryRecorder {
     }
 }
 
-/// Whether a batch has records that are applied on top of the snapshot.
-fn is_replayed(batch: &Batch<'_>) -> bool {
-    !batch.in_snapshot() && batch.may_be_applied() && batch.header.last_offset() >= batch.log.first_applied_offset()
-}
-
 fn is_no_op_batch(batch: &Batch<'_>) -> bool {
     !batch.header.is_control() && matches!(batch.records().next(), Some(Ok(record)) if record.is_no_op())
 }
@@ -292,7 +288,7 @@ impl Observer for HistoryRecorder {
     }
 
     fn batch(&mut self, batch: &Batch<'_>) {
-        if !is_replayed(batch) {
+        if batch.in_snapshot() || !batch.is_applied() {
             return;
         }
         let header = &batch.header;

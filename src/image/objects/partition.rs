@@ -457,26 +457,6 @@ impl<'a> PartitionView<'a> {
         }
     }
 
-    #[inline(always)]
-    fn read(partition: &'a Partition, records: RecordResolver<'a>) -> Self {
-        // In most partitions only the ISR ever changes, so one record has all the other lists.
-        if let PackedOrigins::Compact { created, isr, .. } = partition.packed_origins
-            && let Some((_, record)) = record::read_partition(records.value(created).unwrap_or_default())
-        {
-            return Self {
-                partition,
-                replicas: record.replicas,
-                isr: if isr == created { record.isr } else { read_list(partition, BrokerList::Isr, records) },
-                removing: record.removing_replicas,
-                adding: record.adding_replicas,
-                elr: record.eligible_leader_replicas.value().unwrap_or_default(),
-                last_known_elr: record.last_known_elr.value().unwrap_or_default(),
-                directories: classify_directories(Some(record.directories.value()), record.replicas.len()),
-            };
-        }
-        Self::read_lists_separately(partition, records)
-    }
-
     fn read_lists_separately(partition: &'a Partition, records: RecordResolver<'a>) -> Self {
         let list = |list| read_list(partition, list, records);
         let replicas = list(BrokerList::Replicas);
@@ -530,7 +510,22 @@ impl<'a> RecordResolver<'a> {
     /// A partition with its lists.
     #[inline(always)]
     pub(crate) fn partition_view(self, partition: &'a Partition) -> PartitionView<'a> {
-        PartitionView::read(partition, self)
+        // In most partitions only the ISR ever changes, so one record has all the other lists.
+        if let PackedOrigins::Compact { created, isr, .. } = partition.packed_origins
+            && let Some((_, record)) = record::read_partition(self.value(created).unwrap_or_default())
+        {
+            return PartitionView {
+                partition,
+                replicas: record.replicas,
+                isr: if isr == created { record.isr } else { read_list(partition, BrokerList::Isr, self) },
+                removing: record.removing_replicas,
+                adding: record.adding_replicas,
+                elr: record.eligible_leader_replicas.value().unwrap_or_default(),
+                last_known_elr: record.last_known_elr.value().unwrap_or_default(),
+                directories: classify_directories(Some(record.directories.value()), record.replicas.len()),
+            };
+        }
+        PartitionView::read_lists_separately(partition, self)
     }
 
     /// Whether a broker is in one of a partition's lists. Over millions of partitions, this is faster than reading the

@@ -47,7 +47,7 @@ impl<'a> ReplayContext<'a> {
 
     fn read_item(&mut self, item: ReplayItem<'a>, replay: &mut Replay) {
         if let ReplayItem::Batch(batch) = item {
-            self.tally(&batch).add_batch();
+            self.tally(&batch).batches += 1;
             self.observer.batch(&batch);
             replay.begin_batch();
             if let Some(defect) = batch.check_not_empty() {

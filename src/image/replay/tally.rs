@@ -10,7 +10,7 @@ pub struct Tally {
     by_low_api_key: [TypeTally; Self::LOW_API_KEY_LIMIT],
     /// Records whose type is unreadable.
     pub(crate) unknown_type: TypeTally,
-    batches: u64,
+    pub(super) batches: u64,
 }
 
 /// Records of one type.
@@ -38,7 +38,7 @@ impl TypeTally {
         self.merge(Self { records: 1, bytes });
     }
 
-    fn merge(&mut self, other: Self) {
+    pub(crate) fn merge(&mut self, other: Self) {
         self.records += other.records;
         self.bytes += other.bytes;
     }
@@ -47,10 +47,6 @@ impl TypeTally {
 impl Tally {
     /// apiKeys below this are counted in an array.
     const LOW_API_KEY_LIMIT: usize = 32;
-
-    pub(crate) fn add_batch(&mut self) {
-        self.batches += 1;
-    }
 
     /// Metadata records by apiKey.
     pub fn metadata(&self) -> impl Iterator<Item = (i16, TypeTally)> {

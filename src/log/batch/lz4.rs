@@ -46,7 +46,7 @@ impl<'a> Lz4FrameReader<'a> {
             return Err(invalid_data("no LZ4 frame"));
         }
         let start = cursor.position();
-        let (flags, size) = (read_u8(&mut cursor)?, read_u8(&mut cursor)?);
+        let (flags, size) = (cursor.u8().map_err(invalid_data)?, cursor.u8().map_err(invalid_data)?);
         if flags & VERSION_MASK != VERSION_1 || flags & RESERVED != 0 {
             return Err(invalid_data(format!("an LZ4 frame with the flags {flags:#04x}")));
         }
@@ -64,7 +64,7 @@ impl<'a> Lz4FrameReader<'a> {
             cursor.take(8).map_err(invalid_data)?;
         }
         let checksum = XxHash32::oneshot(0, cursor.bytes_since(start)).to_le_bytes();
-        if checksum.get(1) != Some(&read_u8(&mut cursor)?) {
+        if checksum.get(1) != Some(&cursor.u8().map_err(invalid_data)?) {
             return Err(invalid_data("wrong checksum in the LZ4 frame header"));
         }
         Ok(Self {
@@ -122,10 +122,6 @@ impl Read for Lz4FrameReader<'_> {
             self.next_block()?;
         }
     }
-}
-
-fn read_u8(cursor: &mut Cursor<'_>) -> io::Result<u8> {
-    cursor.u8().map_err(invalid_data)
 }
 
 /// LZ4 frames are little-endian, unlike Kafka's own formats.

@@ -366,22 +366,7 @@ impl<'a> Records<'a> {
         };
         Some(RecordError { position: self.next_position(), index: self.index, length: None, kind })
     }
-}
 
-impl<'a> Iterator for Records<'a> {
-    type Item = Result<Record<'a>, RecordError>;
-
-    #[inline(always)]
-    fn next(&mut self) -> Option<Self::Item> {
-        if let Some(record) = self.peek_fast() {
-            self.skip_record(&record);
-            return Some(Ok(record));
-        }
-        self.next_general()
-    }
-}
-
-impl<'a> Records<'a> {
     fn next_general(&mut self) -> Option<Result<Record<'a>, RecordError>> {
         if self.is_done {
             return None;
@@ -404,5 +389,18 @@ impl<'a> Records<'a> {
                 Some(Err(error))
             }
         }
+    }
+}
+
+impl<'a> Iterator for Records<'a> {
+    type Item = Result<Record<'a>, RecordError>;
+
+    #[inline(always)]
+    fn next(&mut self) -> Option<Self::Item> {
+        if let Some(record) = self.peek_fast() {
+            self.skip_record(&record);
+            return Some(Ok(record));
+        }
+        self.next_general()
     }
 }

@@ -15,7 +15,8 @@ use std::borrow::Cow;
 named! {
     /// Where a config is set, highest precedence first.
     // Kafka: ConfigEntry.ConfigSource.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+    #[serde(rename_all = "kebab-case")]
     pub enum ConfigSource {
         /// A dynamic config of the topic.
         Topic = "topic" => "the topic",
@@ -29,12 +30,6 @@ named! {
         File = "file" => "the given configuration file",
         /// Not set anywhere, so Kafka's default applies.
         Default = "default" => "Kafka's default",
-    }
-}
-
-impl Serialize for ConfigSource {
-    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(self.name())
     }
 }
 

@@ -29,12 +29,6 @@ pub struct EventTime {
     pub is_exact: bool,
 }
 
-impl From<Origin> for EventTime {
-    fn from(origin: Origin) -> Self {
-        Self::from(&origin)
-    }
-}
-
 impl From<&Origin> for EventTime {
     fn from(origin: &Origin) -> Self {
         Self { offset: origin.offset, time: origin.time, is_exact: !origin.in_snapshot }
@@ -131,7 +125,7 @@ impl NodeHistory {
             }
             first = record;
         }
-        let since = EventTime::from(self.log.origin(first)?);
+        let since = EventTime::from(&self.log.origin(first)?);
         Some((EventTime { is_exact: since.is_exact && previous.is_some(), ..since }, previous))
     }
 
@@ -198,7 +192,7 @@ impl Observer for &mut NodeHistory {
 
     fn change(&mut self, record: RecordRef, change: &Change) {
         let log = Arc::clone(&self.log);
-        let since = || log.origin(record).map(EventTime::from);
+        let since = || log.origin(record).as_ref().map(EventTime::from);
         match change {
             Change::Broker { id, after: Some(broker), .. } if broker.registration == record => {
                 self.register_broker(*id, record)

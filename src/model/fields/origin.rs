@@ -63,7 +63,7 @@ impl<'a> DerivedState<'a> {
         let time_of = |object: &Object<'_>| match pick(object)? {
             // This origin is cached.
             record if Some(record) == object.last_set_record() => object.origin().map(EventTime::from),
-            record => object.log().origin(record).map(EventTime::from),
+            record => object.log().origin(record).as_ref().map(EventTime::from),
         };
         let time = time_of(object)?;
         if time.is_exact || !self.has_full_replay() {

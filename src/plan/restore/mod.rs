@@ -60,10 +60,6 @@ impl RestoreStep {
     fn run(admin: AdminCommand) -> Self {
         Self::Run(RestoreCommand { admin, file_content: None, is_destructive: false })
     }
-
-    fn run_with_file(admin: AdminCommand, content: String) -> Self {
-        Self::Run(RestoreCommand { admin, file_content: Some(content), is_destructive: false })
-    }
 }
 
 named! {

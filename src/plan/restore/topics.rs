@@ -1,7 +1,7 @@
 //! Restore steps for topics, partitions, replica assignments and leaders.
 
 use super::RestorePhase::{CreateTopics, DeleteTopics, ElectLeaders, MoveReplicas, Unrestorable};
-use super::{Difference, FILE_PLACEHOLDER, RestorePlanner, RestoreStep};
+use super::{Difference, FILE_PLACEHOLDER, RestoreCommand, RestorePlanner, RestoreStep};
 use crate::base::ids::Uuid;
 use crate::base::text::counted;
 use crate::diff::{Action, format_ids};
@@ -87,8 +87,8 @@ impl PartitionsFile {
     }
 
     fn into_step(self, command: fn(String) -> AdminCommand) -> Option<RestoreStep> {
-        let command = command(FILE_PLACEHOLDER.to_owned());
-        (!self.is_empty).then(|| RestoreStep::run_with_file(command, self.text + "\n]}\n"))
+        let (admin, file_content) = (command(FILE_PLACEHOLDER.to_owned()), Some(self.text + "\n]}\n"));
+        (!self.is_empty).then_some(RestoreStep::Run(RestoreCommand { admin, file_content, is_destructive: false }))
     }
 }
 

@@ -124,7 +124,7 @@ pub(crate) fn find_blockers(
             release,
             status,
             endpoints: addresses.map(|(host, port)| format!("{host}:{port}")).collect(),
-            registered: registration.and_then(|record| image.log().origin(record)).map(EventTime::from),
+            registered: registration.and_then(|record| image.log().origin(record)).as_ref().map(EventTime::from),
         });
     }
     blockers

@@ -67,9 +67,10 @@ impl Tree<'_> {
         // is listed too, or may not exist.
         let quotas = self.state.image().quotas();
         let listed = quotas.iter().map(|(entity, _)| {
-            let found =
-                Some(entity.without_defaults()).filter(|plain| !plain.is_empty() && quotas.get(plain).is_some());
-            (entity_names::entity_name_as_kafka_prints_it(entity), found.map(Node::QuotaEntity))
+            // Kafka: ClientQuotasImageNode omits default parts, so the name may be empty or ambiguous.
+            let plain = entity.without_defaults();
+            let exists = !plain.is_empty() && quotas.get(&plain).is_some();
+            (entity_names::entity_name(&plain), exists.then_some(Node::QuotaEntity(plain)))
         });
         listed.sorted_by(|a, b| java_cmp(&a.0, &b.0)).collect()
     }

@@ -156,7 +156,7 @@ impl<'a> Tree<'a> {
                 users.map(|(code, user)| N::Object(Id::Scram(*code, user.clone()))).collect()
             }
             N::StaticConfigs => {
-                let reports = |at| image.records().broker_record(at).is_some_and(|r| r.static_configs.is_present());
+                let reports = |at| image.records().broker_record(at).and_then(|r| r.static_configs.present()).is_some();
                 let brokers = image.cluster().brokers().values().filter(|broker| reports(broker.registration));
                 brokers.map(|broker| N::BrokerStaticConfigs(broker.id)).collect()
             }

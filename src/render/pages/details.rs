@@ -249,7 +249,7 @@ pub(crate) fn stopped_cluster_note(image: &Image) -> Option<String> {
     }
     let last = brokers.values().filter_map(|broker| {
         let record = if broker.in_controlled_shutdown { broker.shutdown_record } else { broker.fencing_record };
-        Some((EventTime::from(image.log().origin(record)?), broker))
+        Some((EventTime::from(&image.log().origin(record)?), broker))
     });
     let (since, last) = last.max_by_key(|(since, _)| since.offset)?;
     let what = if last.in_controlled_shutdown { "the cluster was shut down" } else { "the last broker went down" };

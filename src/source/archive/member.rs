@@ -13,7 +13,7 @@ type MemberContent<B = Bytes> = Result<(B, Option<Arc<str>>), Arc<str>>;
 #[derive(Debug)]
 pub(super) struct DeferredMember {
     container: Arc<Bytes>,
-    stored: zip::StoredData,
+    pub(super) stored: zip::StoredData,
     /// Decompressed size in bytes.
     size: u64,
     /// The last decompressed bytes, if known, so that checking an unused snapshot's footer needs no decompression.
@@ -34,11 +34,6 @@ impl DeferredMember {
         let tail = plain.get(plain.len().saturating_sub(TAIL_BYTES)..).unwrap_or_default();
         let container = Arc::new(Bytes::Owned(deflated.into()));
         Self { tail: tail.into(), ..Self::new(container, stored, plain.len() as u64) }
-    }
-
-    /// Whether the member is stored uncompressed.
-    pub(super) fn is_uncompressed(&self) -> bool {
-        self.stored.is_uncompressed()
     }
 
     fn decompress_all(&self, budget: &MemoryBudget) -> MemberContent {
@@ -65,7 +60,7 @@ impl Archive {
             MemberData::Plain { buffer, range, damage } => {
                 Ok((Bytes::Slice(Arc::clone(buffer), range.clone()), damage.clone()))
             }
-            MemberData::Deferred(deferred) if deferred.is_uncompressed() => {
+            MemberData::Deferred(deferred) if deferred.stored.is_uncompressed() => {
                 let bytes = Bytes::Slice(Arc::clone(&deferred.container), deferred.stored.range.clone());
                 let damage = match limit {
                     None => deferred.stored.check_crc(&bytes).map(Into::into),

@@ -5,7 +5,7 @@ use super::inputs::SharedTimeline;
 use super::log_position::{LogPosition, MarkedState};
 use crate::base::error::{Error, ErrorKind};
 use crate::base::ids::{Offset, Timestamp};
-use crate::base::text::{TimeSpec, escape, resolve_time};
+use crate::base::text::{TimeSpec, escape};
 use crate::history::find_last_healthy;
 use crate::image::{LiveState, Progress as _, State, StepSize, Timeline};
 use crate::log::Moment;
@@ -323,8 +323,8 @@ fn resolve_moment(
         _ => match text.replace(',', "").parse() {
             Ok(offset) if !text.starts_with(['+', '-']) => Moment::Offset(Offset(offset)),
             _ => {
-                let time = resolve_time(text, from.time.unwrap_or(end), end);
-                let time = time.map_err(|error| error.to_string())?;
+                let spec = text.parse::<TimeSpec>().map_err(|error| error.to_string())?;
+                let time = spec.resolve(from.time.unwrap_or(end), end);
                 // Times are shown to the second, so the time of an event must include that event.
                 let is_exact_second = time.0 % 1000 == 0 && text.matches(':').count() == 2 && !clamps_to_start;
                 let last = Timestamp(time.0.saturating_add(999)).min(end.max(time));

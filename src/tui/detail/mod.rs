@@ -13,7 +13,7 @@ use super::widgets::canvas::Canvas;
 use super::widgets::page_view::PageView;
 use crate::base::ids::Offset;
 use crate::base::text::escape;
-use crate::model::{Selector, TopicNames};
+use crate::model::TopicNames;
 use crate::query::tree::Node;
 use crate::record::Text;
 use crate::render::records::with_record;
@@ -170,7 +170,7 @@ impl DetailPane {
                 let (selection, all) = (self.selection.clone(), section == Section::AllFields);
                 return self.task = ctx.spawn(move |ctx, _| Some(summary::describe(&selection, all, ctx)));
             }
-            (Section::History, _) => match self.history_subject(ctx).and_then(|subject| parse_query(&subject)) {
+            (Section::History, _) => match self.history_subject(ctx).and_then(|subject| subject.parse().ok()) {
                 Some(query) => return self.task = ctx.spawn(|ctx, progress| history::load(query, ctx, progress)),
                 None => "It has no history: select a single object.",
             },
@@ -237,8 +237,4 @@ impl DetailPane {
             None => self.page_view.draw(canvas),
         }
     }
-}
-
-fn parse_query(subject: &str) -> Option<Selector> {
-    if subject.starts_with('/') { Some(Selector::from_path(subject)) } else { subject.parse().ok() }
 }

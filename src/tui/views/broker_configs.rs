@@ -133,7 +133,7 @@ impl<'w> ConfigLayerRenderer<'w> {
                 }
                 (when, None) => format!("reported since {}", since(EventTime { is_exact: true, ..when })),
             },
-            _ => format!("since {}", since(self.ctx.state.image().log().origin(setting.record?)?.into())),
+            _ => format!("since {}", since(EventTime::from(&self.ctx.state.image().log().origin(setting.record?)?))),
         })
     }
 }

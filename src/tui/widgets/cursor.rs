@@ -6,7 +6,7 @@ use crate::tui::keys::{Command, line_delta};
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ListCursor {
     /// The number of fixed header lines.
-    header_lines: usize,
+    pub(crate) header_lines: usize,
     len: usize,
     cursor: usize,
     top: usize,
@@ -16,10 +16,6 @@ impl ListCursor {
     /// A list below some lines that always stay.
     pub(crate) fn with_header(header_lines: usize) -> Self {
         Self { header_lines, ..Self::default() }
-    }
-
-    pub(crate) fn set_header(&mut self, lines: usize) {
-        self.header_lines = lines;
     }
 
     /// Handles a movement. Returns false for other commands.

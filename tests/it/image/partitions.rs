@@ -25,7 +25,7 @@ fn check(image: &Image) {
             let view = image.partition_view(partition);
             for (list, broker) in LISTS.iter().flat_map(|list| (-30..80).map(move |id| (*list, id))) {
                 assert_eq!(
-                    image.is_broker_in_list(partition, list, broker),
+                    image.records().is_broker_in_list(partition, list, broker),
                     view.list(list).contains(&broker),
                     "{list:?} of {}-{} and {broker}",
                     topic.name(),

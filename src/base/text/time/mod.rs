@@ -8,7 +8,7 @@ use chrono::format::{Parsed, StrftimeItems};
 use serde::{Serialize, Serializer};
 use std::fmt;
 
-const DAY_MS: i64 = 86_400_000;
+pub(crate) const DAY_MS: i64 = 86_400_000;
 
 /// A civil date and time of day. Every 64-bit number of milliseconds has one.
 struct CivilTime {

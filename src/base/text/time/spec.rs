@@ -65,14 +65,6 @@ impl TimeSpec {
     }
 }
 
-/// Parses and resolves a [`TimeSpec`].
-///
-/// # Errors
-/// If the text is not a time.
-pub(crate) fn resolve_time(text: &str, current: Timestamp, last: Timestamp) -> Result<Timestamp, ParseTimeSpecError> {
-    Ok(text.parse::<TimeSpec>()?.resolve(current, last))
-}
-
 /// `14:00`, `14:00:05.250`: milliseconds since midnight.
 fn parse_time_of_day(text: &str) -> Result<i64, ParseTimeSpecError> {
     let (hour, rest) = text.split_once(':').ok_or(ParseTimeSpecError)?;
@@ -127,11 +119,11 @@ mod tests {
             ("-2h30m", "2026-03-02T06:30:00Z"),
             ("+90 s", "2026-03-02T09:01:30Z"),
         ] {
-            let found = resolve_time(text, current, last).map(|time| Rfc3339(time).to_string());
+            let found = text.parse::<TimeSpec>().map(|spec| Rfc3339(spec.resolve(current, last)).to_string());
             assert_eq!(found.as_deref(), Ok(expected), "{text}");
         }
         for text in ["", "x", "14", "25:00", "2026-13-01", "-", "-2", "+2x", "12:00 noon", "日"] {
-            assert_eq!(resolve_time(text, current, last), Err(ParseTimeSpecError), "{text}");
+            assert_eq!(text.parse::<TimeSpec>().err(), Some(ParseTimeSpecError), "{text}");
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The text of `diff`: one row per change or group of changes, and the totals.
 
 use super::{DiffArgs, DiffInputs};
-use crate::base::text::{PadRight, ShortUtc, Thousands, Utc, counted, display_width, escape, escape_sentence};
+use crate::base::text::{DAY_MS, PadRight, ShortUtc, Thousands, Utc, counted, display_width, escape, escape_sentence};
 use crate::cli::output::console::Console;
 use crate::diff::{AssessedDifference, Risk, RiskLevel, SummaryRow, Totals};
 use crate::image::State;
@@ -149,7 +149,6 @@ pub(super) fn footer(inputs: &DiffInputs<'_>, args: &DiffArgs, totals: &Totals) 
 
 /// ` in 58 offsets, 2026-11-30 06:04:50 to 06:04:57`, or as much of that as is known.
 fn describe_span(inputs: &DiffInputs<'_>) -> String {
-    const DAY_MS: i64 = 86_400_000;
     let (from, to) = (inputs.before.state.image().provenance(), inputs.after.state.image().provenance());
     let offsets = to.offset.0.abs_diff(from.offset.0);
     if inputs.compares_by_name {

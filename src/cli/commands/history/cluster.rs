@@ -30,7 +30,7 @@ pub(super) fn run(
     pass.read_all();
     let (state, recorder) = pass.finish_with_observer();
     global.warnings.warn_if_incomplete(&state);
-    args.selection.check_names_ever_existed(&[state.image()], |selector| is_mentioned_in_log(selector, &log))?;
+    args.selection.check_names_exist(&[state.image()], |selector| is_mentioned_in_log(selector, &log))?;
     let history = recorder.finish();
     let intervals = || history.intervals.iter().map(|interval| IntervalRow::new(interval, history.cause(interval)));
     match args.format {

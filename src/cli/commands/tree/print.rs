@@ -96,7 +96,7 @@ fn write_lines_format(args: &TreeArgs, tree: Tree<'_>, console: &mut Console<'_>
         writeln!(console.err, "kraftlens: the input is damaged, or partly unreadable; --untrusted prints the rest")?;
         return Ok(true);
     }
-    args.selection.check_names_exist(&[image])?;
+    args.selection.check_names_exist(&[image], |_| false)?;
     write_state_lines(image, &selection, tree.reveals_secrets(), &mut |lines| console.out.write_all(lines.as_bytes()))?;
     Ok(is_damaged)
 }

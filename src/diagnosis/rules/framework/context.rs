@@ -120,7 +120,7 @@ impl<'a> Context<'a> {
 
     /// Formats a record's time as `at 2026-01-01 00:00:00 UTC`.
     pub(crate) fn format_time(&self, record: RecordRef) -> String {
-        let time = self.log().origin(record).map(EventTime::from);
+        let time = self.log().origin(record).as_ref().map(EventTime::from);
         time.map_or_else(|| "at an unknown time".to_owned(), |time| time.to_string())
     }
 

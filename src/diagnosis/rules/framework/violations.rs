@@ -157,12 +157,8 @@ impl<'a> Violations<'a> {
         self.affected.count += count;
     }
 
-    /// Counts the most recently added partition under a kind of consequence.
-    pub(crate) fn increment_consequence(&mut self, kind: ConsequenceKind) {
-        self.add_to_consequence(kind, 1);
-    }
-
-    fn add_to_consequence(&mut self, kind: ConsequenceKind, partitions: u64) {
+    /// Counts partitions that were already added under a kind of consequence.
+    pub(crate) fn add_to_consequence(&mut self, kind: ConsequenceKind, partitions: u64) {
         match self.consequences.iter_mut().find(|consequence| consequence.kind == kind) {
             Some(consequence) => consequence.partition_count += partitions,
             None => self.add_consequence(kind, partitions, None),

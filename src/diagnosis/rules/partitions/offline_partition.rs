@@ -53,7 +53,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             continue;
         }
         let prediction = ElectionPrediction::predict(&partition);
-        violations.increment_consequence(ConsequenceKind::Custom(prediction.name()));
+        violations.add_to_consequence(ConsequenceKind::Custom(prediction.name()), 1);
         if first.iter().all(|(known, _)| *known != prediction) {
             first.push((prediction, partition));
         }

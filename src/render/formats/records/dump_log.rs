@@ -6,7 +6,7 @@
 use super::formatter::{LineCache, RecordFormatter, describe_divergence};
 use crate::base::ids::Offset;
 use crate::base::text::{Append as _, escape};
-use crate::log::{Batch, Codec, Divergence, FileKind, LogFile, Record, RecordError, RecordErrorKind, TimestampType};
+use crate::log::{Batch, Codec, Divergence, FileKind, LogFile, Record, RecordError, RecordErrorKind};
 use crate::record::json::{JsonWriter, write_record_prefix};
 use crate::record::schema::Schemas;
 use crate::record::{ControlRecord, ControlRecordError, Frame, JsonTemplate, Text, dynamic};
@@ -125,11 +125,7 @@ fn length_or_minus_one(bytes: Option<&[u8]>) -> i64 {
 
 /// Kafka's name for the batch's timestamp type.
 fn timestamp_type_name(batch: &Batch<'_>) -> &'static str {
-    match (batch.header.magic, batch.header.timestamp_type()) {
-        (0, _) => "NoTimestampType",
-        (_, TimestampType::CreateTime) => "CreateTime",
-        (_, TimestampType::LogAppendTime) => "LogAppendTime",
-    }
+    if batch.header.magic == 0 { "NoTimestampType" } else { batch.header.timestamp_type().name() }
 }
 
 /// Escapes text for a terminal, but keeps backslashes because they are JSON escapes.

@@ -11,7 +11,7 @@
 //! ```
 
 use crate::base::ids::Timestamp;
-use crate::base::text::ShortUtc;
+use crate::base::text::{DAY_MS, ShortUtc};
 use crate::history::{BrokerPhase, Interval, IntervalKind, LogPoint};
 use crate::tui::data::event_history::EventHistory;
 use crate::tui::theme;
@@ -27,14 +27,13 @@ use std::ops::RangeInclusive;
 pub(super) const LABEL_WIDTH: usize = 15;
 /// The lines besides those of brokers: axis, leader, out of sync, offline, changes and cursor.
 pub(super) const NON_BROKER_LINES: usize = 6;
-const DAY_MS: i64 = 86_400_000;
 
 /// The stretch of time on the screen, in milliseconds. Timestamps come from the log, so they may be anything.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct TimeWindow {
     start: i64,
     /// At least 1.
-    length: i64,
+    pub(super) length: i64,
     /// At least 1.
     columns: usize,
 }
@@ -47,10 +46,6 @@ impl TimeWindow {
         let latest = first.time.0.saturating_add(full_length - length);
         let start = center.saturating_sub(length / 2).clamp(first.time.0, latest);
         Self { start, length, columns: width.saturating_sub(LABEL_WIDTH + 1).max(1) }
-    }
-
-    pub(super) fn length(self) -> i64 {
-        self.length
     }
 
     pub(super) fn contains(self, time: i64) -> bool {

@@ -225,8 +225,7 @@ impl View for TimelineView {
         let (history, window) = (self.history.as_ref()?, self.window()?);
         let (first, last) = history.range?;
         let events = counted(Thousands(history.event_times_ms.len() as u64), "event", "events");
-        let zoom =
-            if self.zoom > 0 { format!(", zoomed to {}", round_duration(window.length())) } else { String::new() };
+        let zoom = if self.zoom > 0 { format!(", zoomed to {}", round_duration(window.length)) } else { String::new() };
         let filter =
             if self.matcher.is_empty() { String::new() } else { format!(", with {}", escape(self.matcher.text())) };
         Some(format!("{events} in {}{zoom}{filter}", round_duration(last.millis_since(first))))
@@ -266,7 +265,7 @@ impl View for TimelineView {
             (Command::Left, Some((window, time)), _) => drop(self.move_to_column(window.column(time) as isize - 1)),
             (Command::Right, Some((window, time)), _) => drop(self.move_to_column(window.column(time) as isize + 1)),
             (Command::ZoomIn, Some((window, time)), _) => {
-                (self.zoom, self.center_ms) = (self.zoom + u32::from(window.length() >= 2 * MIN_WINDOW_MS), time);
+                (self.zoom, self.center_ms) = (self.zoom + u32::from(window.length >= 2 * MIN_WINDOW_MS), time);
             }
             (Command::ZoomOut, Some((_, time)), _) => (self.zoom, self.center_ms) = (self.zoom.saturating_sub(1), time),
             _ if self.list.handle(command, height) => self.lane_cursor = None,
@@ -309,7 +308,7 @@ impl View for TimelineView {
         // The lanes also get the room that a short list of events leaves.
         let room = (height * 11 / 20).max(height.saturating_sub(self.listed_rows.len().max(self.top_level_count) + 1));
         self.lanes_height = history.map_or(0, |history| room.min(NON_BROKER_LINES + history.brokers.len() + 1));
-        self.list.set_header(self.lanes_height);
+        self.list.header_lines = self.lanes_height;
         self.list.fit(self.listed_rows.len(), height);
         let lines = (self.list.top()..).take(self.list.page_height(height));
         self.visible_rows = lines.map_while(|line| self.grid_row(line, ctx)).collect();
