@@ -2,43 +2,36 @@
 //!
 //! `info`, `audit`, `verify`, `compare` and the browser all call [`diagnose`], and only select from its result.
 
-pub mod audit;
 mod backup;
-mod causal_links;
-mod cause;
+mod causes;
 mod cross_node;
-mod defect_fixes;
-mod filter;
 mod headline;
 #[cfg(test)]
 mod json_schema;
-mod log_dirs;
-mod metadata_files;
-mod ranking;
+mod node_files;
+mod not_seen;
+pub mod rule_runner;
 pub(crate) mod rules;
 mod situation;
 
 pub use backup::BackupStatus;
-pub use cause::{Cause, Scope};
+pub use causes::cause::{Cause, Scope};
+pub(crate) use causes::filter::{CauseFilter, to_baseline};
 pub(crate) use cross_node::format_voters;
-pub(crate) use filter::{CauseFilter, to_baseline};
 pub use situation::Situation;
 
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Code, Problems, Severity};
-use crate::base::text::join_and;
 use crate::evidence::checks::{check_snapshot_content, log_and_snapshots_size};
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::image::{Progress, State};
-use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::secrets::{is_masked_value, should_mask_config};
-use crate::log::ServerProperties;
-use crate::predict::replicas::ReplicaInventory;
+use crate::predict::partition_dirs::ReplicaInventory;
 use crate::predict::{Election, StartupPrediction};
-use audit::{Audit, AuditOptions};
+use causes::{cause, links, ranking};
+use node_files::metadata_files;
+use rule_runner::{Audit, AuditOptions};
 use serde::Serialize;
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
 
 /// What a diagnosis takes besides the evidence.
 #[derive(Clone, Debug, Default)]
@@ -93,7 +86,8 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
     let election = Election::new(cluster);
     let (mut causes, mut inventories) = (Vec::new(), Vec::new());
     let reads_segments = options.reads_segments(cluster);
-    for (index, (report, mut dir_problems)) in log_dirs::check_log_dirs(cluster, reads_segments).into_iter().enumerate()
+    for (index, (report, mut dir_problems)) in
+        node_files::check_log_dirs(cluster, reads_segments).into_iter().enumerate()
     {
         let node = &cluster.nodes[index];
         let own = (index != cluster.best_node_index)
@@ -104,15 +98,16 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
             audit.read_problems = file_problems.clone();
             audit.read_problems.extend(dir_problems.clone());
         } else if node.config.is_some() && cluster.startable_nodes().contains(&index) {
-            dir_problems
-                .extend(audit::check_config(node.state(), &audit_options_for(node, options)).into_iter().collect());
+            dir_problems.extend(
+                rule_runner::check_config(node.state(), &audit_options_for(node, options)).into_iter().collect(),
+            );
         }
         causes.extend(node_causes(&election, index, &file_problems, &dir_problems));
         inventories.push(report);
     }
     let situation = Situation::from_audit(&audit);
     causes.extend(audit.rule_problems.iter().cloned().map(|problem| {
-        let node = audit::is_node_rule(problem.code).then_some(cluster.best_node_index);
+        let node = rule_runner::is_node_rule(problem.code).then_some(cluster.best_node_index);
         Cause::new(problem, if node.is_some() { Scope::Node } else { Scope::State }, node)
     }));
     let misaddressed = cross_node::voter_addresses::check_voter_addresses(cluster, &causes);
@@ -120,9 +115,9 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
     let mut causes = cause::merge_across_nodes(cause::group_by_cause(causes));
     causes.splice(0..0, cross_node::check_quorum(&election));
     causes.iter_mut().for_each(|cause| ranking::adjust_severity(cause, cluster, &situation));
-    let mut causes = causal_links::link_causes(causes);
+    let mut causes = links::link_causes(causes);
     causes.sort_by_key(|cause| (Reverse(ranking::urgency(cause)), ranking::rank_within_urgency(cause)));
-    let mut evidence_gaps = find_evidence_gaps(cluster, &audit, &causes);
+    let mut evidence_gaps = not_seen::find_evidence_gaps(cluster, &audit, &causes);
     if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
         evidence_gaps.push("the records that Kafka does not load, which `verify` reads".to_owned());
     }
@@ -153,7 +148,7 @@ fn audit_options_for(node: &Node, options: &DiagnoseOptions) -> AuditOptions {
 fn audit_full_replay(node: &Node, options: &AuditOptions, progress: &dyn Progress) -> Option<(Audit, Option<State>)> {
     let mut replayed = None;
     if let Some(earliest) = metadata_files::reopen_from_earliest(&node.log) {
-        let audit = audit::audit_with_progress(&earliest, options, progress)?;
+        let audit = rule_runner::audit_with_progress(&earliest, options, progress)?;
         let state = replayed.insert(audit.state.clone());
         let has_same_end = state.image().provenance().offset == node.state().image().provenance().offset;
         let agrees = || check_snapshot_content(state, node.state()).max_severity() <= Some(Severity::Info);
@@ -161,7 +156,7 @@ fn audit_full_replay(node: &Node, options: &AuditOptions, progress: &dyn Progres
             return Some((audit, replayed));
         }
     }
-    let audit = audit::audit_with_progress(&node.log, options, progress)?;
+    let audit = rule_runner::audit_with_progress(&node.log, options, progress)?;
     node.cache_state(&audit.state);
     Some((audit, replayed))
 }
@@ -188,56 +183,6 @@ fn node_causes(
         }
     }
     causes
-}
-
-/// The codes of the checks that compare or classify values which a bundle masks.
-const CHECKS_SKIPPED_IF_MASKED: [&str; 4] =
-    ["reported-secret", "shadowed-static-config", "static-config-drift", "snapshots-disagree"];
-
-fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cause]) -> Vec<String> {
-    let image = audit.audited_state().image();
-    let mut phrases = Vec::new();
-    if cluster.nodes.iter().any(|node| node.log.is_masked()) {
-        phrases.push(format!("the masked values, for which {} were not checked", join_and(&CHECKS_SKIPPED_IF_MASKED)));
-    }
-    // Not a secret by its key, but there was one in its value.
-    let is_masked = |file: &ServerProperties, key: &str| {
-        file.get(key).is_some_and(is_masked_value) && !should_mask_config(ConfigResourceType::BROKER, key, "text")
-    };
-    let configs = cluster.nodes.iter().filter_map(|node| node.config.as_ref());
-    let masked: BTreeSet<&str> = configs.flat_map(|file| file.keys().filter(|key| is_masked(file, key))).collect();
-    if !masked.is_empty() {
-        phrases.push(format!("{} in server.properties", join_and(&Vec::from_iter(masked))));
-    }
-    if cluster.best_node().log.cutoff_offset().is_some() {
-        phrases.push("the other nodes and the partition directories at that time".to_owned());
-        return phrases;
-    }
-    let absent = cluster.absent_voters();
-    if !absent.is_empty() {
-        phrases.push(format!("the metadata of {}", format_voters(&absent)));
-    }
-    let has_partitions = |id: i32| {
-        let mut nodes = cluster.nodes.iter().filter(|node| node.id().is_some_and(|own| own.0 == id));
-        nodes.any(|node| node.log_dirs.iter().any(|dir| !dir.partitions.is_empty()))
-    };
-    let brokers: Vec<i32> = image.cluster().brokers().keys().copied().filter(|id| !has_partitions(*id)).collect();
-    if !brokers.is_empty() && !image.topics().is_empty() {
-        let noun = if brokers.len() == 1 { "broker" } else { "brokers" };
-        phrases.push(format!("the partitions on {noun} {}", join_and(&brokers)));
-    } else if causes.iter().any(|cause| cause.problem.code == Code::AbsentDirectory) {
-        phrases.push("some log directories".to_owned());
-    }
-    if cluster.log_dirs().any(|dir| dir.is_copy_without_segments) {
-        phrases.push("the segments of some partitions".to_owned());
-    }
-    if cluster.nodes.iter().any(|node| node.log.dir().is_some() && node.meta_properties().is_none()) {
-        phrases.push("meta.properties".to_owned());
-    }
-    if cluster.nodes.iter().all(|node| node.config.is_none()) {
-        phrases.push("server.properties".to_owned());
-    }
-    phrases
 }
 
 impl Diagnosis {

@@ -4,7 +4,7 @@ use super::PointInTime;
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::Code;
 use crate::base::text::{Utc, counted};
-use crate::diagnosis::audit::Audit;
+use crate::diagnosis::rule_runner::Audit;
 use crate::history::activity::{NodeExit, StopKind};
 use crate::log::{FileKind, Log, METADATA_DIR};
 use serde::Serialize;
@@ -82,7 +82,8 @@ impl Situation {
         if counts.any(|(code, ..)| code == Code::MissingEnd) && !log.has_records_past_cutoff() {
             return known.map_or(Self::LogMissing, |last| Self::LogTruncated { last });
         }
-        if audit.rule_problems.iter().any(|problem| crate::diagnosis::audit::means_no_quorum_leader(problem.code)) {
+        if audit.rule_problems.iter().any(|problem| crate::diagnosis::rule_runner::means_no_quorum_leader(problem.code))
+        {
             return Self::NoLeader { last: known };
         }
         // The end offset of a renamed snapshot is unknown.

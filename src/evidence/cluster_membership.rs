@@ -1,13 +1,13 @@
 //! Groups nodes by cluster. The records decide, and cluster.id is only a fallback: ids get copied from web pages,
 //! reused when a cluster is reformatted, and written in different forms.
 
-use super::cluster::split_lineages;
-use super::fork::are_clones;
-use super::overlap::overlap;
 use super::{Cluster, Node, normalize_cluster_id};
 use crate::base::ids::{NodeId, Offset};
+use crate::evidence::copies::split_lineages;
+use crate::evidence::divergence::fork::are_clones;
+use crate::evidence::divergence::overlap::overlap;
 use crate::evidence::log_dirs::registered_dirs;
-use crate::model::analysis::admin_endpoints;
+use crate::model::nodes::admin_endpoints;
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -4,7 +4,7 @@ use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::base::problem::Severity;
 use crate::base::text::named;
 use crate::diff::Action;
-use crate::model::analysis::FeatureRangeForm;
+use crate::model::nodes::FeatureRangeForm;
 use crate::model::{Id, ObjectKey, Value};
 use ClusterEventKind as K;
 use std::sync::Arc;

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::base::text::{HumanDuration, ShortUtc, Thousands, counted, join_and};
 use crate::diff::{describe_setting, format_ids};
-use crate::model::analysis::FeatureRangeForm;
+use crate::model::nodes::FeatureRangeForm;
 use crate::model::{self, Id};
 use std::collections::BTreeSet;
 use std::fmt;

@@ -1,14 +1,12 @@
-//! The cluster image: the only place that knows what a metadata record does (`apply.rs`).
+//! The cluster image: the only place that knows what a metadata record does (`replay/apply.rs`).
 //!
 //! An image is self-contained (`Send + Sync + 'static`): it holds an `Arc` of its log, and 8-byte handles into it
 //! instead of copies. Clones share topics and registrations. It has the parts of Kafka's `MetadataImage`, plus what
 //! Kafka keeps elsewhere or not at all: the quorum, the ZooKeeper migration, decommissioned controllers, static configs
 //! and transactions.
 
-mod apply;
 mod change;
 mod checks;
-mod conflict;
 mod decoded;
 pub(crate) mod entity_names;
 mod live;
@@ -20,7 +18,6 @@ mod retired_records;
 mod timeline;
 
 pub use change::Change;
-pub(crate) use conflict::{Conflict, record_location};
 pub(crate) use decoded::{DecodedRecord, parse_error_defect, type_name, unknown_tags_defect};
 pub use live::{LiveState, LiveUpdate};
 pub use objects::broker_lists::BrokerList;
@@ -39,6 +36,7 @@ pub(crate) use objects::record_map::RecordMap;
 pub(crate) use objects::static_configs::StaticConfigs;
 pub use objects::topics::{Topic, Topics};
 pub(crate) use record_resolver::RecordResolver;
+pub(crate) use replay::conflict::{Conflict, record_location};
 pub(crate) use replay::observer::EventFilter;
 pub use replay::observer::{NoObserver, Observer};
 

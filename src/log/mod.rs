@@ -10,7 +10,7 @@ mod checks;
 mod directory;
 mod file;
 mod follow;
-mod kafka_recovery;
+mod kafka_startup;
 mod moment;
 mod open;
 mod record_at_location;
@@ -44,10 +44,10 @@ pub(crate) use file::{BACKUP_DIR_PREFIX, MASKED_MARKER_FILE, METADATA_DIR, file_
 pub use file::{FileKind, LogFile};
 pub use follow::Divergence;
 pub(crate) use follow::{Follower, LogUpdate};
-pub use kafka_recovery::simulate_dir_recovery;
+pub use kafka_startup::recovery::simulate_dir_recovery;
+pub(crate) use kafka_startup::truncation::Truncation;
 pub use moment::Moment;
 pub(crate) use open::scan_file;
-pub(crate) use salvage::kafka_truncation::Truncation;
 pub use salvage::trust_mode::TrustMode;
 
 use crate::base::error::Result;

@@ -3,13 +3,15 @@
 //! Objects are defined only here. Tables, the tree, diffs, histories, JSON and the docs are views of this model. The
 //! kinds are listed in `kind.rs` and their fields in `fields`. Records are applied in [`image`](crate::image).
 
-pub mod analysis;
+pub mod availability;
 mod changed_objects;
+pub mod configs;
 mod derived;
 mod fields;
 mod id;
 mod kind;
 mod lookup;
+pub mod nodes;
 mod object;
 mod selector;
 mod side_file;

@@ -6,7 +6,7 @@
 use crate::base::ids::{Epoch, NodeId, Offset, Position, Timestamp, Uuid};
 use crate::base::text::{ByteSize, JavaDouble, Rfc3339};
 use crate::kafka::{codes, secrets};
-use crate::model::analysis::EventTime;
+use crate::model::nodes::EventTime;
 use crate::record::{Array, Text};
 use serde::ser::{Serialize, SerializeMap, Serializer};
 use std::borrow::{Borrow, Cow};

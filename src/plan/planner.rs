@@ -6,13 +6,13 @@ use super::{Action, Condition, FileEdit, Plan, Safety, Simulation, Step};
 use crate::base::ids::{NodeId, Offset};
 use crate::base::problem::{Code, Fix, Severity};
 use crate::base::text::sentence_to_clause;
-use crate::diagnosis::audit::means_no_quorum_leader;
+use crate::diagnosis::rule_runner::means_no_quorum_leader;
 use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
 use crate::evidence::{Cluster, ForkKind, Node, NodeIndex, Voters};
 use crate::image::State;
 use crate::kafka::admin_commands::AdminCommand;
 use crate::log::Log;
-use crate::model::analysis::admin_endpoints;
+use crate::model::nodes::admin_endpoints;
 use crate::predict::{Election, Loss, ReplicaFate};
 use std::sync::Arc;
 

@@ -1,6 +1,5 @@
 //! What a cluster loses if it goes on from a given log: records, objects, and replicas on the brokers' disks.
 
-use super::replicas::{DirClass, DirStartupAction, ReplicaInventory};
 use crate::base::ids::Offset;
 use crate::base::problem::{Code, Severity};
 use crate::evidence::log_dirs::{DirSuffix, StateWithDeletedTopics};
@@ -8,6 +7,7 @@ use crate::evidence::{Cluster, ForkKind, Node, NodeIndex, first_difference, stat
 use crate::image::{DecodedRecord, State};
 use crate::log::Log;
 use crate::model::{Id, TopicNames};
+use crate::predict::partition_dirs::{DirClass, DirStartupAction, ReplicaInventory};
 use crate::record::MetadataRecord;
 use rayon::prelude::*;
 use serde::Serialize;

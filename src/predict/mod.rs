@@ -4,10 +4,10 @@
 
 mod data_loss;
 pub mod outage;
+pub mod partition_dirs;
 mod quorum_election;
 mod read_loop;
 mod reapplied_records;
-pub mod replicas;
 mod startup;
 pub mod upgrade;
 

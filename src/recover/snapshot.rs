@@ -12,7 +12,7 @@ use crate::kafka::features::ELR_VERSION;
 use crate::kafka::levels;
 use crate::log::writer::SnapshotWriter;
 use crate::model::Id;
-use crate::model::analysis::MIN_ISR;
+use crate::model::availability::MIN_ISR;
 use crate::record::{Fields, KRaftVersionRecord, RecordBuilder, VotersRecord, fields, record};
 use crate::source::RecordRef;
 use std::collections::BTreeSet;

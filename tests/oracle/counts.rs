@@ -4,7 +4,7 @@ use crate::harness;
 use crate::support::random_history::History;
 use crate::support::{count_leaders_not_live, trees};
 use kraftlens::internal::image::State;
-use kraftlens::internal::model::analysis::AvailabilityCounts;
+use kraftlens::internal::model::availability::AvailabilityCounts;
 
 use kraftlens::internal::log::{Log, LogOptions};
 use std::ffi::OsString;

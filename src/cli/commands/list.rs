@@ -7,14 +7,14 @@ use crate::cli::args::moment::AtArg;
 use crate::cli::args::server_properties::read_all_server_properties;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage};
 use crate::cli::output::console::{Console, Tone};
-use crate::cli::output::table::{RowBuffer, TableWriter};
-use crate::diagnosis::audit::{Acls, AuditOptions, audit};
+use crate::diagnosis::rule_runner::{Acls, AuditOptions, audit};
 use crate::image::State;
 use crate::kafka::codes::{AclOperation, AclResourceType};
 use crate::log::{Log, Origin, ServerProperties};
 use crate::model::{Column, DerivedState, Field, FieldType, Kind, Selector, UnknownField, Value};
 use crate::query::table::{Filter, FilterError, Table, count, select, sort};
 use crate::render::formats::rows::RowFormat;
+use crate::render::formats::table::{RowBuffer, TableWriter};
 use crate::render::{Page, Row, stopped_cluster_note, wrap_text};
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::error::ErrorKind;
@@ -275,7 +275,10 @@ fn print(
             cursor.seek(*row).is_some_and(|object| selector.matches(&object.subject_with_id(object.id().clone())))
         });
     }
+    let (screen_width, paint) = (console.width(), console.paint);
     let writer = |list, columns| TableWriter {
+        screen_width,
+        paint,
         format: args.format,
         json_kind_and_key: [table.kind().plural(), list],
         columns,
@@ -294,7 +297,7 @@ fn print(
                 buffer.cell(|sink| sink.scalar(&Value::Count(*count)));
             }
         };
-        return writer("counts", &columns).print(counts.len(), &write, console).map(|()| counts.len());
+        return writer("counts", &columns).print(counts.len(), &write, console.out).map(|()| counts.len());
     }
     if !request.sort.is_empty() {
         rows = sort(table, rows, &request.sort, &keep_going).unwrap_or_default();
@@ -338,7 +341,7 @@ fn print(
             }
         }
     };
-    writer("rows", &columns).print(rows.len(), &write, console).map(|()| rows.len())
+    writer("rows", &columns).print(rows.len(), &write, console.out).map(|()| rows.len())
 }
 
 /// `list --help`, and `list KIND --help`.
@@ -351,7 +354,14 @@ fn help(args: &ListArgs, console: &mut Console<'_>) -> CommandResult {
     writeln!(console.out, "{}: {}\n", kind.plural(), kind.description())?;
     let fields: Vec<&Field> = kind.fields().collect();
     let columns = ["column", "type", "unit", "meaning"].map(|name| Column(name, FieldType::Text));
-    let writer = TableWriter { format: RowFormat::Text, json_kind_and_key: ["", ""], columns: &columns, reveal: false };
+    let writer = TableWriter {
+        screen_width: console.width(),
+        paint: console.paint,
+        format: RowFormat::Text,
+        json_kind_and_key: ["", ""],
+        columns: &columns,
+        reveal: false,
+    };
     let write = |buffer: &mut RowBuffer<'_>| {
         while let Some(field) = buffer.next_row(&fields) {
             let star = if field.is_default_column { "*" } else { "" };
@@ -361,7 +371,7 @@ fn help(args: &ListArgs, console: &mut Console<'_>) -> CommandResult {
             buffer.cell(|sink| sink.put(field.description));
         }
     };
-    writer.print(fields.len(), &write, console)?;
+    writer.print(fields.len(), &write, console.out)?;
     let legend = console.paint.text(Tone::Dim, "* shown by default in text output");
     writeln!(console.out, "\n{legend}")?;
     Ok(Outcome::default())

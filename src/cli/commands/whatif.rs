@@ -5,10 +5,10 @@ use crate::cli::args::moment::AtArg;
 use crate::cli::args::server_properties::read_server_properties;
 use crate::cli::exit_status::{CommandResult, Outcome, usage};
 use crate::cli::output::console::Console;
-use crate::diagnosis::{PointInTime, audit};
+use crate::diagnosis::{PointInTime, rule_runner};
 use crate::evidence::CopyIdentity;
 use crate::model::Id;
-use crate::model::analysis::{ConfigSource, EffectiveConfigs};
+use crate::model::configs::{ConfigSource, EffectiveConfigs};
 use crate::predict::outage::{Component, ComponentError, FailedComponents, Impact, Outage};
 use crate::render::formats::json;
 use crate::render::formats::rows::{RowFormat, RowWriter};
@@ -145,7 +145,7 @@ fn serialize_rows<S: Serializer>(outage: &&Outage<'_>, serializer: S) -> Result<
 
 pub(crate) fn run(args: &WhatifArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let properties = args.server_properties.as_deref().map(read_server_properties).transpose()?;
-    let audit = audit::read_without_rules(&global.open_log(&args.path)?);
+    let audit = rule_runner::read_without_rules(&global.open_log(&args.path)?);
     global.warnings.warn_if_incomplete(&audit.state);
     let state = audit.audited_state();
     let configs = EffectiveConfigs::new(state.image(), properties.as_ref());

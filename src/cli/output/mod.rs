@@ -6,4 +6,3 @@ pub(crate) mod messages;
 pub(crate) mod pager;
 pub(crate) mod pipe;
 pub(crate) mod progress;
-pub(crate) mod table;

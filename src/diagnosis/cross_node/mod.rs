@@ -2,12 +2,12 @@
 
 pub(super) mod voter_addresses;
 
-use super::metadata_files::at_risk_detail;
 use super::{Cause, Scope};
 use crate::base::error::Location;
 use crate::base::ids::{NodeId, Offset};
 use crate::base::problem::{Code, DataLoss, Defect, Fix, Problem, Severity, StartupEffect};
 use crate::base::text::{Thousands, Utc, counted, join_and};
+use crate::diagnosis::node_files::metadata_files::at_risk_detail;
 use crate::evidence::log_dirs::registered_dirs;
 use crate::evidence::{Cluster, Fork, ForkKind, NodeIndex, compare_snapshots, normalize_cluster_id, overlap};
 use crate::predict::Election;

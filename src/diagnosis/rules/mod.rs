@@ -4,9 +4,9 @@
 pub(crate) mod brokers;
 pub(crate) mod configs;
 pub(crate) mod controllers;
+pub(crate) mod directory_assignment;
 pub(crate) mod features;
 pub(crate) mod framework;
-pub(crate) mod log_dirs;
 pub(crate) mod metadata_log;
 pub(crate) mod migration;
 pub(crate) mod partitions;
@@ -35,14 +35,14 @@ impl Code {
         configs::refused_topic_config::RULE.code(),
     ];
     pub(crate) const FLAPPING_NODE: Self = brokers::flapping_node::RULE.code();
-    pub(crate) const LOST_DIRECTORY: Self = log_dirs::lost_directory::RULE.code();
+    pub(crate) const LOST_DIRECTORY: Self = directory_assignment::lost_directory::RULE.code();
     pub(crate) const LOST_MAJORITY: Self = quorum::lost_majority::RULE.code();
     pub(crate) const MIGRATION_DUAL_WRITE: Self = migration::migration_dual_write::RULE.code();
     pub(crate) const OFFLINE_PARTITION: Self = partitions::offline_partition::RULE.code();
     pub(crate) const RECOVERING_PARTITION: Self = partitions::recovering_partition::RULE.code();
     pub(crate) const REFUSED_THREAD_COUNT: Self = configs::refused_thread_count::RULE.code();
     pub(crate) const REMOVED_CONTROLLER: Self = voters::removed_controller::RULE.code();
-    pub(crate) const REMOVED_DIRECTORY: Self = log_dirs::removed_directory::RULE.code();
+    pub(crate) const REMOVED_DIRECTORY: Self = directory_assignment::removed_directory::RULE.code();
     pub(crate) const REPLACED_VOTER_DIRECTORY: Self = voters::replaced_voter_directory::RULE.code();
     pub(crate) const SERVER_PROPERTIES: Self = static_configs::server_properties::RULE.code();
     pub(crate) const STUCK_SHUTDOWN: Self = brokers::stuck_shutdown::RULE.code();
@@ -65,7 +65,7 @@ pub const RULES: &[&Rule] = &[
     &quorum::failed_elections::RULE,
     &quorum::failed_starts::RULE,
     &quorum::no_registrations::RULE,
-    &log_dirs::foreign_log_directory::RULE,
+    &directory_assignment::foreign_log_directory::RULE,
     &voters::replaced_voter_directory::RULE,
     &voters::removed_controller::RULE,
     &metadata_log::replaced_log::RULE,
@@ -77,9 +77,9 @@ pub const RULES: &[&Rule] = &[
     &brokers::unregistered_broker::RULE,
     &partitions::unavailable_partition::RULE,
     &partitions::under_min_isr::RULE,
-    &log_dirs::lost_directory::RULE,
-    &log_dirs::removed_directory::RULE,
-    &log_dirs::foreign_directory::RULE,
+    &directory_assignment::lost_directory::RULE,
+    &directory_assignment::removed_directory::RULE,
+    &directory_assignment::foreign_directory::RULE,
     &configs::refused_topic_config::RULE,
     &partitions::invalid_partition::RULE,
     &partitions::decreasing_epoch::RULE,
@@ -150,14 +150,14 @@ pub const RULES: &[&Rule] = &[
     &topics::unreplicated_offsets::RULE,
     &partitions::at_min_isr::RULE,
     &brokers::stopping_broker::RULE,
-    &log_dirs::ineffective_cordon::RULE,
+    &directory_assignment::ineffective_cordon::RULE,
     &features::confluent_server::RULE,
     &metadata_log::aborted_transaction::RULE,
 ];
 
 /// Rules about a single log directory. The flag limits a rule to the directory with the metadata log.
 pub(crate) const LOG_DIR_RULES: &[(&Rule, bool)] = &[
-    (&log_dirs::foreign_log_directory::RULE, false),
+    (&directory_assignment::foreign_log_directory::RULE, false),
     (&voters::replaced_voter_directory::RULE, true),
     (&voters::removed_controller::RULE, true),
     (&topics::reserved_topic::RULE, true),

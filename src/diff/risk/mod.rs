@@ -12,7 +12,7 @@ pub use code::{RiskCode, RiskLevel};
 
 use super::{Action, Difference};
 use crate::image::{Image, State};
-use crate::model::analysis::MinIsr;
+use crate::model::availability::MinIsr;
 use crate::model::{Id, Value};
 use std::collections::HashMap;
 use std::sync::OnceLock;

@@ -4,7 +4,7 @@ use super::{Action, Difference, RiskAssessor, RiskCode as R, RiskList, Value};
 use crate::base::ids::Uuid;
 use crate::image::{Image, Partition, Topic};
 use crate::model::Id;
-use crate::model::analysis::MinIsr;
+use crate::model::availability::MinIsr;
 use std::collections::BTreeSet;
 use std::sync::OnceLock;
 

@@ -8,7 +8,7 @@ use crate::history::{
 };
 use crate::image::{Broker, Change, Controller, EpochLeader};
 use crate::log::Batch;
-use crate::model::analysis::FeatureRangeForm;
+use crate::model::nodes::FeatureRangeForm;
 use crate::model::{Id, Object, ObjectData, RecordSubject, TopicNames};
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet};

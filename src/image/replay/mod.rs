@@ -1,5 +1,7 @@
 //! One pass over a log: decodes its records, applies them to an image and collects defects.
 
+mod apply;
+pub(super) mod conflict;
 mod context;
 pub(crate) mod observer;
 mod parallel;

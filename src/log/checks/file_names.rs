@@ -10,7 +10,7 @@ use crate::log::file::{
     METADATA_DIR, file_name, has_partition_dir_name, parse_log_file_offset, parse_snapshot_id, segment_name,
     snapshot_name,
 };
-use crate::log::kafka_recovery::segment_end;
+use crate::log::kafka_startup::recovery::segment_end;
 use crate::source::Storage;
 use std::path::{Path, PathBuf};
 

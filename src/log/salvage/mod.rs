@@ -2,7 +2,6 @@
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
-pub(crate) mod kafka_truncation;
 mod resync;
 mod span_crc;
 pub(crate) mod tail;

@@ -1,12 +1,12 @@
 //! Decides which batches are applied: by default those reached through lengths and with a valid CRC; optionally
 //! everything readable, or only what Kafka would keep.
 
-use super::kafka_truncation::{Truncation, find_first_damage};
 use crate::base::error::Location;
 use crate::base::problem::Code;
 use crate::log::Log;
 use crate::log::batch::entry::BatchEntry;
 use crate::log::batch::scan::{ScannedFile, Tail};
+use crate::log::kafka_startup::truncation::{Truncation, find_first_damage};
 
 /// Which parts of a damaged log are applied. The same defects are reported in every mode.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

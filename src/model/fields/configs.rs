@@ -5,7 +5,7 @@ use crate::image::{QuotaEntity, Resource};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Config};
 use crate::kafka::secrets;
-use crate::model::analysis::{ConfigAgreement, ConfigLayer, ConfigSource, KeyComparison, Setting, ValueGroup};
+use crate::model::configs::{ConfigAgreement, ConfigLayer, ConfigSource, KeyComparison, Setting, ValueGroup};
 use crate::model::{DerivedState, Id, Object, ObjectData, ValueSink, entity_name};
 use crate::record::MetadataRecord;
 use std::borrow::Cow;

@@ -6,7 +6,7 @@ use crate::base::text::ByteSize;
 use crate::image::{Broker, Controller, METADATA_VERSION};
 use crate::kafka::decommission::{DECOMMISSIONED_FEATURE, DECOMMISSIONED_VERSIONS};
 use crate::kafka::levels;
-use crate::model::analysis::{ControllerLifecycle, ControllerState, EventTime, FeatureRangeForm};
+use crate::model::nodes::{ControllerLifecycle, ControllerState, EventTime, FeatureRangeForm};
 use crate::model::value::DirectoryId;
 use crate::model::{DerivedState, Object, ObjectData, Value, ValueSink};
 use crate::record::{MetadataRecord, Text};

@@ -3,7 +3,7 @@
 use super::Field;
 use super::diff::diff_fields;
 use crate::image::Image;
-use crate::model::analysis::EventTime;
+use crate::model::nodes::EventTime;
 use crate::model::{DerivedState, Fields, Object};
 use crate::source::RecordRef;
 

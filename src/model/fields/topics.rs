@@ -3,7 +3,7 @@
 use super::{Field, FieldType as T};
 use crate::image::{BrokerList, Partition, Resource, Topic};
 use crate::kafka::codes::{ConfigResourceType, MirrorState};
-use crate::model::analysis::ConfigSource;
+use crate::model::configs::ConfigSource;
 use crate::model::{DerivedState, Object, ObjectData, ValueSink};
 use std::borrow::Cow;
 

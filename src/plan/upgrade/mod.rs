@@ -12,7 +12,7 @@ use crate::base::problem::{Command, Fix};
 use crate::image::State;
 use crate::kafka::features::KRAFT_VERSION;
 use crate::log::ServerProperties;
-use crate::model::analysis::admin_endpoints;
+use crate::model::nodes::admin_endpoints;
 use crate::predict::upgrade::{
     Blocker, ClusterFeatures, ClusterOverrides, DowngradeLoss, FIRST_KRAFT_UPGRADE_RELEASE, FeatureChange,
     FeatureVerdict, KafkaVariant, Note, Request, Retirement, StaticConfigCheck, UpgradeType, collect_notes,

@@ -11,9 +11,8 @@ pub use component::{Component, FailedComponents};
 
 use crate::image::{Image, Partition, PartitionView, Topic};
 use crate::kafka::features::ELR_VERSION;
-use crate::model::analysis::{
-    ConfigSource, EffectiveConfigs, LeaderCandidates, MinIsr, ReplicaSet, UncleanElectionPolicy,
-};
+use crate::model::availability::{LeaderCandidates, MinIsr, ReplicaSet, UncleanElectionPolicy};
+use crate::model::configs::{ConfigSource, EffectiveConfigs};
 use serde::Serialize;
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};

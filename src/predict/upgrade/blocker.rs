@@ -5,7 +5,7 @@ use super::feature_verdict::{FeatureVerdict, KafkaVariant, Refusal};
 use super::node::BlockingNode;
 use crate::image::Image;
 use crate::kafka::releases::Release;
-use crate::model::analysis::EventTime;
+use crate::model::nodes::EventTime;
 use serde::Serialize;
 use std::collections::BTreeSet;
 

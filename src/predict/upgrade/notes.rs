@@ -10,7 +10,7 @@ use crate::kafka::admin_commands::UpgradeType;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::features::{self, ELR_VERSION};
 use crate::kafka::levels::{self, METADATA_VERSION, MetadataVersionText};
-use crate::model::analysis::MIN_ISR;
+use crate::model::availability::MIN_ISR;
 use serde::Serialize;
 
 /// Something to know about a request. `audit` reports what is wrong with the registrations themselves.

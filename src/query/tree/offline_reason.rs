@@ -3,7 +3,7 @@
 use super::{Node, Tree};
 use crate::base::text::join_and;
 use crate::kafka::features::ELR_VERSION;
-use crate::model::analysis::LeaderCandidates;
+use crate::model::availability::LeaderCandidates;
 
 impl Tree<'_> {
     /// Why a partition has no leader, and who could lead it.

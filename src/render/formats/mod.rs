@@ -6,3 +6,4 @@ pub(crate) mod json;
 pub(crate) mod parallel;
 pub(crate) mod records;
 pub(crate) mod rows;
+pub(crate) mod table;

@@ -3,7 +3,7 @@
 use crate::base::text::{ByteSize, Thousands, counted, join_and};
 use crate::evidence::{Cluster, CommitProof, NodeIndex, state_changing_records};
 use crate::plan::Assessment;
-use crate::predict::replicas::DirClass;
+use crate::predict::partition_dirs::DirClass;
 use crate::render::{Page, Row, Tone};
 use itertools::Itertools as _;
 

@@ -4,7 +4,7 @@ use crate::base::text::{Thousands, Utc, counted};
 use crate::diff::format_setting;
 use crate::image::{Image, Partition, Resource, Topic};
 use crate::kafka::codes::ConfigResourceType;
-use crate::model::analysis::EventTime;
+use crate::model::nodes::EventTime;
 use crate::model::{DerivedState, Field, FieldType, Fields, Id, NamedValue, Object, ObjectData, Value};
 use crate::query::tree::{Node, Tree};
 use crate::render::{Page, Row, Tone};

@@ -9,7 +9,7 @@ use crate::evidence::Node;
 use crate::image::{Broker, Image, METADATA_VERSION, Provenance, QuorumKind, State, TransactionEnd, TypeTally, Voter};
 use crate::kafka::codes::ZkMigrationState;
 use crate::log::{BaseSnapshot, Batch, Log, file_name};
-use crate::model::analysis::AvailabilityCounts;
+use crate::model::availability::AvailabilityCounts;
 use crate::model::{directory_name, static_config_ids};
 use crate::plan::Assessment;
 use crate::query::tree::{level_name, quote};

@@ -6,7 +6,7 @@ use crate::base::problem::Fix;
 use crate::base::text::{Rfc3339, Thousands, join_and};
 use crate::kafka::features::KRAFT_VERSION;
 use crate::kafka::levels::{METADATA_VERSION, downgrade_blocker};
-use crate::model::analysis::EventTime;
+use crate::model::nodes::EventTime;
 use crate::plan::upgrade::{Preflight, RemedyAction, VariantVerdict};
 use crate::predict::upgrade::{
     Blocker, BlockerCause, BlockingNode, Condition, ConfigProblem, FIRST_KRAFT_UPGRADE_RELEASE, FeatureVerdict,

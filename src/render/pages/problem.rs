@@ -5,7 +5,7 @@ use crate::base::ids::Offset;
 use crate::base::problem::{Code, ConsequenceKind, DataLoss, Problem, Severity};
 use crate::base::text::{Thousands, capitalize, counted};
 use crate::diagnosis::Cause;
-use crate::diagnosis::audit::rule;
+use crate::diagnosis::rule_runner::rule;
 use crate::log::FileKind;
 use crate::plan::Assessment;
 use crate::render::{Block, Page, Row, SEVERITY_WIDTH, Tone};

@@ -1,7 +1,7 @@
 //! The page of `whatif`.
 
 use crate::base::text::{Thousands, Utc, counted, join_and};
-use crate::diagnosis::audit::Audit;
+use crate::diagnosis::rule_runner::Audit;
 use crate::predict::outage::{AffectedPartition, Impact, Outage, QuorumOutcome};
 use crate::render::{Page, Row, Tone};
 use std::collections::BTreeMap;

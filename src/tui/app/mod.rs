@@ -1,6 +1,7 @@
 //! What is on the screen, and what each action does to it. Nothing here knows a terminal.
 
 pub(crate) mod browser;
+pub(crate) mod keymap;
 pub(crate) mod prompt_commands;
 pub(crate) mod search;
 pub(crate) mod text_input;
@@ -9,7 +10,6 @@ pub(crate) mod tree_paths;
 use super::data::context::{Context, LoadedState, Settings};
 use super::data::time_travel::{Destination, TimeTravel};
 use super::frame::{footer, header, help, time_bar};
-use super::keys::{self, Command, Key, line_delta};
 use super::layout::{Layout, content_area};
 use super::task::TaskProgress;
 use super::terminal::clipboard;
@@ -18,6 +18,7 @@ use super::widgets::cursor::ListCursor;
 use crate::base::text::escape;
 use crate::query::tree::Secrets;
 use browser::{Browser, content_size};
+use keymap::{Command, Key, line_delta};
 use ratatui::layout::{Position, Rect};
 use search::PromptSearch;
 use std::path::PathBuf;
@@ -194,7 +195,7 @@ impl Model {
 
     fn command_for_key(&self, key: Key) -> Option<Command> {
         let is_typing = matches!(self.mode, Mode::Filter { .. } | Mode::Prompt { .. });
-        keys::command_for_key(is_typing, key)
+        keymap::command_for_key(is_typing, key)
     }
 
     pub(super) fn browser(&self) -> Option<&Browser> {

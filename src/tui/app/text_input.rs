@@ -2,7 +2,7 @@
 
 use super::prompt_commands::Outcome;
 use super::{Content, Effect, Mode, Model};
-use crate::tui::keys::Command;
+use crate::tui::app::keymap::Command;
 use tui_input::{Input, InputRequest};
 
 /// What may be typed at `:`.

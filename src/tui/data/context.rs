@@ -7,7 +7,7 @@ use super::log_position::{LogPosition, MarkedState};
 use crate::base::error::Error;
 use crate::base::ids::Timestamp;
 use crate::image::{State, TimelinePoint};
-use crate::model::analysis::NodeHistory;
+use crate::model::nodes::NodeHistory;
 use crate::model::{DerivedState, Kind};
 use crate::query::table::Table;
 use crate::query::tree::{Annotation, Node, Secrets, StatusMark, TopicsBy, Tree};

@@ -3,7 +3,7 @@
 use super::inputs::Inputs;
 use crate::base::problem::Severity;
 use crate::base::text::{capitalize, sentence};
-use crate::diagnosis::audit::rule;
+use crate::diagnosis::rule_runner::rule;
 use crate::diagnosis::{Cause, DiagnoseOptions, Situation};
 use crate::evidence::IncompleteState;
 use crate::image::State;

@@ -5,7 +5,6 @@ mod history;
 mod summary;
 
 use super::data::context::Context;
-use super::keys::Command;
 use super::task::{Task, take_result};
 use super::theme;
 use super::views::{Response, Selection, Target};
@@ -19,6 +18,7 @@ use crate::record::Text;
 use crate::render::records::with_record;
 use crate::render::{Page, Tone};
 use crate::source::RecordRef;
+use crate::tui::app::keymap::Command;
 use bytes::HexView;
 
 /// What the pane shows.

@@ -2,8 +2,8 @@
 
 use crate::base::text::{display_width, escape, truncate_start};
 use crate::tui::app::browser::Browser;
+use crate::tui::app::keymap::{Command, binding};
 use crate::tui::app::{Mode, Model};
-use crate::tui::keys::{Command, binding};
 use crate::tui::layout::Layout;
 use crate::tui::theme;
 use crate::tui::widgets::canvas::LineWriter;

@@ -1,8 +1,8 @@
 //! The help, made from the keymap: first the keys that work here, then all of them.
 
 use crate::base::text::PadRight;
+use crate::tui::app::keymap::{BINDINGS, Command, HelpGroup, Key, binding};
 use crate::tui::app::{Mode, Model};
-use crate::tui::keys::{BINDINGS, Command, HelpGroup, Key, binding};
 use crate::tui::theme::{self, Status};
 use crate::tui::views::SCREENS;
 use ratatui::buffer::Buffer;

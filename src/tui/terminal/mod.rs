@@ -6,8 +6,8 @@ pub(crate) mod signals;
 
 use super::Event;
 use super::app::Action;
-use super::keys::Key;
 use super::task::spawn_thread;
+use crate::tui::app::keymap::Key;
 use crossterm::event::{
     self, EnableBracketedPaste, EnableMouseCapture, KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent,
     MouseEventKind,

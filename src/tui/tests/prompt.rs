@@ -5,9 +5,9 @@ use super::{
     summary,
 };
 use crate::query::tree::Secrets;
+use crate::tui::app::keymap::Key;
 use crate::tui::app::{Action, Effect, LoadingState, Mode, Model};
 use crate::tui::data::context::Settings;
-use crate::tui::keys::Key;
 use crate::tui::task::Executor;
 use std::sync::mpsc::channel;
 

@@ -13,13 +13,12 @@ use crate::base::text::{counted, join_and};
 use crate::image::Resource;
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::Id;
-use crate::model::analysis::{
-    BrokerConfigs, ConfigAgreement, ConfigLayer, ConfigSource, EventTime, KeyComparison, NodeHistory, Setting,
-};
+use crate::model::configs::{BrokerConfigs, ConfigAgreement, ConfigLayer, ConfigSource, KeyComparison, Setting};
+use crate::model::nodes::{EventTime, NodeHistory};
 use crate::query::tree::Node;
 use crate::render::{self, Page, Tone};
+use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
-use crate::tui::keys::Command;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
 use crate::tui::widgets::grid::Column;

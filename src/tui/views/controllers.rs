@@ -5,7 +5,7 @@ use super::timeline::event_time;
 use super::{Target, View};
 use crate::base::text::Thousands;
 use crate::model::Id;
-use crate::model::analysis::{ControllerLifecycle, ControllerState, EventTime};
+use crate::model::nodes::{ControllerLifecycle, ControllerState, EventTime};
 use crate::query::tree::Node;
 use crate::render::{self, Page, Tone};
 use crate::tui::data::context::Context;

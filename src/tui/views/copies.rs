@@ -4,9 +4,9 @@ use super::list_view::{ListRow, ListView, Listing};
 use super::{Target, View, bar};
 use crate::base::text::{HumanDuration, ShortUtc, Thousands, counted};
 use crate::render::{self, Page};
+use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
 use crate::tui::data::inputs::NodeCopy;
-use crate::tui::keys::Command;
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::grid::Column;
 

@@ -20,7 +20,6 @@ mod timeline;
 mod tree;
 
 use super::data::context::Context;
-use super::keys::Command;
 use super::layout::Placement;
 use super::widgets::canvas::Canvas;
 use super::widgets::cursor::ListCursor;
@@ -31,6 +30,7 @@ use crate::model::Kind;
 use crate::query::tree::Node;
 use crate::render::Page;
 use crate::source::RecordRef;
+use crate::tui::app::keymap::Command;
 use std::path::PathBuf;
 use std::sync::Arc;
 use table::TableView;

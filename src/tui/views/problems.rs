@@ -4,8 +4,8 @@ use super::View;
 use super::list_view::{ListRow, ListView, Listing};
 use crate::base::problem::Severity;
 use crate::base::text::counted;
+use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
-use crate::tui::keys::Command;
 use crate::tui::theme;
 use crate::tui::widgets::grid::Column;
 

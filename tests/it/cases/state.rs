@@ -3,7 +3,8 @@
 use super::{Case, contains_all, input};
 use crate::cli::{arg, kraftlens};
 use kraftlens::internal::base::problem::{Code, Severity};
-use kraftlens::internal::model::analysis::{ConfigSource, MinIsr};
+use kraftlens::internal::model::availability::MinIsr;
+use kraftlens::internal::model::configs::ConfigSource;
 use serde_json::{Value, json};
 
 #[test]

@@ -2,7 +2,7 @@
 
 use crate::support::project;
 use kraftlens::internal::base::problem::Code;
-use kraftlens::internal::diagnosis::audit::RULES;
+use kraftlens::internal::diagnosis::rule_runner::RULES;
 use kraftlens::internal::model::{Field, FieldType, Kind};
 use serde_json::{Value, json};
 use std::fmt::Write as _;

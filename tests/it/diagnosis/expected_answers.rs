@@ -272,7 +272,7 @@ fn stopped_clusters_are_audited_before_shutdown() {
     for (sample, last, right) in cases {
         let log = Arc::new(Log::open(&samples().join(sample), &LogOptions::default()).unwrap());
         // From the newest snapshot, and from as early as the log goes.
-        let audit = kraftlens::internal::diagnosis::audit::audit(&log, &Default::default());
+        let audit = kraftlens::internal::diagnosis::rule_runner::audit(&log, &Default::default());
         let answer = assess_log(log);
         for situation in [&Situation::from_audit(&audit), &answer.diagnosis.situation] {
             match situation {

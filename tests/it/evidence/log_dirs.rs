@@ -9,7 +9,7 @@ use kraftlens::internal::base::problem::{Problem, Severity, StartupEffect};
 use kraftlens::internal::diagnosis::{DiagnoseOptions, Scope};
 use kraftlens::internal::log::ServerProperties;
 use kraftlens::internal::plan::Assessment;
-use kraftlens::internal::predict::replicas::{DirClassification, ElectionRisk, ReplicaRecovery};
+use kraftlens::internal::predict::partition_dirs::{DirClassification, ElectionRisk, ReplicaRecovery};
 use kraftlens::internal::record::{RecordBuilder, record};
 use std::fs;
 

@@ -3,7 +3,7 @@
 
 use crate::cli::{arg, kraftlens, run_json};
 use crate::support::builder::{self, broker, config, controller, feature, voters};
-use kraftlens::internal::model::analysis::{ControllerEvent, ControllerLifecycle, ControllerState, NodeHistory};
+use kraftlens::internal::model::nodes::{ControllerEvent, ControllerLifecycle, ControllerState, NodeHistory};
 use kraftlens::internal::record::record;
 use serde_json::{Value, json};
 use std::path::Path;

@@ -10,7 +10,7 @@ use crate::cli::args::server_properties::{Voters, parse_voters};
 use crate::cli::commands::help::explain;
 use crate::cli::commands::preflight::parse_release;
 use crate::cli::exit_status::{Failure, usage};
-use crate::diagnosis::audit::{AuditOptions, Baseline};
+use crate::diagnosis::rule_runner::{AuditOptions, Baseline};
 use crate::diagnosis::{CauseFilter, to_baseline};
 use crate::export::{OutputFile, OutputOptions};
 use crate::kafka::releases::Release;

@@ -8,7 +8,7 @@ use crate::cli::output::console::Console;
 use crate::diagnosis::{BackupStatus, Cause, Situation};
 use crate::evidence::{CopyIdentity, Fork, IdCollision, LogLineage, NodeIndex};
 use crate::plan::{Assessment, Safety, Step};
-use crate::predict::replicas::MissingReplica;
+use crate::predict::partition_dirs::MissingReplica;
 use crate::predict::{Loss, StartupEvent};
 use crate::render::formats::json;
 use crate::render::formats::rows::{RowFormat, RowWriter};

@@ -2,7 +2,7 @@
 
 use super::{CheckReport, CheckRequest};
 use crate::base::problem::{Code, Problem};
-use crate::diagnosis::audit::RULES;
+use crate::diagnosis::rule_runner::RULES;
 use crate::diagnosis::{Cause, Scope};
 use crate::render::cluster_label;
 use std::collections::BTreeSet;

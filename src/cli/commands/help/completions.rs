@@ -7,7 +7,7 @@ use crate::cli::commands::shell::tokens::{TREE_PATH_COMMANDS, find_operands};
 use crate::cli::commands::tree::entries::WorkingDir;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
-use crate::diagnosis::audit::all_codes;
+use crate::diagnosis::rule_runner::all_codes;
 use crate::query::tree::Tree;
 use clap::{Args, ValueEnum};
 use std::path::{Path, PathBuf};

@@ -4,7 +4,7 @@ use crate::base::problem::{Code, Command};
 use crate::base::text::{Thousands, distance_if_similar, shell_quote};
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage};
 use crate::cli::output::console::{Console, Tone};
-use crate::diagnosis::audit::{Explanation, KnownMessage, all_codes, find_known_messages, rule};
+use crate::diagnosis::rule_runner::{Explanation, KnownMessage, all_codes, find_known_messages, rule};
 use crate::render::formats::json;
 use crate::render::formats::rows::DocumentFormat;
 use crate::render::{Page, Row};

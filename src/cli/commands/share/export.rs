@@ -8,9 +8,8 @@ use crate::cli::args::moment::AtArg;
 use crate::cli::commands::check::{AssessedClusters, assess_paths};
 use crate::cli::commands::history::rows::{EventRow, IntervalRow, event_rows};
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, interrupted_error, print_error, usage};
-use crate::cli::output::console::Console;
+use crate::cli::output::console::{Console, Paint};
 use crate::cli::output::progress::TerminalProgress;
-use crate::cli::output::table::TableWriter;
 use crate::diagnosis::{Cause, DiagnoseOptions};
 use crate::export::bundle::masked_config;
 use crate::export::tables::{ExportTable, table_dir, write_parquet};
@@ -20,6 +19,7 @@ use crate::image::Progress;
 use crate::model::{DerivedState, Kind};
 use crate::plan::Assessment;
 use crate::render::formats::rows::RowFormat;
+use crate::render::formats::table::TableWriter;
 use clap::{Args, ValueEnum};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -178,9 +178,11 @@ fn write_table(
         ExportFormat::Csv => RowFormat::Csv,
         ExportFormat::Jsonl => RowFormat::Jsonl,
     };
-    let writer = TableWriter { format, json_kind_and_key: ["", ""], columns: &table.columns, reveal };
-    let (mut out, mut err) = (RowProgressWriter(file, progress), io::sink());
-    writer.print(table.row_count, &|rows| (table.write_rows)(rows), &mut Console::new(&mut out, &mut err, false))?;
+    let (screen_width, paint) = (None, Paint::new(false));
+    let writer =
+        TableWriter { screen_width, paint, format, json_kind_and_key: ["", ""], columns: &table.columns, reveal };
+    let mut out = RowProgressWriter(file, progress);
+    writer.print(table.row_count, &|rows| (table.write_rows)(rows), &mut out)?;
     out.flush()
 }
 

@@ -1,5 +1,5 @@
 use crate::diagnosis::rules::framework::*;
-use crate::model::analysis::MIN_ISR;
+use crate::model::availability::MIN_ISR;
 
 pub(crate) const RULE: Rule = rule!("elr-min-isr", Severity::Error, Check::State(check), {
     title: "Settings of min.insync.replicas that conflict with eligible leader replicas",

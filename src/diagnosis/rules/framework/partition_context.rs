@@ -3,7 +3,8 @@
 use super::{Context, DirectoryStatus, PartitionName};
 use crate::image::{BrokerState, Partition, PartitionView, Topic};
 use crate::kafka::levels;
-use crate::model::analysis::{ConfigSource, LeaderCandidates, ReplicaSet};
+use crate::model::availability::{LeaderCandidates, ReplicaSet};
+use crate::model::configs::ConfigSource;
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -5,7 +5,7 @@ use crate::base::problem::{AffectedObject, AffectedObjects, Consequence, Consequ
 use crate::base::text::{Thousands, join_and};
 use crate::image::{Image, record_location};
 use crate::kafka::admin_commands::AdminCommand;
-use crate::model::analysis::admin_endpoints;
+use crate::model::nodes::admin_endpoints;
 use crate::model::{Id, Kind};
 use crate::source::RecordRef;
 use serde::{Deserialize, Serialize};

@@ -1,5 +1,5 @@
 use crate::diagnosis::rules::framework::*;
-use crate::model::analysis::has_duplicates;
+use crate::model::availability::has_duplicates;
 
 pub(crate) const RULE: Rule = rule!("invalid-partition", Severity::Error, CHECK, {
     title: "Partitions in an invalid state",

@@ -1,6 +1,6 @@
 use crate::base::text::named;
 use crate::diagnosis::rules::framework::*;
-use crate::model::analysis::LeaderCandidates;
+use crate::model::availability::LeaderCandidates;
 
 pub(crate) const RULE: Rule = rule!("offline-partition", Severity::Error, Check::State(check), {
     title: "Partitions that are offline though brokers are up",

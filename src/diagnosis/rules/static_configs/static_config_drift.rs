@@ -1,7 +1,7 @@
 use super::client_push_policy::{PUSH_POLICY_KEY, PUSH_SIZE_KEY, format_others_have};
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::secrets::is_secret_static_config;
-use crate::model::analysis::{ConfigAgreement, KeyComparison, ValueGroup};
+use crate::model::configs::{ConfigAgreement, KeyComparison, ValueGroup};
 use std::cmp::Reverse;
 
 pub(crate) const RULE: Rule = rule!("static-config-drift", Severity::Warning, Check::State(check), {

@@ -10,9 +10,9 @@ use super::{CustomDetails, Response, Selection, Target, View, round_duration, sp
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{ShortUtc, Thousands, counted, escape};
 use crate::render::{Page, Row, Tone};
+use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
 use crate::tui::data::event_history::{EventHistory, EventRow};
-use crate::tui::keys::Command;
 use crate::tui::layout::Placement;
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::canvas::Canvas;

@@ -3,8 +3,8 @@
 use super::lanes::{self, LABEL_WIDTH, NON_BROKER_LINES, TimeWindow};
 use super::{empty_message, event_time};
 use crate::model::Kind;
+use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
-use crate::tui::keys::Command;
 use crate::tui::theme;
 use crate::tui::views::list_view::{ListRow, ListView, Listing};
 use crate::tui::views::{Response, Selection, Target, View, round_duration};

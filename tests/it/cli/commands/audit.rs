@@ -3,7 +3,7 @@
 use crate::cli::{RunOutput, arg, codes, items, kraftlens, only_cluster, problems};
 use crate::support::project;
 use kraftlens::internal::base::problem::Code;
-use kraftlens::internal::diagnosis::audit::RULES;
+use kraftlens::internal::diagnosis::rule_runner::RULES;
 use serde_json::Value;
 use std::path::PathBuf;
 

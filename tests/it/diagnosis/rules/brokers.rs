@@ -3,7 +3,7 @@
 use super::{Example, audit_records, reported_objects};
 use crate::support::builder::*;
 use kraftlens::internal::base::ids::{Offset, Uuid};
-use kraftlens::internal::diagnosis::audit::AuditOptions;
+use kraftlens::internal::diagnosis::rule_runner::AuditOptions;
 use kraftlens::internal::record::{RecordBuilder, fields, record};
 
 /// Fences a broker of [`cluster`].

@@ -2,7 +2,7 @@
 //! README of the samples).
 
 use super::reported_objects;
-use kraftlens::internal::diagnosis::audit::{AuditOptions, audit};
+use kraftlens::internal::diagnosis::rule_runner::{AuditOptions, audit};
 use kraftlens::internal::log::{BaseSnapshot, Log, LogOptions};
 use std::path::Path;
 use std::sync::Arc;

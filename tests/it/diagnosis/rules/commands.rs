@@ -4,7 +4,7 @@ use super::audit_records;
 use crate::support::builder::{U, broker, cluster, config, feature, partition, topic};
 use kraftlens::internal::base::ids::NodeId;
 use kraftlens::internal::base::problem::{Code, Consequence, Severity};
-use kraftlens::internal::diagnosis::audit::AuditOptions;
+use kraftlens::internal::diagnosis::rule_runner::AuditOptions;
 use kraftlens::internal::record::{RecordBuilder, fields, record};
 
 #[track_caller]

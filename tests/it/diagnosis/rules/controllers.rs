@@ -4,7 +4,7 @@
 use super::{Example, audit_records, reported_objects};
 use crate::support::builder::*;
 use kraftlens::internal::base::ids::Uuid;
-use kraftlens::internal::diagnosis::audit::AuditOptions;
+use kraftlens::internal::diagnosis::rule_runner::AuditOptions;
 use kraftlens::internal::predict::upgrade::{ClusterOverrides, VoterSource};
 use kraftlens::internal::record::{Fields, RecordBuilder, fields, record};
 

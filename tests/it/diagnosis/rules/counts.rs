@@ -2,9 +2,9 @@
 
 use crate::support::count_leaders_not_live;
 use crate::support::random_history::History;
-use kraftlens::internal::diagnosis::audit::{Audit, AuditOptions, audit};
+use kraftlens::internal::diagnosis::rule_runner::{Audit, AuditOptions, audit};
 use kraftlens::internal::log::{Log, LogOptions};
-use kraftlens::internal::model::analysis::AvailabilityCounts;
+use kraftlens::internal::model::availability::AvailabilityCounts;
 use std::path::Path;
 use std::sync::Arc;
 

@@ -17,7 +17,7 @@ use crate::support::builder::{LogBuilder, WRITE_TIME, cluster, write};
 use crate::support::{case, large};
 use kraftlens::internal::base::ids::{Timestamp, Uuid};
 use kraftlens::internal::base::problem::{Problem, Severity};
-use kraftlens::internal::diagnosis::audit::{Audit, AuditOptions, RULES, audit};
+use kraftlens::internal::diagnosis::rule_runner::{Audit, AuditOptions, RULES, audit};
 use kraftlens::internal::log::{Log, LogOptions};
 use kraftlens::internal::record::RecordBuilder;
 use std::path::Path;

@@ -5,7 +5,7 @@ use crate::support::{case, copy_dir, has_facts, numbers};
 use kraftlens::internal::base::ids::{NodeId, Offset};
 use kraftlens::internal::base::problem::Severity::{Error, Warning};
 use kraftlens::internal::diagnosis::Situation;
-use kraftlens::internal::diagnosis::audit::{Audit, AuditOptions, audit};
+use kraftlens::internal::diagnosis::rule_runner::{Audit, AuditOptions, audit};
 use kraftlens::internal::history::activity::StopKind;
 use kraftlens::internal::log::{BaseSnapshot, ServerProperties};
 use std::fs;

@@ -2,7 +2,7 @@
 
 use super::{Example, audit_records, reported_objects};
 use crate::support::builder::*;
-use kraftlens::internal::diagnosis::audit::AuditOptions;
+use kraftlens::internal::diagnosis::rule_runner::AuditOptions;
 use kraftlens::internal::record::{Fields, RecordBuilder, fields, record};
 
 fn migration(state: i8) -> RecordBuilder {

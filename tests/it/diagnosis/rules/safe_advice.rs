@@ -6,7 +6,7 @@ use crate::support::builder::{cluster, config};
 use crate::support::{case, copy_dir, has_facts, numbers};
 use kraftlens::internal::base::problem::Severity::{Error, Info, Warning};
 use kraftlens::internal::diagnosis::Situation;
-use kraftlens::internal::diagnosis::audit::{AuditOptions, audit};
+use kraftlens::internal::diagnosis::rule_runner::{AuditOptions, audit};
 use kraftlens::internal::log::ServerProperties;
 
 fn advice(name: &str, code: &str) -> String {

@@ -1,0 +1,156 @@
+//! Groups problems under their causes, so that one fault raises one alarm.
+
+use crate::base::error::Location;
+use crate::base::problem::{Code, ConsequenceKind, Problem, Severity};
+use crate::base::text::{Thousands, counted, sentence};
+use crate::evidence::{Cluster, NodeIndex};
+use crate::log::FileKind;
+use serde::Serialize;
+
+/// What a problem is about. Commands select by it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum Scope {
+    /// How the nodes' logs and identities fit together.
+    Quorum,
+    /// A node's metadata files.
+    Files,
+    /// A node's log directories and its server.properties.
+    Node,
+    /// What the metadata says about the cluster.
+    State,
+}
+
+/// A problem that nothing else explains, with those that it explains.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct Cause {
+    /// The problem itself.
+    pub problem: Problem,
+    /// What it is about.
+    pub scope: Scope,
+    /// The nodes on which it was found. Empty for a problem of the cluster's state.
+    pub nodes: Vec<NodeIndex>,
+    /// Problems that follow from it, or repeat it in another place.
+    pub symptoms: Vec<Problem>,
+    /// How many more problems of its code were counted, but not kept.
+    pub omitted: u64,
+}
+
+impl Cause {
+    pub(crate) fn new(problem: Problem, scope: Scope, nodes: impl IntoIterator<Item = NodeIndex>) -> Self {
+        Self { problem, scope, nodes: nodes.into_iter().collect(), symptoms: Vec::new(), omitted: 0 }
+    }
+
+    /// Whether it is a warning or an error.
+    pub(crate) fn needs_action(&self) -> bool {
+        self.problem.severity > Severity::Info
+    }
+
+    /// Whether it is an error in a node's files that costs records.
+    pub(crate) fn loses_records(&self) -> bool {
+        self.scope == Scope::Files && self.problem.lost.is_some() && self.problem.severity == Severity::Error
+    }
+
+    /// The problem and its symptoms.
+    pub fn problems(&self) -> impl Iterator<Item = &Problem> + Clone {
+        std::iter::once(&self.problem).chain(&self.symptoms)
+    }
+
+    /// The summary, with the nodes that it is about if the cluster has others.
+    pub(crate) fn title(&self, cluster: &Cluster) -> String {
+        let summary = &self.problem.summary;
+        match self.nodes.as_slice() {
+            _ if cluster.nodes.len() == 1 || matches!(self.scope, Scope::Quorum | Scope::State) => summary.clone(),
+            nodes if nodes.len() == cluster.nodes.len() => format!("on every node, {summary}"),
+            nodes => format!("on {}, {summary}", cluster.node_names(nodes)),
+        }
+    }
+
+    /// The title as a sentence, followed by the number of offline partitions if it causes any. `offline` counts them
+    /// for all causes together.
+    pub(crate) fn describe(&self, cluster: &Cluster, offline: u64) -> String {
+        let mut text = sentence(&self.title(cluster));
+        if let Some(own) = self.problem.consequence(ConsequenceKind::Offline) {
+            let all = offline.max(own.partition_count);
+            let name =
+                own.first_partition.as_ref().filter(|_| all == 1).map_or_else(String::new, |name| format!(": {name}"));
+            text.push_str(&format!(" {} offline{name}.", counted(Thousands(all), "partition is", "partitions are")));
+        }
+        text
+    }
+
+    /// Takes over another cause and its symptoms.
+    pub(crate) fn absorb(&mut self, mut other: Self) {
+        self.symptoms.push(other.problem);
+        self.symptoms.append(&mut other.symptoms);
+    }
+
+    fn explains(&self, other: &Problem) -> bool {
+        let own = &self.problem;
+        // Many problems have no place, so that alone does not identify a cause.
+        let is_named = |(location, why): &(Location, String)| {
+            *location == own.location && (location.file.is_some() || *why == own.summary)
+        };
+        if other.caused_by.as_ref().is_some_and(is_named) && self.needs_action() {
+            return own.caused_by.is_none() || own.code == other.code;
+        }
+        // A rule reports all its objects in one problem, and what needs no action explains nothing that does.
+        if own.affected.is_some()
+            || other.affected.is_some()
+            || self.needs_action() != (other.severity > Severity::Info)
+        {
+            return false;
+        }
+        // The fix for one small file may lose data if applied to another.
+        let has_same_fix = own.location == other.location || !own.fixes.is_empty() && own.fixes == other.fixes;
+        let is_same_kind = own.code == other.code && (own.code != Code::BadSideFile || has_same_fix);
+        let is_same_file = own.location.file.as_ref().is_some_and(|file| {
+            let kind = FileKind::from_name(&file.file_name().unwrap_or_default().to_string_lossy());
+            own.location.file == other.location.file
+                && (own.location == other.location || kind.is_some_and(FileKind::is_snapshot))
+        });
+        let is_same_cut = own.code == Code::MissingEnd && matches!(other.code, Code::TruncatedBatch | Code::ZeroTail)
+            || (own.code, own.severity, other.code) == (Code::ZeroTail, Severity::Error, Code::MissingEnd);
+        let lacks_history = own.code == Code::LoneSegment && other.kafka_behavior.is_none();
+        is_same_kind || self.needs_action() && (is_same_file || is_same_cut || lacks_history)
+    }
+}
+
+/// Puts each problem under the first earlier one that explains it.
+pub(crate) fn group_by_cause(all: impl IntoIterator<Item = Cause>) -> Vec<Cause> {
+    let mut causes: Vec<Cause> = Vec::new();
+    for next in all {
+        let is_near = |cause: &Cause| cause.nodes == next.nodes || next.scope == Scope::State;
+        match causes.iter_mut().find(|cause| is_near(cause) && cause.explains(&next.problem)) {
+            Some(cause) => cause.absorb(next),
+            None => causes.push(next),
+        }
+    }
+    causes
+}
+
+/// Reports a cause that several nodes share only once.
+pub(crate) fn merge_across_nodes(all: Vec<Cause>) -> Vec<Cause> {
+    let mut causes: Vec<Cause> = Vec::new();
+    for mut next in all {
+        let is_same = |cause: &&mut Cause| {
+            let (one, other) = (&cause.problem, &next.problem);
+            (one.code, one.severity, &one.summary) == (other.code, other.severity, &other.summary)
+        };
+        match causes.iter_mut().find(is_same) {
+            Some(cause) if cause.problem == next.problem => cause.nodes.append(&mut next.nodes),
+            Some(cause) => {
+                cause.nodes.append(&mut next.nodes);
+                cause.absorb(next);
+            }
+            None => causes.push(next),
+        }
+    }
+    for cause in &mut causes {
+        cause.nodes.sort_unstable();
+        cause.nodes.dedup();
+    }
+    causes
+}

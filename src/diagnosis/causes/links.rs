@@ -1,0 +1,186 @@
+//! Which problem follows from which. A symptom is shown under its cause, and needs no action of its own.
+
+use crate::base::error::Location;
+use crate::base::problem::{Code, Consequence, ConsequenceKind, Defects, Problem, Severity};
+use crate::diagnosis::causes::cause::{Cause, Scope};
+
+/// Causes, their symptoms, and when one follows from the other. An empty list stands for any code.
+type CausalLink = (&'static [Code], &'static [Code], fn(&Cause, &Cause) -> bool);
+
+const CAUSAL_LINKS: &[CausalLink] = {
+    use Code::*;
+    &[
+        // Between rules.
+        (
+            &[Code::SERVER_PROPERTIES, Code::LOST_MAJORITY, Code::LEADER_WITHOUT_FOLLOWERS],
+            &[Code::FAILED_ELECTIONS],
+            always,
+        ),
+        (&[Code::BROKER_DOWN, Code::UNREGISTERED_BROKER], &[Code::UNAVAILABLE_PARTITION], leads_symptom_partitions),
+        (&[Code::RECOVERING_PARTITION], &[Code::UNDER_REPLICATED_PARTITION], covers_symptom_objects),
+        (
+            &[Code::LOST_DIRECTORY, Code::REMOVED_DIRECTORY],
+            &[Code::UNDER_REPLICATED_PARTITION, Code::OFFLINE_PARTITION],
+            covers_symptom_objects,
+        ),
+        (&[Code::UNDER_MIN_ISR], &[Code::UNDER_REPLICATED_PARTITION], |cause, _| {
+            cause.problem.consequence(ConsequenceKind::TooFewReplicas).is_none()
+        }),
+        // Between nodes.
+        (&[DamagedHeader], &[], |cause, symptom| symptom.scope == Scope::Files && covers_symptom_nodes(cause, symptom)),
+        (
+            &[ReformattedVoter, StandaloneVoter],
+            &[ClusterIdMismatch, Code::REPLACED_VOTER_DIRECTORY],
+            covers_symptom_nodes,
+        ),
+        (&[ReformattedVoter, StandaloneVoter], &[TooFewVoters], always),
+        (
+            &[ReformattedVoter, StandaloneVoter, RecordsAtRisk, EmptyVoter],
+            &[EmptyVoter, NoIdentity],
+            covers_symptom_nodes,
+        ),
+        (&[DuplicateNodeId], &[Code::SERVER_PROPERTIES], covers_symptom_nodes),
+        (&[TooFewVoters], &[NoIdentity], |cause, _| cause.needs_action()),
+        (&[ClusterIdMismatch], &[NeverElected], always),
+        (&[ClusterIdMismatch], &[EmptyVoter], covers_symptom_nodes),
+        (&[VoterListsDiffer], &[SideFileMismatch, UnregisteredNode], covers_symptom_nodes),
+        // That some nodes have less than others hardly matters if none has it all.
+        (&[MissingEnd], &[RecordsAtRisk], |cause, symptom| {
+            is_error(cause) && covers_symptom_nodes(cause, symptom) && cause.nodes.len() > symptom.nodes.len()
+        }),
+        // Between files, log directories and the state.
+        (&[AbsentDirectory], &[NoIdentity], |cause, symptom| is_error(cause) && covers_symptom_nodes(cause, symptom)),
+        (
+            &[MetadataBehindData],
+            &[MetadataBehindData, OrphanDirectory, RecreatedTopic, NotAReplica, MissingReplica],
+            always,
+        ),
+        (&[SnapshotDiffersFromLog], &[SnapshotsDisagree, Code::UNREGISTERED_BROKER], always),
+        (&[Code::ELR_WITHOUT_FEATURE], &[VersionAheadOfLevel], |cause, _| is_error(cause)),
+        (&[Code::CONFLUENT_SERVER], &[UnknownRecordType, UnknownRecordVersion, UnknownTag], always),
+        (&[], &[OrphanDirectory], |cause, symptom| cause.loses_records() && covers_symptom_nodes(cause, symptom)),
+    ]
+};
+
+/// Rules about transient conditions, which are unreliable if the end of the log is missing.
+const TRANSIENT_CODES: [Code; 6] = [
+    Code::BROKER_DOWN,
+    Code::OFFLINE_PARTITION,
+    Code::UNDER_MIN_ISR,
+    Code::UNDER_REPLICATED_PARTITION,
+    Code::STUCK_SHUTDOWN,
+    Code::FLAPPING_NODE,
+];
+
+/// The kinds of consequence under which a cause counts the partitions of another rule.
+const CONSEQUENCE_CODES: [(ConsequenceKind, Code); 4] = [
+    (ConsequenceKind::Offline, Code::OFFLINE_PARTITION),
+    (ConsequenceKind::UnderMinIsr, Code::UNDER_MIN_ISR),
+    (ConsequenceKind::UnderReplicated, Code::UNDER_REPLICATED_PARTITION),
+    (ConsequenceKind::LeaderDown, Code::UNAVAILABLE_PARTITION),
+];
+
+impl Consequence {
+    /// The rule that would report these partitions if they had no known cause.
+    pub fn code(&self) -> Option<Code> {
+        CONSEQUENCE_CODES.iter().find(|(kind, _)| *kind == self.kind).map(|(_, code)| *code)
+    }
+}
+
+fn always(_: &Cause, _: &Cause) -> bool {
+    true
+}
+
+fn is_error(cause: &Cause) -> bool {
+    cause.problem.severity == Severity::Error
+}
+
+fn covers_symptom_nodes(cause: &Cause, symptom: &Cause) -> bool {
+    symptom.nodes.iter().all(|node| cause.nodes.contains(node))
+}
+
+/// Whether the brokers of the cause lead all partitions of the symptom.
+fn leads_symptom_partitions(cause: &Cause, symptom: &Cause) -> bool {
+    let led = cause.problem.consequence(ConsequenceKind::LeaderDown).map(|led| led.partition_count);
+    led.is_some() && led == symptom.problem.affected.as_ref().map(|affected| affected.count)
+}
+
+fn covers_symptom_objects(cause: &Cause, symptom: &Cause) -> bool {
+    let (Some(all), Some(some)) = (&cause.problem.affected, &symptom.problem.affected) else { return false };
+    some.count <= all.count && some.objects.iter().all(|object| all.objects.iter().any(|own| own.path == object.path))
+}
+
+fn link_applies((causes, symptoms, condition): &CausalLink, cause: &Cause, symptom: &Cause) -> bool {
+    let has = |codes: &[Code], one: &Cause| codes.is_empty() || codes.contains(&one.problem.code);
+    has(causes, cause) && has(symptoms, symptom) && condition(cause, symptom)
+}
+
+/// Moves problems under causes that were found by another check.
+pub(crate) fn link_causes(mut causes: Vec<Cause>) -> Vec<Cause> {
+    for index in (0..causes.len()).rev() {
+        let symptom = causes.remove(index);
+        // `link_rule_problems` has done the problems of the state among each other.
+        let mut others = causes.iter_mut().filter(|cause| cause.scope != Scope::State || symptom.scope != Scope::State);
+        match others.find(|cause| CAUSAL_LINKS.iter().any(|link| link_applies(link, cause, &symptom))) {
+            Some(cause) => {
+                if cause.needs_action() {
+                    cause.problem.severity = cause.problem.severity.max(symptom.problem.severity);
+                }
+                cause.absorb(symptom);
+            }
+            None => causes.insert(index, symptom),
+        }
+    }
+    causes
+}
+
+/// Turns the problems of rules into notes if they follow from another rule, or from one of the log's `defects`. This
+/// needs no other evidence, so it also applies where only the rules run.
+pub(crate) fn link_rule_problems(problems: Vec<Problem>, defects: &Defects) -> Vec<Problem> {
+    let mut all: Vec<Cause> = problems.into_iter().map(|problem| Cause::new(problem, Scope::State, [])).collect();
+    for link in CAUSAL_LINKS {
+        for index in 0..all.len() {
+            let mut symptom = all.remove(index);
+            let mut causes = all.iter_mut().filter(|cause| cause.problem.caused_by.is_none());
+            if symptom.problem.caused_by.is_none()
+                && let Some(Cause { problem: cause, .. }) = causes.find(|cause| link_applies(link, cause, &symptom))
+            {
+                add_as_consequence(cause, &symptom.problem);
+                demote_to_symptom(&mut symptom.problem, &cause.location, &cause.summary);
+            }
+            all.insert(index, symptom);
+        }
+    }
+    let mut problems: Vec<Problem> = all.into_iter().map(|cause| cause.problem).collect();
+    let missing_end = defects.stored().iter().find(|defect| defect.code == Code::MissingEnd && defect.lost.is_some());
+    for problem in &mut problems {
+        if let Some(end) = missing_end.filter(|_| TRANSIENT_CODES.contains(&problem.code)) {
+            demote_to_symptom(problem, &end.location, "this may have changed in the missing records");
+        }
+        // No release writes such a record at this level, so it does not reflect a controller's decision.
+        let listed = problem.affected.as_ref().filter(|all| all.count == all.objects.len() as u64);
+        let mut early = defects.stored().iter().filter(|defect| defect.code == Code::VersionAheadOfLevel);
+        let early =
+            early.find(|defect| listed.is_some_and(|all| all.objects.iter().all(|o| o.location == defect.location)));
+        if let Some(defect) = early.filter(|_| problem.severity == Severity::Warning) {
+            demote_to_symptom(problem, &defect.location, &defect.summary);
+        }
+    }
+    problems
+}
+
+/// Adds the partitions of a symptom to the consequences of its cause, unless that has counted them itself.
+fn add_as_consequence(cause: &mut Problem, symptom: &Problem) {
+    let kind = CONSEQUENCE_CODES.iter().find(|(_, code)| *code == symptom.code).map(|(kind, _)| *kind);
+    if let Some((kind, affected)) =
+        kind.filter(|kind| cause.consequence(*kind).is_none()).zip(symptom.affected.as_ref())
+    {
+        let first = affected.objects.first().map(|object| object.name.clone());
+        cause.consequences.push(Consequence { kind, partition_count: affected.count, first_partition: first });
+    }
+}
+
+fn demote_to_symptom(problem: &mut Problem, cause: &Location, reason: &str) {
+    problem.severity = Severity::Info;
+    problem.caused_by = Some((cause.clone(), reason.to_owned()));
+}

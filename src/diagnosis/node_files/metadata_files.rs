@@ -1,0 +1,185 @@
+//! The problems of one node's metadata files, ranked by what they do to its next start.
+
+use crate::base::error::Location;
+use crate::base::ids::Offset;
+use crate::base::problem::{Code, DataLoss, Defect, Defects, Fix, Problem, Problems, Severity, StartupEffect};
+use crate::base::text::join_and;
+use crate::diagnosis::DiagnoseOptions;
+use crate::evidence::checks::{check_every_record, check_snapshot_content};
+use crate::evidence::{Node, NodeIndex};
+use crate::image::State;
+use crate::log::{BaseSnapshot, Log};
+use crate::predict::{Election, StartupEvent, lost_objects};
+use crate::source::EntryKind;
+use std::cmp::Reverse;
+use std::sync::Arc;
+
+/// Reopens a log from an earlier snapshot or from its beginning, if it has one and that part is undamaged.
+pub(crate) fn reopen_from_earliest(log: &Log) -> Option<Arc<Log>> {
+    if log.dir().is_none() || log.starts_from_earliest_base() || has_damaged_records(log.defects()) {
+        return None;
+    }
+    let base = |log: &Log| log.snapshot().map(|file| Arc::clone(&file.path));
+    let earliest = log.reopen(log.cutoff_offset(), BaseSnapshot::Earliest).ok()?;
+    (base(&earliest) != base(log) && !has_damaged_records(earliest.defects())).then(|| Arc::new(earliest))
+}
+
+/// Whether the log or a snapshot is damaged. The small files beside them do not affect the history.
+pub(crate) fn has_damaged_records(problems: &Defects) -> bool {
+    let errors = problems.counts().filter(|(_, severity, _)| *severity == Severity::Error);
+    errors
+        .map(|(code, ..)| code)
+        .any(|code| code.is_data_damage() && !matches!(code, Code::NoIdentity | Code::BadSideFile))
+}
+
+/// Runs all checks of a node's metadata directory. `full_replay` is its state as read from [`reopen_from_earliest`].
+pub(crate) fn check_files(node: &Node, full_replay: Option<&State>, options: &DiagnoseOptions) -> Problems {
+    let mut problems = node.defects().clone();
+    if let Some(full_replay) = full_replay.filter(|state| !has_damaged_records(state.defects())) {
+        let mut earlier = full_replay.defects().clone().without(&problems);
+        // A controller rewrites only the state that it loads.
+        earlier.retain_codes(|code| code != Code::UnwritableState);
+        problems.extend(earlier);
+        problems.extend(check_snapshot_content(full_replay, node.state()));
+    }
+    if options.reads_every_record(node) {
+        problems.extend(check_every_record(&node.log).without(&problems));
+    }
+    if let Some(problem) = check_file_owners(&node.log) {
+        problems.retain(|other| other.code != Code::NotPermitted || other.location != problem.location);
+        problems.push(problem);
+    }
+    // Repairing such files one by one would only let Kafka start an empty cluster.
+    if let Some(missing) = node.log.find_missing_records().filter(|_| has_only_empty_files(&node.log)) {
+        let summary = "every file in the metadata directory is empty, so this copy is useless".to_owned();
+        let fix = Fix::new("find another copy; do not repair these files");
+        let defect = Defect { summary, kafka_behavior: None, ..missing.clone() };
+        return [Problem::without_advice(defect).fix(fix)].into_iter().collect();
+    }
+    problems.into_problems()
+}
+
+fn has_only_empty_files(log: &Log) -> bool {
+    let entries = log.dir().and_then(|dir| log.storage().entries(dir).ok()).unwrap_or_default();
+    let mut files = entries.iter().filter(|entry| entry.kind == EntryKind::File);
+    files.clone().any(|entry| entry.path.ends_with("quorum-state"))
+        && files.all(|entry| log.storage().size(&entry.path) == Some(0))
+}
+
+/// Finds a file that Kafka's user, taken to be the owner of the metadata directory, may not open.
+// Kafka: LogLoader.removeTempFilesAndCollectSwapFiles wants to read every file, also one that it never loads.
+fn check_file_owners(log: &Log) -> Option<Defect> {
+    let (files, dir) = (log.storage(), log.dir()?);
+    let user = files.permissions(dir).filter(|user| user.uid != 0)?;
+    let mut entries = files.entries(dir).ok()?;
+    entries.retain(|entry| entry.kind == EntryKind::File);
+    entries.sort_by(|a, b| a.path.cmp(&b.path));
+    let (path, access) = entries.into_iter().find_map(|entry| {
+        let access = files.permissions(&entry.path).filter(|access| access.uid != user.uid)?;
+        let granted = if access.gid == user.gid { access.mode >> 3 } else { access.mode };
+        // Segments are opened for writing too.
+        let needed = if entry.path.extension().is_some_and(|extension| extension == "log") { 0o6 } else { 0o4 };
+        (granted & needed != needed).then_some((entry.path, access))
+    })?;
+    let summary = format!(
+        "{} belongs to user {} with mode {:04o}, but its directory belongs to user {}",
+        path.file_name()?.display(),
+        access.uid,
+        access.mode,
+        user.uid
+    );
+    let kafka = format!("refuses to start as user {}; no byte is damaged", user.uid);
+    Some(Defect::new(Code::WrongOwner, Location::file(path), summary).startup_effect(StartupEffect::Refuses, kafka))
+}
+
+/// Orders a node's problems, and gives those that affect its start their effect and their final severity.
+pub(crate) fn rank_by_startup_effect(problems: &Problems, election: &Election<'_>, node: NodeIndex) -> Vec<Problem> {
+    let mut all = problems.stored().to_vec();
+    all.sort_by_key(|problem| Reverse(problem.severity));
+    // A file that is damaged in the archive may be fine on the node.
+    let in_archive: Vec<Problem> = all.iter().filter(|problem| problem.code == Code::BadArchive).cloned().collect();
+    let mut first: Vec<Problem> = Vec::new();
+    for event in election.startups[node].blockers(problems.stored()) {
+        let here = all.iter().enumerate().filter(|(_, problem)| problem.location == event.location);
+        let worst =
+            here.max_by_key(|(index, problem)| (problem.code.severity(), Reverse(*index))).map(|(index, _)| index);
+        let Some(index) = worst.or_else(|| all.iter().position(|problem| problem.code == event.code)) else { continue };
+        let mut problem = all.remove(index).severity(Severity::Error).startup_effect(event.effect, &event.description);
+        problem.lost = problem.lost.take().or_else(|| event.lost.clone());
+        // Of several unfinished snapshots Kafka takes the newest, and the reader the fullest.
+        let used = election.cluster.nodes[node].log.snapshot().map(|file| &file.path);
+        let is_unfinished =
+            |path| all.iter().any(|other| other.code == Code::NoFooter && other.location.file.as_ref() == Some(path));
+        if let Some(path) = used.filter(|path| problem.code == Code::NoFooter && is_unfinished(path)) {
+            let name = path.file_name().unwrap_or_default().display();
+            problem.details.push(("keep".to_owned(), format!("{name}: it has more of the state than the newer one")));
+        }
+        for other in all.iter_mut().filter(|other| is_symptom_of(other, &problem, event)) {
+            other.caused_by = Some((problem.location.clone(), problem.summary.clone()));
+        }
+        first.push(problem);
+    }
+    first.extend(all);
+    for problem in &mut first {
+        let damage =
+            in_archive.iter().find(|damage| damage.location.file == problem.location.file && *damage != problem);
+        if let Some(damage) = damage.filter(|_| problem.code != Code::BadArchive) {
+            problem.caused_by = Some((damage.location.clone(), damage.summary.clone()));
+        }
+        downgrade_if_refetchable(problem, election, node);
+        let is_truncated = problem.effect == Some(StartupEffect::Truncates) && problem.severity == Severity::Error;
+        if let Some((from, _)) = problem.lost.as_ref().and_then(|lost| lost.offsets).filter(|_| is_truncated) {
+            problem.details.extend(at_risk_detail(&election.cluster.nodes[node], from, None));
+        }
+    }
+    first.sort_by_key(|problem| problem.code != Code::BadArchive);
+    first
+}
+
+/// A detail row with what administrators set in a node's records from an offset on.
+pub(crate) fn at_risk_detail(node: &Node, from: Offset, other: Option<&State>) -> Option<(String, String)> {
+    let objects: Vec<String> = lost_objects(node, from, other).into_iter().rev().collect();
+    (!objects.is_empty()).then(|| ("at risk".to_owned(), join_and(&objects)))
+}
+
+/// Whether `other` is only what the damage of `problem` looks like from further on.
+fn is_symptom_of(other: &Problem, problem: &Problem, event: &StartupEvent) -> bool {
+    let last = |lost: &Option<DataLoss>| Some(lost.as_ref()?.offsets?.1);
+    match (problem.code, other.code) {
+        (Code::CrcMismatch | Code::NotABatch, Code::NotABatch) => other.location.file == problem.location.file,
+        (Code::CrcMismatch | Code::NotABatch, Code::MissingEnd) => {
+            last(&other.lost).is_some_and(|end| Some(end) <= last(&event.lost))
+        }
+        (Code::NoFooter, Code::NoBaseSnapshot) => true,
+        (Code::MisnamedFile, Code::MissingEnd) => other
+            .suggested_rename
+            .as_ref()
+            .is_some_and(|(from, _)| Some(from.as_path()) == problem.location.file.as_deref()),
+        _ => false,
+    }
+}
+
+/// Records that a node truncates or lacks are not lost if it can fetch them again.
+fn downgrade_if_refetchable(problem: &mut Problem, election: &Election<'_>, node: NodeIndex) {
+    let is_truncated = problem.effect == Some(StartupEffect::Truncates);
+    if !is_truncated && problem.code != Code::MissingEnd {
+        return;
+    }
+    let (cluster, own) = (election.cluster, &election.cluster.nodes[node]);
+    let last = problem.lost.as_ref().and_then(|lost| lost.offsets).map(|(_, last)| last);
+    let has_them = |&other: &NodeIndex| {
+        let end = election.startups[other].log_end.1;
+        other != node && election.has_usable_log(other) && last.map_or(!cluster.is_damaged(other), |last| end > last)
+    };
+    let is_observer = own.id().is_some_and(|id| !election.voters.ids.is_empty() && !election.voters.ids.contains(&id));
+    let is_covered = election.voting_nodes().into_iter().filter(has_them).count() >= election.voters.majority();
+    if is_truncated && is_observer && (is_covered || !cluster.absent_voters().is_empty()) || is_covered && !is_truncated
+    {
+        problem.severity = problem.severity.min(Severity::Warning);
+        problem.kafka_behavior = Some("fetches the missing records from the leader again".to_owned());
+    } else if !is_truncated && (is_observer || cluster.absent_voters().iter().any(|id| Some(*id) != own.id())) {
+        let alone = problem.kafka_behavior.take();
+        problem.kafka_behavior =
+            alone.map(|alone| format!("fetches the records again if the leader has them; otherwise it {alone}"));
+    }
+}

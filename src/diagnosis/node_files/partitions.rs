@@ -1,0 +1,187 @@
+//! The problems of the partition directories that are there.
+
+use crate::base::error::Location;
+use crate::base::ids::NodeId;
+use crate::base::problem::{Code, Fix, Problem, Severity, StartupEffect};
+use crate::base::text::{Rfc3339, Thousands, join_and};
+use crate::evidence::Node;
+use crate::evidence::log_dirs::{LogDir, PartitionDir, StateWithDeletedTopics, TopicIdFile};
+use crate::image::record_location;
+use crate::log::Origin;
+use crate::predict::partition_dirs::{DirClass, DirClassification, DirStartupAction, ReplicaInventory};
+use std::collections::BTreeSet;
+
+const STRAY_BEHAVIOR: &str = "renames it to -stray at start and does not serve it (releases before 3.7 may delete it): \
+                            copy it first if its data matters";
+
+/// Reports every partition directory that is not as expected.
+pub(super) fn check_partition_dirs<'a>(
+    node: &'a Node,
+    inventory: &'a ReplicaInventory,
+    metadata: Option<&'a StateWithDeletedTopics>,
+) -> impl Iterator<Item = Problem> {
+    inventory.partitions(&node.log_dirs).filter_map(move |(log_dir, dir, classification)| {
+        let mut problem = check_partition_dir(log_dir, dir, classification)
+            .or_else(|| check_unassigned_dir(dir, classification.class, node.id()?, metadata?))?;
+        problem.location = Location::file(log_dir.path.join(&*dir.name));
+        problem.effect = (classification.action == DirStartupAction::RefusesToStart).then_some(StartupEffect::Refuses);
+        Some(problem)
+    })
+}
+
+fn problem(code: Code, summary: String) -> Problem {
+    Problem::new(code, Location::default(), summary)
+}
+
+/// The problems that need nothing from the metadata but the classification.
+fn check_partition_dir(log_dir: &LogDir, dir: &PartitionDir, classification: &DirClassification) -> Option<Problem> {
+    let (name, subject) = (&dir.name, || format!("partition {} of topic {}", dir.partition, dir.topic()));
+    Some(match (classification.class, &dir.topic_id, classification.expected_topic_or_dir_id) {
+        (DirClass::Stray, ..) => problem(Code::StrayDirectory, format!("a broker renamed {} to -stray", subject()))
+            .kafka_behavior("never deletes it: delete it yourself if nobody needs its data"),
+        (DirClass::NoTopicId, _, None) => {
+            problem(Code::NoTopicId, format!("{name} has no partition.metadata")).kafka_behavior(STRAY_BEHAVIOR)
+        }
+        (DirClass::NoTopicId, _, Some(id)) => {
+            let summary =
+                format!("{name} has no partition.metadata; judging by its name, its topic id is probably {id}");
+            problem(Code::NoTopicId, summary).kafka_behavior(STRAY_BEHAVIOR).fix(Fix::new(format!(
+                "to keep its data, copy partition.metadata from another replica of this topic (id {id}) before the \
+                 broker starts"
+            )))
+        }
+        (_, TopicIdFile::Malformed(reason), _) => {
+            let fix = "restore the file from another partition of the same topic; without it Kafka treats the \
+                       partition as a stray";
+            problem(Code::BadSideFile, format!("partition.metadata of {name} cannot be parsed: {reason}"))
+                .severity(Severity::Error)
+                .kafka_behavior("treats the whole log directory as failed, with all its replicas, or refuses to start")
+                .fix(Fix::new(fix))
+        }
+        (_, TopicIdFile::Unreadable(reason), _) => {
+            problem(Code::UnreadableDirectory, format!("{name} was not read: {reason}"))
+        }
+        (DirClass::Duplicate, _, assigned) => {
+            let choice = assigned.map_or("see which of the two has the newer records".to_owned(), |id| {
+                format!("keep the one in directory {id}, which the metadata names")
+            });
+            problem(Code::DuplicateDirectory, format!("{} has another directory in these log directories", subject()))
+                .kafka_behavior("refuses to start while both are there")
+                .fix(Fix::new(choice + ", and move the other one away"))
+        }
+        (DirClass::WrongDirectory, _, Some(assigned)) => {
+            problem(Code::WrongDirectory, format!("the metadata has {name} in another directory"))
+                .expected_found(format!("directory {assigned}"), format!("directory {}", log_dir.directory_id()?))
+                .kafka_behavior("opens it here, and reports the directory to the controller")
+        }
+        _ => return None,
+    })
+}
+
+/// The problem of a directory that is none of the replicas which the metadata assigns to its broker.
+fn check_unassigned_dir(
+    dir: &PartitionDir,
+    class: DirClass,
+    broker: NodeId,
+    metadata: &StateWithDeletedTopics,
+) -> Option<Problem> {
+    let (image, id, name, partition) = (metadata.state.image(), dir.valid_topic_id()?, &dir.name, dir.partition);
+    let deleted = metadata.deleted_topics.get(&id);
+    let problem = match (class, deleted) {
+        (DirClass::Misnamed, _) => {
+            let owner = image.topics().by_id(id)?.name();
+            let problem = problem(Code::MisnamedDirectory, format!("{name} has the topic id of topic {owner}"));
+            let kafka = "opens it under the name of the directory, and does not find it for its topic";
+            return Some(problem.expected_found(format!("{owner}-{partition}"), &**name).kafka_behavior(kafka));
+        }
+        (DirClass::Recreated, _) => {
+            let current = image.topics().by_name(dir.topic())?;
+            let older = match deleted {
+                Some(deleted) => format!("an older topic, deleted {}", describe_origin(deleted.origin.as_ref())),
+                None if metadata.has_full_history => "a topic that this cluster never had".to_owned(),
+                None => "an older topic, deleted before the log begins".to_owned(),
+            };
+            let created = describe_origin(image.log().origin(current.record()).as_ref());
+            let summary =
+                format!("the data in {name} belongs to {older}; the topic that has the name now was created {created}");
+            problem(Code::RecreatedTopic, summary)
+                .expected_found(format!("topic id {}", current.id()), format!("topic id {id}"))
+                .conflicts_with(record_location(image.log(), current.record()), "the topic that has the name now")
+        }
+        // The broker has not had the chance to clean up after a deletion that somebody asked for.
+        (DirClass::UnknownTopic, Some(deleted)) => {
+            let when = describe_origin(deleted.origin.as_ref());
+            let summary = format!("{name} belongs to topic {}, which was deleted {when}", deleted.name);
+            problem(Code::OrphanDirectory, summary).severity(Severity::Info)
+        }
+        (DirClass::UnknownTopic, None) => {
+            let (topic, why) = if metadata.has_full_history {
+                ("a topic that this cluster never had", "is from another cluster, or newer than this copy")
+            } else {
+                let why =
+                    "was deleted in records that are not here, or is newer than this copy, or from another cluster";
+                ("an unknown topic", why)
+            };
+            problem(Code::OrphanDirectory, format!("{name} belongs to {topic} (id {id}): it {why}"))
+        }
+        (DirClass::UnknownPartition, _) => {
+            problem(Code::OrphanDirectory, format!("topic {} has no partition {partition}", dir.topic()))
+        }
+        (DirClass::NotAReplica, _) => {
+            let replicas: Vec<i32> =
+                image.partition_view(image.topics().by_id(id)?.partition(partition)?).replicas.iter().collect();
+            problem(Code::NotAReplica, format!("broker {broker} has no replica of {name}"))
+                .expected_found(format!("replicas {}", join_and(&replicas)), format!("broker {broker}"))
+        }
+        _ => return None,
+    };
+    let mut problem = problem.kafka_behavior(STRAY_BEHAVIOR);
+    let reason = "its metadata records may be missing";
+    problem.caused_by = metadata.missing_records().map(|missing| (missing.location.clone(), reason.to_owned()));
+    Some(problem)
+}
+
+fn describe_origin(origin: Option<&Origin>) -> String {
+    match origin {
+        Some(origin) if origin.in_snapshot => format!("at offset {} or before", origin.offset),
+        Some(origin) => format!("at offset {} ({})", origin.offset, Rfc3339(origin.time)),
+        None => "at an unknown offset".to_owned(),
+    }
+}
+
+/// Returns a single problem if a node has directories of several topics and the metadata knows none of them, even as
+/// deleted. The metadata then belongs to another cluster, or to a reformatted one.
+pub(super) fn check_foreign_metadata(
+    node: &Node,
+    inventory: &ReplicaInventory,
+    metadata: &StateWithDeletedTopics,
+) -> Option<Problem> {
+    let in_use = inventory.partitions(&node.log_dirs);
+    let in_use =
+        in_use.filter(|(.., classification)| !matches!(classification.class, DirClass::Stray | DirClass::Delete));
+    let unknown_ids = in_use.map(|(_, dir, classification)| {
+        let is_unknown = matches!(classification.class, DirClass::UnknownTopic | DirClass::Recreated);
+        dir.valid_topic_id().filter(|id| is_unknown && !metadata.deleted_topics.contains_key(id))
+    });
+    let ids = unknown_ids.collect::<Option<Vec<_>>>()?;
+    let topics = ids.iter().collect::<BTreeSet<_>>().len();
+    if topics < 2 || metadata.missing_records().is_some() {
+        return None;
+    }
+    let known = if metadata.state.image().topics().is_empty() { "no topic at all" } else { "other topics" };
+    let summary = format!(
+        "none of the {} partition directories of broker {}, of {} topics, is known to this metadata, which has \
+         {known}: it belongs to a different or newly formatted cluster",
+        Thousands(ids.len() as u64),
+        node.id()?,
+        Thousands(topics as u64)
+    );
+    let kafka = "renames all of them to -stray at start and does not serve them (releases before 3.7 may delete them)";
+    let fix = "Do not start this broker. Find the metadata that its data belongs to: the controllers were formatted \
+               again, or the broker points at the wrong controllers.";
+    Some(
+        Problem::new(Code::ForeignMetadata, Location::file(node.path()), summary)
+            .kafka_behavior(kafka)
+            .fix(Fix::new(fix)),
+    )
+}

@@ -1,0 +1,102 @@
+//! The problems of replicas that lack messages before the end of their log.
+
+use crate::base::error::Location;
+use crate::base::ids::Offset;
+use crate::base::problem::{Code, Fix, Problem, Severity};
+use crate::evidence::log_dirs::{LogDir, PartitionDir, PartitionSummary};
+use crate::evidence::{Cluster, Node};
+use crate::image::Image;
+use crate::model::configs::EffectiveConfigs;
+use crate::predict::partition_dirs::{DirClass, ReplicaInventory};
+use itertools::Itertools as _;
+use rayon::prelude::*;
+use std::ops::Range;
+
+/// Reports each replica of a node that has lost a segment, or has a corrupt batch near its end.
+pub(super) fn check_segments(
+    cluster: &Cluster,
+    node: &Node,
+    inventory: &ReplicaInventory,
+    image: &Image,
+) -> Vec<Problem> {
+    // One that has lost its newest segment is reported as a missing replica.
+    let in_use = inventory.partitions(&node.log_dirs).filter(|(_, dir, classification)| {
+        matches!(classification.class, DirClass::Expected | DirClass::WrongDirectory) && !dir.has_lost_messages
+    });
+    let check = |(log_dir, dir, _)| check_replica(cluster, &Replica::load(node, log_dir, dir)?, image);
+    in_use.collect_vec().into_par_iter().filter_map(check).collect()
+}
+
+struct Replica<'a> {
+    node: &'a Node,
+    log_dir: &'a LogDir,
+    dir: &'a PartitionDir,
+    log: PartitionSummary,
+}
+
+impl<'a> Replica<'a> {
+    fn load(node: &'a Node, log_dir: &'a LogDir, dir: &'a PartitionDir) -> Option<Self> {
+        Some(Self { node, log_dir, dir, log: dir.summarize(log_dir).ok()? })
+    }
+
+    /// All replicas of its partition that are here, itself included.
+    fn load_all(&self, cluster: &'a Cluster) -> Vec<Self> {
+        let nodes = cluster.startable_nodes().into_iter().map(|index| &*cluster.nodes[index]);
+        let log_dirs = nodes.flat_map(|node| node.log_dirs.iter().map(move |log_dir| (node, log_dir)));
+        log_dirs.filter_map(|(node, log_dir)| Self::load(node, log_dir, log_dir.find_replica_of(self.dir)?)).collect()
+    }
+}
+
+// Checked with Kafka 4.4.0: a leader without a segment serves the rest, and nothing reports the gap.
+fn check_replica(cluster: &Cluster, own: &Replica<'_>, image: &Image) -> Option<Problem> {
+    let (log, broker) = (&own.log, own.node.id()?);
+    let config_has = |key: &str, text: &str| {
+        let settings =
+            EffectiveConfigs::new(image, own.node.config.as_ref()).topic_settings(own.dir.topic(), broker.0, key);
+        settings
+            .first()
+            .and_then(|setting| setting.value.as_deref())
+            .is_some_and(|value| value.to_lowercase().contains(text))
+    };
+    // With tiered storage, the list of epochs also covers the remote segments.
+    let prefix = log.lost_prefix().filter(|_| !config_has("remote.storage.enable", "true"));
+    let has_gaps = !log.gaps.is_empty() && !config_has("cleanup.policy", "compact");
+    if prefix.is_none() && !has_gaps && log.end_behind_damage.is_none() {
+        return None;
+    }
+    let all = own.load_all(cluster);
+    let compacted_below = all.iter().filter_map(|other| other.dir.entry_in(&other.log_dir.compacted_offsets)).max();
+    let gaps = log.gaps_after(compacted_below).iter().rev().filter(|_| has_gaps).cloned();
+    let corrupt = log.end_behind_damage.map(|end| log.end_offset.min(end.plus(-1))..end);
+    let lost: Vec<Range<Offset>> = prefix.iter().cloned().chain(gaps).collect();
+    let (code, fault, ranges, kafka) = match corrupt.filter(|_| lost.is_empty()) {
+        Some(range) => (Code::CorruptReplica, "has a corrupt batch within", vec![range], CORRUPT_BEHAVIOR),
+        None if lost.is_empty() => return None,
+        None => (Code::MissingSegments, "lacks the segments with", lost, MISSING_BEHAVIOR),
+    };
+    let listed = ranges.iter().take(3).map(|range| format!("{} to {}", range.start, range.end.plus(-1))).join(", ");
+    let more = if ranges.len() > 3 { " and more" } else { "" };
+    let summary = format!("the replica of {} {fault} offsets {listed}{more}", own.dir.name);
+    let problem =
+        Problem::new(code, Location::file(own.log_dir.path.join(&*own.dir.name)), summary).kafka_behavior(kafka);
+
+    let has_them = |other: &&Replica<'_>| ranges.iter().all(|range| other.log.has_all_in(range));
+    let is_complete = |other: &&Replica<'_>| {
+        let end = log.end_offset.max(log.end_behind_damage.unwrap_or_default());
+        other.log.last_epoch >= log.last_epoch
+            && other.log.end_behind_damage.is_none()
+            && other.log.has_all_in(&(log.start_offset.max(compacted_below.unwrap_or_default())..end))
+    };
+    let source = all.iter().filter(has_them).find(is_complete).and_then(|other| other.node.id());
+    Some(match source {
+        Some(id) => problem.severity(Severity::Error).fix(Fix::new(format!(
+            "while brokers {broker} and {id} are stopped, move {0} out of the log directory of broker {broker}, and \
+             copy {0} of broker {id} into its place",
+            own.dir.name
+        ))),
+        None => problem,
+    })
+}
+
+const MISSING_BEHAVIOR: &str = "does not notice: while this replica leads, consumers skip those messages";
+const CORRUPT_BEHAVIOR: &str = "cuts the log there after an unclean shutdown; otherwise consumers fail at that batch";

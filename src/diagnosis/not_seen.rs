@@ -1,0 +1,61 @@
+//! What the files could not show, so that "no problem found" claims no more than was checked.
+
+use super::rule_runner::Audit;
+use super::{Cause, format_voters};
+use crate::base::problem::Code;
+use crate::base::text::join_and;
+use crate::evidence::Cluster;
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::secrets::{is_masked_value, should_mask_config};
+use crate::log::ServerProperties;
+use std::collections::BTreeSet;
+
+/// The codes of the checks that compare or classify values which a bundle masks.
+const CHECKS_SKIPPED_IF_MASKED: [&str; 4] =
+    ["reported-secret", "shadowed-static-config", "static-config-drift", "snapshots-disagree"];
+
+pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cause]) -> Vec<String> {
+    let image = audit.audited_state().image();
+    let mut phrases = Vec::new();
+    if cluster.nodes.iter().any(|node| node.log.is_masked()) {
+        phrases.push(format!("the masked values, for which {} were not checked", join_and(&CHECKS_SKIPPED_IF_MASKED)));
+    }
+    // Not a secret by its key, but there was one in its value.
+    let is_masked = |file: &ServerProperties, key: &str| {
+        file.get(key).is_some_and(is_masked_value) && !should_mask_config(ConfigResourceType::BROKER, key, "text")
+    };
+    let configs = cluster.nodes.iter().filter_map(|node| node.config.as_ref());
+    let masked: BTreeSet<&str> = configs.flat_map(|file| file.keys().filter(|key| is_masked(file, key))).collect();
+    if !masked.is_empty() {
+        phrases.push(format!("{} in server.properties", join_and(&Vec::from_iter(masked))));
+    }
+    if cluster.best_node().log.cutoff_offset().is_some() {
+        phrases.push("the other nodes and the partition directories at that time".to_owned());
+        return phrases;
+    }
+    let absent = cluster.absent_voters();
+    if !absent.is_empty() {
+        phrases.push(format!("the metadata of {}", format_voters(&absent)));
+    }
+    let has_partitions = |id: i32| {
+        let mut nodes = cluster.nodes.iter().filter(|node| node.id().is_some_and(|own| own.0 == id));
+        nodes.any(|node| node.log_dirs.iter().any(|dir| !dir.partitions.is_empty()))
+    };
+    let brokers: Vec<i32> = image.cluster().brokers().keys().copied().filter(|id| !has_partitions(*id)).collect();
+    if !brokers.is_empty() && !image.topics().is_empty() {
+        let noun = if brokers.len() == 1 { "broker" } else { "brokers" };
+        phrases.push(format!("the partitions on {noun} {}", join_and(&brokers)));
+    } else if causes.iter().any(|cause| cause.problem.code == Code::AbsentDirectory) {
+        phrases.push("some log directories".to_owned());
+    }
+    if cluster.log_dirs().any(|dir| dir.is_copy_without_segments) {
+        phrases.push("the segments of some partitions".to_owned());
+    }
+    if cluster.nodes.iter().any(|node| node.log.dir().is_some() && node.meta_properties().is_none()) {
+        phrases.push("meta.properties".to_owned());
+    }
+    if cluster.nodes.iter().all(|node| node.config.is_none()) {
+        phrases.push("server.properties".to_owned());
+    }
+    phrases
+}

@@ -1,0 +1,262 @@
+//! Replays a log and runs the rules on its state.
+//!
+//! Each rule has its own file in `rules` and yields at most one problem, which counts all violating objects and lists
+//! the first few. All rules share a single pass over the partitions.
+
+mod baseline;
+mod explanation;
+mod options;
+mod partition_scan;
+mod server_log;
+
+pub use super::rules::RULES;
+pub(crate) use super::rules::framework::Acls;
+pub(crate) use super::rules::{means_no_quorum_leader, rule};
+pub(crate) use baseline::Baseline;
+pub(crate) use explanation::Explanation;
+pub use options::AuditOptions;
+pub(crate) use server_log::KnownMessage;
+pub use server_log::find_known_messages;
+
+use super::rules::framework::{Check, CollectedChanges, Context, DecommissionHistory, Rule, Violations};
+use super::rules::{LOG_DIR_RULES, RULES_RELYING_ON_ABSENCE, SERVER_PROPERTIES_RULE};
+use crate::base::ids::{NodeId, Timestamp, Uuid};
+use crate::base::problem::{Code, ConsequenceKind, Defect, Fix, Problem, Problems, Severity};
+use crate::evidence::checks::check_epochs;
+use crate::history::activity::Shutdown;
+use crate::image::{Change, EventFilter, Observer, Progress, ReplayPass, State};
+use crate::log::{BaseSnapshot, Log};
+use crate::source::RecordRef;
+use std::sync::Arc;
+
+/// A state and its problems. Those of the rules are filtered by the baseline.
+#[derive(Debug)]
+pub struct Audit {
+    /// The state at the end of the log.
+    pub state: State,
+    /// The cluster-wide shutdown at the end of the log, and the state without its records, on which the rules run.
+    pub shutdown: Option<(Shutdown, State)>,
+    /// Problems found while reading: damage, and records that cannot be decoded or applied.
+    pub read_problems: Problems,
+    /// Problems found by rules, at most one per rule.
+    pub rule_problems: Vec<Problem>,
+    /// How many rule violations the baseline accepted.
+    pub baselined_count: u64,
+}
+
+impl Audit {
+    /// The state that determines cluster health. After a shutdown, this is the latest state with brokers and partitions
+    /// as they were before the shutdown.
+    pub fn audited_state(&self) -> &State {
+        self.shutdown.as_ref().map_or(&self.state, |(_, before)| before)
+    }
+}
+
+/// Whether a rule is about one node, its disks or its configuration, rather than about the cluster.
+pub(crate) fn is_node_rule(code: Code) -> bool {
+    code == SERVER_PROPERTIES_RULE.code() || LOG_DIR_RULES.iter().any(|(rule, _)| rule.code() == code)
+}
+
+/// Every code: those of the rules, then those of the files.
+pub(crate) fn all_codes() -> impl Iterator<Item = Code> {
+    RULES.iter().map(|rule| rule.code()).chain(Code::ALL.iter().copied())
+}
+
+/// Reads a log and detects a final shutdown, without running any rules.
+pub(crate) fn read_without_rules(log: &Arc<Log>) -> Audit {
+    audit(log, &AuditOptions { runs_rules: false, ..AuditOptions::default() })
+}
+
+/// Reads a log and runs the rules.
+pub fn audit(log: &Arc<Log>, options: &AuditOptions) -> Audit {
+    reaudit_before_shutdown(audit_to_end(log, options), options)
+}
+
+fn audit_to_end(log: &Arc<Log>, options: &AuditOptions) -> Audit {
+    replay_and_check(log, options, &()).expect("nothing cancels without a progress reporter")
+}
+
+/// Runs the rules about a single log directory, which need not contain the log: who owns the disk, and whether a topic
+/// collides with the metadata directory.
+pub(crate) fn check_log_dir(state: &State, identity: (NodeId, Option<Uuid>), has_metadata: bool) -> Vec<Problem> {
+    let options = AuditOptions::default();
+    let mut context = options.new_context(state, state.image().provenance().time);
+    context.identity = Some(identity);
+    let selected = LOG_DIR_RULES.iter().filter(|(_, needs_metadata)| has_metadata || !needs_metadata);
+    selected.filter_map(|(rule, _)| run_state_rule(rule, &context, &options)?.into_problem()).collect()
+}
+
+/// Runs the rule about a node's `server.properties`, without a pass over the partitions.
+pub(crate) fn check_config(state: &State, options: &AuditOptions) -> Option<Problem> {
+    run_state_rule(SERVER_PROPERTIES_RULE, &options.new_context(state, state.image().provenance().time), options)?
+        .into_problem()
+}
+
+/// Runs a rule, if it needs only the final state.
+fn run_state_rule<'a>(rule: &'static Rule, context: &Context<'a>, options: &'a AuditOptions) -> Option<Violations<'a>> {
+    let Check::State(check) = rule.check else { return None };
+    let mut violations = options.new_violations(rule, context.image());
+    check(context, &mut violations);
+    Some(violations)
+}
+
+/// Like [`audit`], but reports progress. Returns `None` if `progress` cancels.
+pub(crate) fn audit_with_progress(log: &Arc<Log>, options: &AuditOptions, progress: &dyn Progress) -> Option<Audit> {
+    Some(reaudit_before_shutdown(replay_and_check(log, options, progress)?, options))
+}
+
+/// If the shutdown began before the newest snapshot, repeats the audit from an earlier snapshot or the log alone.
+fn reaudit_before_shutdown(mut audit: Audit, options: &AuditOptions) -> Audit {
+    /// Problems that every cluster has after a shutdown.
+    const SHUTDOWN_SYMPTOMS: [Code; 4] =
+        [Code::BROKER_DOWN, Code::OFFLINE_PARTITION, Code::UNDER_MIN_ISR, Code::UNDER_REPLICATED_PARTITION];
+    let log = audit.state.image().log();
+    let Some(found) = Shutdown::detect(log).filter(|found| found.began_before_snapshot(log)) else {
+        return audit;
+    };
+    let earlier = log.reopen(log.cutoff_offset(), BaseSnapshot::Before(found.start_offset)).ok();
+    let earlier =
+        earlier.filter(|earlier| earlier.find_missing_records().is_none() && !found.began_before_snapshot(earlier));
+    if let Some(earlier) = earlier {
+        let earlier = audit_to_end(&Arc::new(earlier), options);
+        if earlier.shutdown.is_some() {
+            (audit.rule_problems, audit.baselined_count, audit.shutdown) =
+                (earlier.rule_problems, earlier.baselined_count, earlier.shutdown);
+        }
+        return audit;
+    }
+    // The state before the shutdown is unknown.
+    if found.is_orderly(audit.state.image())
+        && audit.state.image().cluster().brokers().values().all(|broker| broker.fenced)
+    {
+        for problem in audit.rule_problems.iter_mut().filter(|problem| SHUTDOWN_SYMPTOMS.contains(&problem.code)) {
+            problem.severity = Severity::Info;
+        }
+        let mut state = audit.state.clone();
+        if let Some((down, earliest)) = find_brokers_down_before(log, &found, options) {
+            audit.rule_problems.retain(|problem| problem.code != down.code);
+            audit.rule_problems.insert(0, down);
+            state = earliest;
+        }
+        audit.shutdown = Some((found, state));
+    }
+    audit
+}
+
+/// Brokers that are down in the earliest known state and took no part in the shutdown, which had begun by then.
+fn find_brokers_down_before(log: &Log, shutdown: &Shutdown, options: &AuditOptions) -> Option<(Problem, State)> {
+    let first = log.reopen(log.cutoff_offset(), BaseSnapshot::Earliest).ok()?.first_applied_offset().plus(-1);
+    let Audit { state, rule_problems, .. } =
+        audit_to_end(&Arc::new(log.reopen(Some(first), BaseSnapshot::Newest).ok()?), options);
+    let mut down = rule_problems.into_iter().find(|p| p.code == Code::BROKER_DOWN && p.severity > Severity::Info)?;
+    // The shutdown has already shrunk ISRs.
+    down.consequences.retain(|consequence| consequence.kind == ConsequenceKind::Offline);
+    let brokers = state.image().cluster().brokers();
+    let is_separate = brokers.values().all(|broker| !broker.fenced || !shutdown.departures.contains_key(&broker.id));
+    is_separate.then_some((down, state))
+}
+
+/// Replays a log, setting aside the state before a final shutdown, and runs the rules. `None` if `progress` cancels.
+fn replay_and_check(log: &Arc<Log>, options: &AuditOptions, progress: &dyn Progress) -> Option<Audit> {
+    let mut pass = ReplayPass::new(log, LogRuleObserver::new(options));
+    let (mut batch_index, mut shutdown) = (0, None);
+    if let Some(found) = Shutdown::detect(log).filter(|found| !found.began_before_snapshot(log)) {
+        batch_index = found.first_batch_index;
+        pass.read_with_progress(0..batch_index, progress).then_some(())?;
+        if found.stopped_entire_cluster(pass.replay().image()) {
+            let state = pass.finish_filtered(batch_index, |parsed| !Shutdown::may_have_caused(&parsed.record));
+            shutdown = Some((found, state));
+        }
+    }
+    pass.read_with_progress(batch_index..log.batch_count(), progress).then_some(())?;
+    let (mut state, watchers) = pass.finish_with_observer();
+    state.add_defects(check_epochs(&state));
+    let (audited_state, last_time) = match &shutdown {
+        Some((shutdown, before)) => (before, shutdown.last_event_time),
+        None => (&state, state.image().provenance().time),
+    };
+    let (rule_problems, baselined_count) =
+        if options.runs_rules { run_rules(audited_state, last_time, watchers, options) } else { (Vec::new(), 0) };
+    let read_problems = state.defects().clone().into_problems();
+    Some(Audit { state, shutdown, read_problems, rule_problems, baselined_count })
+}
+
+/// Runs the rules on a state. Returns the problems and the number of objects the baseline accepted.
+fn run_rules(state: &State, now: Timestamp, observer: LogRuleObserver, options: &AuditOptions) -> (Vec<Problem>, u64) {
+    let mut context = options.new_context(state, now);
+    let scan = partition_scan::scan(&context, options);
+    context.placements = scan.placements;
+    context.down_broker_impact = scan.down_impact;
+    context.shared_address_impact = scan.shared_address_impact;
+    context.unexplained_offline = scan.unexplained_offline;
+    context.decommissions = observer.decommissions;
+    context.acls = Acls::from_image(state.image());
+    let mut all = Vec::new();
+    for (rule, mut violations) in scan.violations {
+        if let Check::Partitions { add_fixes: Some(add_fixes), .. } = rule.check {
+            add_fixes(&context, &mut violations);
+        }
+        all.push(violations);
+    }
+    all.extend(RULES.iter().filter_map(|rule| run_state_rule(rule, &context, options)));
+    for (rule, kept) in &observer.by_rule {
+        let Check::Log { check, .. } = rule.check else { continue };
+        let mut violations = options.new_violations(rule, state.image());
+        check(&context, kept, &mut violations);
+        all.push(violations);
+    }
+    let accepted = all.iter().map(Violations::baselined_count).sum();
+    let mut rule_problems: Vec<Problem> = all.into_iter().filter_map(Violations::into_problem).collect();
+    if let Some(missing) = context.missing_records {
+        for problem in &mut rule_problems {
+            if RULES_RELYING_ON_ABSENCE.iter().any(|r| r.code() == problem.code) {
+                downgrade_missing_object(problem, missing);
+            }
+        }
+    }
+    let rank = |code| RULES.iter().position(|rule| rule.code() == code);
+    rule_problems.sort_by_key(|problem| rank(problem.code));
+    (crate::diagnosis::causes::links::link_rule_problems(rule_problems, state.defects()), accepted)
+}
+
+/// Downgrades a problem about an absent object to info, because the object may be in the missing records.
+fn downgrade_missing_object(problem: &mut Problem, missing: &Defect) {
+    let why = match missing.code {
+        Code::LoneSegment | Code::NoBaseSnapshot => "the missing object may predate the log, whose beginning is lost",
+        _ => "the missing object may be in unreadable records",
+    };
+    problem.severity = Severity::Info;
+    problem.caused_by = Some((missing.location.clone(), why.to_owned()));
+    problem.fixes = vec![Fix::new("Check a complete copy before you act on this.")];
+}
+
+/// The observers of a replay.
+struct LogRuleObserver {
+    by_rule: Vec<(&'static Rule, CollectedChanges)>,
+    decommissions: DecommissionHistory,
+}
+
+impl LogRuleObserver {
+    fn new(options: &AuditOptions) -> Self {
+        let rules = RULES.iter().filter(|rule| options.runs_rules && matches!(rule.check, Check::Log { .. }));
+        let by_rule = rules.map(|&rule| (rule, CollectedChanges::default())).collect();
+        Self { by_rule, decommissions: DecommissionHistory::default() }
+    }
+}
+
+impl Observer for LogRuleObserver {
+    fn event_filter(&self) -> EventFilter {
+        EventFilter::SkipRoutineChanges
+    }
+
+    fn change(&mut self, record: RecordRef, change: &Change) {
+        self.decommissions.on_change(record, change);
+        for (rule, kept) in &mut self.by_rule {
+            match rule.check {
+                Check::Log { should_keep, .. } if !should_keep(change) => {}
+                Check::Log { limit, .. } if kept.changes.len() < limit => kept.changes.push((record, change.clone())),
+                _ => kept.omitted += 1,
+            }
+        }
+    }
+}

@@ -1,0 +1,59 @@
+//! What the rules are given besides the log.
+
+use crate::base::ids::Timestamp;
+use crate::diagnosis::rule_runner::Baseline;
+use crate::diagnosis::rules::framework::{Context, Rule, Violations};
+use crate::image::{Image, State};
+use crate::log::ServerProperties;
+use crate::predict::upgrade::{ClusterOverrides, VoterSource};
+use std::sync::Arc;
+
+/// Audit options, and input that the log does not contain.
+#[derive(Clone, Debug)]
+pub struct AuditOptions {
+    /// Release, static voters, and whether an earlier state was requested.
+    pub overrides: ClusterOverrides,
+    /// A node's configuration file, for brokers that do not report theirs.
+    pub server_properties: Option<ServerProperties>,
+    /// The current time; `None` uses the time of the last record.
+    pub now: Option<Timestamp>,
+    /// Whether to run the rules. Without them, an audit only reads the log and detects a final shutdown.
+    pub runs_rules: bool,
+    /// Previously accepted problems.
+    pub baseline: Baseline,
+    /// The maximum number of objects listed per problem.
+    pub max_objects: usize,
+}
+
+impl Default for AuditOptions {
+    fn default() -> Self {
+        Self {
+            overrides: ClusterOverrides::default(),
+            server_properties: None,
+            now: None,
+            runs_rules: true,
+            baseline: Baseline::default(),
+            max_objects: 100,
+        }
+    }
+}
+
+impl AuditOptions {
+    /// Sets the node's own configuration, and takes the static voters from it unless they were given.
+    pub(crate) fn set_server_properties(&mut self, config: Option<ServerProperties>) {
+        if let Some(config) = config.as_ref().filter(|_| self.overrides.voters.is_none()) {
+            self.overrides.voters =
+                config.static_voters().ok().map(|ids| (ids, VoterSource::Config(Arc::clone(&config.path))));
+        }
+        self.server_properties = config;
+    }
+
+    /// The input of the rules. `last_time` counts as the current time unless one was given.
+    pub(super) fn new_context<'a>(&'a self, state: &'a State, last_time: Timestamp) -> Context<'a> {
+        Context::new(state, &self.overrides, self.server_properties.as_ref(), self.now.unwrap_or(last_time))
+    }
+
+    pub(super) fn new_violations<'a>(&'a self, rule: &'static Rule, image: &'a Image) -> Violations<'a> {
+        Violations::new(rule, image, self.max_objects, self.baseline.accepted_for(rule.code.id))
+    }
+}

@@ -1,0 +1,170 @@
+//! The single pass over all partitions, which runs the partition rules and counts replicas per broker.
+
+use crate::diagnosis::rule_runner::AuditOptions;
+use crate::diagnosis::rules::RULES;
+use crate::diagnosis::rules::framework::*;
+use rayon::prelude::*;
+
+/// The result of the partition pass.
+#[derive(Default)]
+pub(super) struct PartitionScan<'a> {
+    pub(super) placements: BrokerPlacements<'a>,
+    pub(super) down_impact: PartitionImpact,
+    pub(super) shared_address_impact: PartitionImpact,
+    pub(super) unexplained_offline: Vec<(&'a Arc<Topic>, &'a Partition)>,
+    pub(super) violations: Vec<(&'static Rule, Violations<'a>)>,
+}
+
+/// Checks all partitions in parallel chunks of topics. Results are ordered by topic name.
+pub(super) fn scan<'a>(context: &Context<'a>, options: &'a AuditOptions) -> PartitionScan<'a> {
+    /// Each chunk lists its own first violations of every rule.
+    const CHUNKS_PER_THREAD: usize = 8;
+    let topics: Vec<&'a Arc<Topic>> = context.image().topics().sorted_by_name().collect();
+    let chunk_size = topics.len().div_ceil(rayon::current_num_threads() * CHUNKS_PER_THREAD).max(1);
+    let chunks: Vec<_> = topics.par_chunks(chunk_size).map(|topics| scan_topics(context, options, topics)).collect();
+    chunks.into_iter().reduce(PartitionScan::merge).unwrap_or_default()
+}
+
+fn scan_topics<'a>(context: &Context<'a>, options: &'a AuditOptions, topics: &[&'a Arc<Topic>]) -> PartitionScan<'a> {
+    let image = context.image();
+    let mut violations = PARTITION_RULES.map(|(rule, _)| options.new_violations(rule, image));
+    let (mut scan, mut counter) = (PartitionScan::default(), PlacementCounter::default());
+    let prefetch = |some: &&[&Arc<Topic>]| image.records().prefetch_partitions(some.iter().map(|t| &***t));
+    for &topic in topics.chunks(16).inspect(prefetch).flatten() {
+        let topic_min_isr = context.min_isr.topic_override(topic);
+        for state in topic.partitions() {
+            let partition = &PartitionContext::new(context, topic, state, topic_min_isr);
+            let name = PartitionName(topic, state.id());
+            for ((rule, is_violated), violations) in PARTITION_RULES.iter().zip(&mut violations) {
+                if is_violated(partition) {
+                    report_violation(rule, partition, violations);
+                }
+            }
+            counter.count(name, partition);
+            let waits_for_broker = state.is_offline()
+                && !partition.leader_candidates().electable_once_active.is_empty()
+                && partition.unclean_candidate_in_elr().is_none();
+            match partition.missing_replica_cause() {
+                MissingReplicaCause::BrokerDown => count_impact(&mut scan.down_impact, partition),
+                MissingReplicaCause::SharedAddress => count_impact(&mut scan.shared_address_impact, partition),
+                MissingReplicaCause::Unexplained if state.is_offline() => {
+                    scan.unexplained_offline.push((topic, state));
+                    scan.down_impact.offline += u64::from(waits_for_broker);
+                }
+                MissingReplicaCause::NoneMissing
+                | MissingReplicaCause::CatchingUp
+                | MissingReplicaCause::Unexplained => {}
+            }
+            if partition.missing_replica_cause() == MissingReplicaCause::BrokerDown || waits_for_broker {
+                counter.count_blocking_brokers(name, partition);
+            }
+            if state.is_recovering() {
+                for broker in partition.out_of_sync().filter(|id| context.brokers.is_down(*id)) {
+                    let placement = counter.0.entry(broker);
+                    placement.pending_truncations += 1;
+                    placement.first_pending_truncation.get_or_insert(name);
+                }
+            }
+        }
+    }
+    let violations = PARTITION_RULES.iter().zip(violations).map(|((rule, _), found)| (*rule, found));
+    PartitionScan { placements: counter.0.into_iter().collect(), violations: violations.collect(), ..scan }
+}
+
+fn count_impact(impact: &mut PartitionImpact, partition: &PartitionContext<'_>) {
+    impact.offline += u64::from(partition.state.is_offline());
+    impact.under_min_isr += u64::from(partition.rejects_acks_all());
+    impact.out_of_sync += u64::from(!partition.state.is_offline());
+}
+
+impl PartitionScan<'_> {
+    /// Merges the result of the next chunk of topics.
+    fn merge(mut self, next: Self) -> Self {
+        for (broker, placement) in next.placements {
+            self.placements.entry(broker).or_default().merge(placement);
+        }
+        self.down_impact.merge(next.down_impact);
+        self.shared_address_impact.merge(next.shared_address_impact);
+        self.unexplained_offline.extend(next.unexplained_offline);
+        for ((_, violations), (_, more)) in self.violations.iter_mut().zip(next.violations) {
+            violations.merge(more);
+        }
+        self
+    }
+}
+
+type Predicate = fn(&PartitionContext<'_>) -> bool;
+
+/// The partition rules. Since this is a constant, their tests are compiled into the pass instead of being called.
+const PARTITION_RULES: [(&Rule, Predicate); partition_rules::<0>().1] = partition_rules().0;
+
+/// The first `N` partition rules, and how many there are.
+const fn partition_rules<const N: usize>() -> ([(&'static Rule, Predicate); N], usize) {
+    let (mut found, mut count, mut rest) = ([(RULES[0], (|_| false) as Predicate); N], 0, RULES);
+    while let [rule, others @ ..] = rest {
+        if let Check::Partitions { is_violated, .. } = rule.check {
+            if count < N {
+                found[count] = (rule, is_violated);
+            }
+            count += 1;
+        }
+        rest = others;
+    }
+    (found, count)
+}
+
+#[inline(never)]
+fn report_violation(rule: &Rule, partition: &PartitionContext<'_>, violations: &mut Violations<'_>) {
+    let Check::Partitions { describe, categories, .. } = rule.check else { return };
+    let is_new = violations.add_lazy(|| {
+        let (record, detail) = describe(partition);
+        (Id::Partition(partition.topic.id(), partition.state.id()), Some(record), detail)
+    });
+    for (kind, _) in categories.iter().filter(|(_, holds)| is_new && holds(partition)) {
+        violations.add_to_consequence(*kind, 1);
+    }
+}
+
+#[derive(Default)]
+struct PlacementCounter<'a>(BrokerMap<BrokerPlacement<'a>>);
+
+impl<'a> PlacementCounter<'a> {
+    /// Counts a partition against each broker that it is waiting for.
+    fn count_blocking_brokers(&mut self, name: PartitionName<'a>, partition: &PartitionContext<'_>) {
+        if !partition.state.is_offline() {
+            return partition.out_of_sync().for_each(|broker| self.0.entry(broker).out_of_sync += 1);
+        }
+        let awaited = partition.leader_candidates().electable_once_active;
+        for broker in if awaited.is_empty() { partition.view.replicas.iter().collect() } else { awaited } {
+            let placement = self.0.entry(broker);
+            placement.offline += 1;
+            placement.first_offline.get_or_insert(name);
+        }
+    }
+
+    fn count(&mut self, name: PartitionName<'a>, PartitionContext { view, state, .. }: &PartitionContext<'_>) {
+        for broker in view.replicas.iter() {
+            self.entry(broker, name).replicas += 1;
+        }
+        for broker in view.isr.iter() {
+            self.entry(broker, name).in_sync += 1;
+        }
+        for broker in view.adding.iter().chain(view.removing.iter()) {
+            self.entry(broker, name).reassigning += 1;
+        }
+        let eligible = ReplicaSet::new(view.elr);
+        for broker in view.elr.iter().chain(view.last_known_elr.iter().filter(|id| !eligible.contains(*id))) {
+            self.entry(broker, name).in_elr += 1;
+        }
+        if !state.is_offline() {
+            self.entry(state.leader().0, name).leaderships += 1;
+        }
+    }
+
+    #[inline]
+    fn entry(&mut self, broker: i32, name: PartitionName<'a>) -> &mut BrokerPlacement<'a> {
+        let placement = self.0.entry(broker);
+        placement.first_partition.get_or_insert(name);
+        placement
+    }
+}

@@ -1,0 +1,250 @@
+//! The nodes of one cluster: which of their logs agree, which is the one to keep, and who votes.
+
+mod best_copy;
+mod commit_point;
+
+use super::log_dirs::LogDir;
+use super::node::{Node, NodeIndex, normalize_cluster_id};
+use crate::base::error::Location;
+use crate::base::ids::{NodeId, Offset, Uuid};
+use crate::evidence::divergence::damaged_header::find_damaged_header;
+use crate::evidence::divergence::fork::{Fork, find_fork};
+use crate::evidence::divergence::overlap::overlap;
+use crate::log::ServerProperties;
+use serde::Serialize;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// The nodes of one cluster that are here. A single copy is a cluster with one node.
+#[derive(Clone, Debug)]
+pub struct Cluster {
+    /// Never empty. Sorted by node id and path.
+    pub nodes: Vec<Arc<Node>>,
+    /// The nodes, grouped by the records that they have. The history with the newest log comes first.
+    pub histories: Vec<LogLineage>,
+    /// One for each pair of histories.
+    pub forks: Vec<Fork>,
+    /// Pairs of nodes with no offset in common, so that a shared history is assumed and not proven.
+    pub non_overlapping_pairs: Vec<(NodeIndex, NodeIndex)>,
+    /// Batches whose offset or epoch is damaged, as another copy shows. The CRC covers neither.
+    pub damaged_headers: BTreeMap<NodeIndex, Location>,
+    /// The copy to keep: the newest intact one of the history that has the best claim.
+    pub best_node_index: NodeIndex,
+}
+
+/// Nodes whose logs differ only in length.
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct LogLineage {
+    /// Indexes of nodes, the newest log first.
+    pub nodes: Vec<NodeIndex>,
+    /// Offsets below this one are known to be committed.
+    pub committed_below: Offset,
+    /// How that is known; null if no offset is.
+    pub commit_proof: Option<CommitProof>,
+}
+
+/// Why offsets count as committed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum CommitProof {
+    /// A snapshot has them.
+    Snapshot,
+    /// All voters have them, so whoever is elected does.
+    AllVoters,
+    /// A majority of the voters has them, and the last is from the newest epoch.
+    Majority,
+}
+
+/// The voters of a quorum. In a dynamic one (KIP-853), a voter is a node id together with a directory id.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Voters {
+    /// Sorted; empty if they are unknown.
+    pub ids: Vec<NodeId>,
+    /// Empty in a static quorum.
+    pub directories: BTreeMap<NodeId, Uuid>,
+}
+
+impl Voters {
+    /// The voters according to one node.
+    pub(crate) fn from_node(node: &Node) -> Self {
+        let voters = node.state().image().quorum().voters().into_iter().flat_map(|set| &set.voters);
+        let directories =
+            voters.filter(|voter| voter.directory_id != Uuid::ZERO).map(|voter| (voter.id, voter.directory_id));
+        Self { ids: node.voter_ids(), directories: directories.collect() }
+    }
+
+    /// The number of votes that elect a leader.
+    pub fn majority(&self) -> usize {
+        self.ids.len() / 2 + 1
+    }
+
+    /// Whether a node has a voter's id and, where that matters, its directory id.
+    pub(crate) fn contains(&self, node: &Node) -> bool {
+        node.id().is_some_and(|id| {
+            self.ids.contains(&id) && self.directories.get(&id).is_none_or(|dir| node.directory_id() == Some(*dir))
+        })
+    }
+}
+
+impl Cluster {
+    /// Compares the logs of a cluster's nodes, of which there must be at least one.
+    pub(crate) fn new(nodes: Vec<Arc<Node>>) -> Self {
+        let (histories, unconnected) = split_lineages(&nodes);
+        let history = |nodes| LogLineage { nodes, committed_below: Offset(0), commit_proof: None };
+        let histories = histories.into_iter().map(history).collect();
+        let mut cluster = Self {
+            nodes,
+            histories,
+            forks: Vec::new(),
+            non_overlapping_pairs: unconnected,
+            damaged_headers: BTreeMap::new(),
+            best_node_index: 0,
+        };
+        // There is nothing to compare, and so no reason to replay the log yet.
+        if cluster.nodes.len() == 1 {
+            return cluster;
+        }
+        let headers =
+            cluster.node_indexes().filter_map(|node| Some((node, find_damaged_header(node, &cluster.nodes)?)));
+        cluster.damaged_headers = headers.collect();
+        for (index, left) in cluster.histories.iter().enumerate() {
+            let later = cluster.histories[index + 1..].iter();
+            cluster.forks.extend(later.filter_map(|right| find_fork(&cluster.nodes, &left.nodes, &right.nodes)));
+        }
+        for index in 0..cluster.histories.len() {
+            if let Some((end, proof)) = cluster.find_commit_point(&cluster.histories[index]) {
+                let history = &mut cluster.histories[index];
+                (history.committed_below, history.commit_proof) = (end, Some(proof));
+            }
+        }
+        cluster.best_node_index = cluster.choose_best_copy();
+        cluster
+    }
+
+    pub(crate) fn node_indexes(&self) -> std::ops::Range<NodeIndex> {
+        0..self.nodes.len()
+    }
+
+    /// The node with the copy to keep.
+    pub fn best_node(&self) -> &Node {
+        &self.nodes[self.best_node_index]
+    }
+
+    /// The cluster.id of the copy to keep, or of another one if that is better formed.
+    pub fn id(&self) -> Option<&str> {
+        let nodes = std::iter::once(self.best_node()).chain(self.nodes.iter().map(Arc::as_ref));
+        let ids = nodes.filter_map(|node| Some((node.has_records(), node.cluster_id()?)));
+        ids.min_by_key(|(has_records, id)| (!has_records, normalize_cluster_id(id) != Some(id))).map(|(_, id)| id)
+    }
+
+    /// The `server.properties` of its nodes, followed by the `given` ones of other nodes.
+    pub(crate) fn server_properties(&self, given: &[ServerProperties]) -> Vec<ServerProperties> {
+        let mut files: Vec<_> =
+            self.startable_nodes().into_iter().filter_map(|node| self.nodes[node].config.clone()).collect();
+        let ids: Vec<_> = files.iter().map(ServerProperties::node_id).collect();
+        files.extend(given.iter().filter(|file| !ids.contains(&file.node_id())).cloned());
+        files
+    }
+
+    /// The voters, according to the copy to keep. If it does not know them, according to any node that does.
+    pub(crate) fn voters(&self) -> Voters {
+        let nodes = std::iter::once(self.best_node()).chain(self.nodes.iter().map(Arc::as_ref));
+        nodes.map(Voters::from_node).find(|voters| !voters.ids.is_empty()).unwrap_or_default()
+    }
+
+    /// The nodes that a start would run: of several copies of a node only the best, and no single files.
+    pub fn startable_nodes(&self) -> Vec<NodeIndex> {
+        let mut by_id: BTreeMap<Option<NodeId>, NodeIndex> = BTreeMap::new();
+        for node in self.node_indexes().filter(|&node| self.nodes[node].metadata_dir().is_some()) {
+            let rank = |node: NodeIndex| {
+                (node == self.best_node_index, self.agrees_with_best(node), self.nodes[node].log_end())
+            };
+            let chosen = by_id.entry(self.nodes[node].id()).or_insert(node);
+            if rank(node) > rank(*chosen) {
+                *chosen = node;
+            }
+        }
+        // Beside known nodes, a copy without an identity is most likely a backup of one of them.
+        if by_id.len() > 1 {
+            by_id.remove(&None);
+        }
+        by_id.into_values().collect()
+    }
+
+    /// The log directories of all nodes.
+    pub(crate) fn log_dirs(&self) -> impl Iterator<Item = &LogDir> {
+        self.nodes.iter().flat_map(|node| &node.log_dirs)
+    }
+
+    /// The voters of which no disk is here. They are unknown, not lost.
+    pub(crate) fn absent_voters(&self) -> Vec<NodeId> {
+        let mut ids = self.voters().ids;
+        ids.retain(|id| self.nodes.iter().all(|node| node.id() != Some(*id)));
+        ids
+    }
+
+    /// A recovery plan that is applied on a node that has not started since, and the nodes on which it is not.
+    pub(crate) fn partly_applied_plan(&self) -> Option<(&str, Vec<NodeIndex>)> {
+        let waiting = self.nodes.iter().filter(|node| node.log.segments().is_empty()).flat_map(|node| &node.log_dirs);
+        waiting.flat_map(|dir| &dir.recovery_backups).find_map(|(plan, _)| {
+            let lacks = |dir: &LogDir| dir.recovery_backups.iter().all(|(own, _)| own != plan);
+            let mut nodes = self.startable_nodes();
+            nodes.retain(|&node| self.nodes[node].log_dirs.iter().any(lacks));
+            (!nodes.is_empty()).then_some((plan.as_str(), nodes))
+        })
+    }
+
+    /// The history of a node.
+    pub(crate) fn lineage_of(&self, node: NodeIndex) -> &LogLineage {
+        self.histories.iter().find(|history| history.nodes.contains(&node)).unwrap_or(&self.histories[0])
+    }
+
+    /// Whether a node's log differs from the copy to keep only in length.
+    pub(crate) fn agrees_with_best(&self, node: NodeIndex) -> bool {
+        self.lineage_of(self.best_node_index).nodes.contains(&node)
+    }
+
+    /// Whether a node's files have errors, or another copy shows that they do.
+    pub(crate) fn is_damaged(&self, node: NodeIndex) -> bool {
+        self.nodes[node].damage_error_and_warning_counts().0 > 0 || self.damaged_headers.contains_key(&node)
+    }
+
+    /// The offsets at which other histories leave this one.
+    fn fork_offsets(&self, history: &LogLineage) -> impl Iterator<Item = Offset> {
+        let newest = history.nodes[0];
+        self.forks.iter().filter(move |fork| fork.nodes.contains(&newest)).map(|fork| fork.offset)
+    }
+}
+
+/// Groups nodes whose logs differ only in length, newest first. Also returns the pairs that share no offset.
+pub(super) fn split_lineages(nodes: &[Arc<Node>]) -> (Vec<Vec<NodeIndex>>, Vec<(NodeIndex, NodeIndex)>) {
+    let mut sorted: Vec<NodeIndex> = (0..nodes.len()).collect();
+    // A damaged offset or epoch looks like the newest log, and would draw the shorter copies away from the intact one.
+    let is_suspect = |node| nodes.len() > 1 && find_damaged_header(node, nodes).is_some();
+    sorted.sort_by_cached_key(|&node| {
+        (is_suspect(node), Reverse(nodes[node].log_end()), nodes[node].id(), nodes[node].path())
+    });
+    let (mut histories, mut unconnected) = (Vec::<Vec<NodeIndex>>::new(), Vec::new());
+    for node in sorted {
+        let agrees = |history: &mut Vec<NodeIndex>| {
+            let shared = overlap(&nodes[history[0]].log, &nodes[node].log);
+            let is_connected = |other: &NodeIndex| overlap(&nodes[*other].log, &nodes[node].log).common_records > 0;
+            if shared.difference.is_some() {
+                return false;
+            }
+            if shared.common_records == 0 && nodes[node].has_records() && !history[1..].iter().any(is_connected) {
+                unconnected.push((history[0], node));
+            }
+            history.push(node);
+            true
+        };
+        if !histories.iter_mut().any(agrees) {
+            histories.push(vec![node]);
+        }
+    }
+    (histories, unconnected)
+}

@@ -1,0 +1,194 @@
+//! Finds where two histories diverge, and why.
+
+use crate::base::ids::{NodeId, Offset};
+use crate::base::text::join_and;
+use crate::evidence::divergence::overlap::{RecordDifference, overlap};
+use crate::evidence::{Node, NodeIndex};
+use crate::image::EpochLeader;
+use serde::Serialize;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+/// Two histories that diverge.
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct Fork {
+    /// The index of the newest node of each history. The first would win an election.
+    pub nodes: [NodeIndex; 2],
+    /// The first offset at which their records differ.
+    pub offset: Offset,
+    /// The last offset that they have in common, if any.
+    pub last_common: Option<Offset>,
+    pub kind: ForkKind,
+    /// The one of `nodes` whose history has no claim to be kept, if the files show that.
+    pub rejected: Option<NodeIndex>,
+    /// The evidence for `kind`, for people.
+    pub reasons: Vec<String>,
+}
+
+/// Why two histories diverge.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum ForkKind {
+    /// The second has a tail that is not known to be committed. It truncates that when it follows the first.
+    UncommittedTail,
+    /// Both sides were treated as committed, or one epoch has two leaders.
+    SplitBrain,
+    /// The rejected side is a new log, which its nodes began after they were formatted again.
+    Reformatted,
+    /// A disk was restored to an earlier state and continued from there. The rejected side is its former future.
+    Reset,
+}
+
+/// Whether the same node continues in both histories at the same time. A node that truncates an old leader's tail never
+/// extends it, so one history must have started from a copy of the other.
+pub(crate) fn are_clones(left: &[Arc<Node>], right: &[Arc<Node>]) -> bool {
+    /// An isolated leader resigns well within this many milliseconds.
+    const MAX_RESIGNATION_MS: i64 = 60_000;
+    let (left_node, right_node) = (&left[0], &right[0]);
+    let Some(difference) = overlap(&left_node.log, &right_node.log).difference else { return false };
+    let ids = |side: &[Arc<Node>]| -> BTreeSet<Option<NodeId>> {
+        side.iter().filter(|node| node.log_end().1 > difference.offset).map(|node| node.id()).collect()
+    };
+    let shared: Vec<_> = ids(left).intersection(&ids(right)).copied().collect();
+    let leaders = first_leader_from(left_node, difference.offset).zip(first_leader_from(right_node, difference.offset));
+    let is_split = shared == [None] && leaders.is_some_and(|(one, other)| have_disjoint_votes(one, other));
+    // A copy without meta.properties may be of any node, and one leader does not write an offset twice.
+    let may_be_same = difference.left.1 == difference.right.1 && ids(left).union(&ids(right)).any(Option::is_none);
+    if shared.is_empty() && !may_be_same || is_split || is_disk_rollback(left_node, right_node, &difference) {
+        return false;
+    }
+    let is_alone = [left_node, right_node].iter().all(|node| node.voter_ids().len() == 1);
+    let (old, (begun, _), new) = if difference.left.1 < difference.right.1 {
+        (left_node, difference.right, right_node)
+    } else {
+        (right_node, difference.left, left_node)
+    };
+    let begun = new.log.origin(begun).map_or(i64::MAX, |origin| origin.time.0);
+    let ended = old.state().image().provenance().time.0;
+    difference.left.1 == difference.right.1 || is_alone || ended > begun.saturating_add(MAX_RESIGNATION_MS)
+}
+
+/// Which of two nodes had written its last record before the other wrote the first that differs: 0 or 1.
+fn older_side(left: &Node, right: &Node, difference: &RecordDifference) -> Option<usize> {
+    let ends_before = |old: &Node, new: &Node, record| {
+        new.log.origin(record).is_some_and(|origin| old.state().image().provenance().time < origin.time)
+    };
+    [ends_before(left, right, difference.right.0), ends_before(right, left, difference.left.0)]
+        .iter()
+        .position(|is| *is)
+}
+
+/// Whether these are two lives of the only voter's disk, one after the other.
+fn is_disk_rollback(left: &Node, right: &Node, difference: &RecordDifference) -> bool {
+    let is_same_disk = left.directory_id().is_some() && left.directory_id() == right.directory_id();
+    is_same_disk && left.voter_ids().len() == 1 && older_side(left, right, difference).is_some()
+}
+
+/// Compares two histories, each given by its nodes, newest first. `left` is the one further ahead.
+pub(crate) fn find_fork(all_nodes: &[Arc<Node>], left: &[NodeIndex], right: &[NodeIndex]) -> Option<Fork> {
+    let nodes = [left[0], right[0]];
+    let (left_node, right_node) = (&all_nodes[left[0]], &all_nodes[right[0]]);
+    let shared = overlap(&left_node.log, &right_node.log);
+    let difference = shared.difference?;
+    let (offset, last_common) = (difference.offset, shared.last_common.map(|(offset, _)| offset));
+    let fork = |kind, rejected, reasons| Some(Fork { nodes, offset, last_common, kind, rejected, reasons });
+    match older_side(left_node, right_node, &difference) {
+        Some(old) if is_disk_rollback(left_node, right_node, &difference) => {
+            return fork(ForkKind::Reset, Some(nodes[old]), Vec::new());
+        }
+        Some(old) if offset == Offset(0) && !shared.has_same_tail => {
+            let is_voter = |id| all_nodes[nodes[old]].voter_ids().contains(&id);
+            if all_nodes[nodes[1 - old]].voter_ids().into_iter().all(is_voter) {
+                return fork(ForkKind::Reformatted, Some(nodes[1 - old]), Vec::new());
+            }
+        }
+        _ => {}
+    }
+    // Raft: any two majorities of a voter set overlap, an epoch has one leader, and a leader has every committed record.
+    // Each proof of a split brain is a violation of one of these.
+    let mut proofs = Vec::new();
+    let epoch = difference.left.1;
+    if epoch == difference.right.1 {
+        // Kafka: a follower truncates where its epochs diverge from the leader's, and assumes that earlier records match.
+        proofs.push(format!(
+            "both records at offset {offset} have epoch {epoch}, but an epoch has one leader; Kafka compares only \
+             epochs, so a restart does not fix it"
+        ));
+    }
+    // Later elections prove nothing: the voters may have been replaced one by one.
+    let leaders = [first_leader_from(left_node, offset), first_leader_from(right_node, offset)];
+    let describe_votes = |leader: &EpochLeader| {
+        format!(
+            "leader {} of epoch {} got votes only from {}",
+            leader.leader,
+            leader.epoch,
+            join_and(&leader.granting_voters)
+        )
+    };
+    if let [Some(one), Some(other)] = leaders
+        && have_disjoint_votes(one, other)
+    {
+        proofs.push(format!("{}, and {}", describe_votes(one), describe_votes(other)));
+    }
+    // The typical case is a node that was started with a different voter list and elected itself.
+    let mut minorities = nodes.into_iter().zip(leaders).filter_map(|(node, leader)| {
+        let leader = leader.filter(|leader| !leader.granting_voters.is_empty())?;
+        let voters = voters_before(&all_nodes[node], offset)?;
+        let granted = leader.granting_voters.iter().filter(|id| voters.contains(id)).count();
+        (granted <= voters.len() / 2).then_some((node, leader, voters))
+    });
+    let minority = minorities.next().filter(|_| minorities.next().is_none());
+    if let Some((_, leader, voters)) = minority {
+        proofs.push(format!(
+            "{}, which is not a majority of the earlier voters {}",
+            describe_votes(leader),
+            join_and(voters)
+        ));
+    }
+    if let Some(end) = right.iter().filter_map(|&node| all_nodes[node].snapshot_end()).max().filter(|end| *end > offset)
+    {
+        let last = end.plus(-1);
+        proofs.push(format!(
+            "the older side has a snapshot up to offset {last}, and snapshots have only committed records"
+        ));
+    }
+    if !proofs.is_empty() {
+        return fork(ForkKind::SplitBrain, minority.map(|(node, ..)| node), proofs);
+    }
+    let (last, older) = (right_node.log_end().1.plus(-1), difference.right.1);
+    let reason = format!("nothing proves that offsets {offset} to {last} of epoch {older} were committed");
+    fork(ForkKind::UncommittedTail, None, vec![reason])
+}
+
+/// The first leader whose epoch begins at this offset or later.
+fn first_leader_from(node: &Node, from: Offset) -> Option<&Arc<EpochLeader>> {
+    let mut leaders = node.state().image().quorum().leaders().iter();
+    leaders.find(|leader| {
+        let origin = node.log.origin(leader.record);
+        origin.is_some_and(|origin| !origin.in_snapshot && origin.offset >= from)
+    })
+}
+
+/// The voters of a static quorum before offset `at`. `None` for a dynamic quorum, whose voters may have changed since
+/// the last election.
+fn voters_before(node: &Node, offset: Offset) -> Option<&[NodeId]> {
+    let quorum = node.state().image().quorum();
+    let earlier = |leader: &&Arc<EpochLeader>| {
+        let origin = node.log.origin(leader.record);
+        origin.is_some_and(|origin| origin.in_snapshot || origin.offset < offset)
+    };
+    let last = quorum.leaders().iter().rev().find(earlier);
+    let known = last.filter(|last| quorum.voters().is_none() && !last.voters.is_empty())?;
+    Some(&known.voters)
+}
+
+/// Whether no node voted in both elections, so that they cannot belong to one quorum.
+fn have_disjoint_votes(one: &EpochLeader, other: &EpochLeader) -> bool {
+    let voted: BTreeSet<NodeId> = one.granting_voters.iter().copied().collect();
+    !voted.is_empty()
+        && !other.granting_voters.is_empty()
+        && !other.granting_voters.iter().any(|node| voted.contains(node))
+}

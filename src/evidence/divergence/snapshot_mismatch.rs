@@ -1,0 +1,66 @@
+//! Checks that snapshots with the same id contain the same state on every node.
+//!
+//! Each node writes its own snapshot from the same records, so the bytes differ but the content should not. If it does,
+//! nodes that start from them diverge permanently, even if their logs agree.
+
+use crate::base::ids::Offset;
+use crate::diff::{Difference, Selection, diff};
+use crate::evidence::{Cluster, NodeIndex};
+use crate::image::State;
+use crate::log::{FileKind, Log};
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::path::Path;
+use std::sync::Arc;
+
+const MAX_LISTED: usize = 10;
+
+/// Two snapshots with the same id but different content.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SnapshotMismatch {
+    /// The first node that has the snapshot and the node that differs, each with its file.
+    pub files: [(NodeIndex, Arc<Path>); 2],
+    /// How many objects differ.
+    pub differing_count: u64,
+    /// The tree paths of the first ten.
+    pub object_paths: Vec<String>,
+}
+
+/// Compares each snapshot with the first one that has the same id in its history. Skips damaged snapshots, so that
+/// damage is not reported as a difference. This reads every snapshot that two nodes share.
+pub fn compare_snapshots(cluster: &Cluster) -> Vec<SnapshotMismatch> {
+    let mut by_id = BTreeMap::<_, Vec<(NodeIndex, Arc<Path>)>>::new();
+    for (index, node) in cluster.nodes.iter().enumerate() {
+        for path in node.log.snapshot_paths() {
+            // format writes the 0-0 snapshot independently on each node.
+            if let Some(FileKind::Snapshot { snapshot_end: end, epoch }) = FileKind::from_finished_snapshot_path(path)
+                && end > Offset(0)
+            {
+                let history = cluster.lineage_of(index).nodes[0];
+                by_id.entry((history, end, epoch)).or_default().push((index, Arc::clone(path)));
+            }
+        }
+    }
+    let read = |(node, path): (NodeIndex, Arc<Path>)| {
+        let state = State::read(Arc::new(Log::open(&path, cluster.nodes[node].log.options()).ok()?));
+        (!state.defects().has_damage_errors()).then_some(((node, path), state))
+    };
+    let mut mismatches = Vec::new();
+    for files in by_id.into_values().filter(|files| files.len() > 1) {
+        let mut readable = files.into_iter().filter_map(read);
+        let Some((first, expected)) = readable.next() else { continue };
+        for (other, state) in readable {
+            let mut mismatch =
+                SnapshotMismatch { files: [first.clone(), other], differing_count: 0, object_paths: Vec::new() };
+            let Ok(()) = diff(&expected, &state, &Selection::snapshot_contents(), &mut |difference: Difference| {
+                mismatch.differing_count += 1;
+                if mismatch.object_paths.len() < MAX_LISTED {
+                    mismatch.object_paths.push(difference.path());
+                }
+                Ok::<_, Infallible>(())
+            });
+            mismatches.extend((mismatch.differing_count > 0).then_some(mismatch));
+        }
+    }
+    mismatches
+}

@@ -1,0 +1,64 @@
+//! Whether the controller holds an unclean election when no replica with all records is left.
+
+use crate::image::{Image, Topic};
+use crate::kafka::levels::METADATA_VERSION;
+use crate::model::configs::topic_config;
+use crate::model::configs::{ConfigSource, EffectiveConfigs};
+
+/// The config key, which is the same for topics and brokers.
+const UNCLEAN_ELECTION_KEY: &str = "unclean.leader.election.enable";
+
+/// The newest level that 3.9 knows. Earlier releases leave this config to the brokers, which do not elect leaders.
+const MIN_LEVEL_HONORING_CONFIG: i16 = 21;
+
+/// The topics for which unclean leader election is enabled.
+// Kafka: ConfigurationControlManager.uncleanLeaderElectionEnabledForTopic.
+#[derive(Debug)]
+pub struct UncleanElectionPolicy<'a> {
+    image: &'a Image,
+    is_supported: bool,
+    enabled_by_default: bool,
+    is_default_known: bool,
+}
+
+impl<'a> UncleanElectionPolicy<'a> {
+    /// Resolves the config for the active controller, which makes the decision.
+    pub(crate) fn new(configs: EffectiveConfigs<'a>) -> Self {
+        let image = configs.image();
+        let leader = image.quorum().leaders().last().map_or(-1, |last| last.leader.0);
+        let first = configs.inherited_topic_settings(leader, UNCLEAN_ELECTION_KEY).into_iter().next();
+        let source = first.as_ref().map(|setting| setting.source);
+        Self {
+            image,
+            is_supported: max_metadata_version(image, leader).is_none_or(|level| level >= MIN_LEVEL_HONORING_CONFIG),
+            enabled_by_default: first.is_some_and(|setting| setting.value.is_some_and(|v| is_true(&v))),
+            is_default_known: source != Some(ConfigSource::Default) || configs.knows_static_configs(leader),
+        }
+    }
+
+    /// Whether unclean elections are enabled for a topic.
+    pub(crate) fn is_enabled(&self, topic: &Topic) -> bool {
+        self.is_supported && self.topic_override(topic).unwrap_or(self.enabled_by_default)
+    }
+
+    /// Whether the setting is known for a topic. It is unknown if it depends on the controllers' configuration file,
+    /// which is not in the log.
+    pub(crate) fn is_setting_known(&self, topic: &Topic) -> bool {
+        !self.is_supported || self.is_default_known || self.topic_override(topic).is_some()
+    }
+
+    fn topic_override(&self, topic: &Topic) -> Option<bool> {
+        topic_config(self.image, topic, UNCLEAN_ELECTION_KEY).map(|value| is_true(&value))
+    }
+}
+
+fn is_true(text: &str) -> bool {
+    text.trim().eq_ignore_ascii_case("true")
+}
+
+/// The newest metadata.version that a controller supports, when it is registered.
+fn max_metadata_version(image: &Image, controller: i32) -> Option<i16> {
+    let registration = image.cluster().controllers().get(&controller)?.registration;
+    let record = image.records().controller_record(registration)?;
+    record.features.iter().find(|feature| feature.name == *METADATA_VERSION).map(|range| range.max_supported_version)
+}

@@ -1,0 +1,335 @@
+//! The configs of all brokers side by side: what differs between them, and where each value comes from.
+
+use crate::base::text::{join_and, named};
+use crate::image::{Image, Resource};
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::configs::{self, Config};
+use crate::kafka::secrets::{REDACTED, is_secret_static_config};
+use crate::log::ServerProperties;
+use crate::model::configs::{ConfigSource, EffectiveConfigs, Setting};
+use itertools::Itertools;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::path::Path;
+use std::sync::Arc;
+
+/// The static and dynamic configs of the registered brokers.
+///
+/// Static configs come from a broker's registration (KIP-1326, a draft), or else from its `server.properties`.
+#[derive(Clone, Debug)]
+pub(crate) struct BrokerConfigs<'a> {
+    image: &'a Image,
+    brokers: BTreeMap<i32, StaticSources<'a>>,
+}
+
+#[derive(Clone, Debug)]
+struct StaticSources<'a> {
+    /// `None` if the registration has no such list, which is not the same as an empty one.
+    reported: Option<BTreeMap<Arc<str>, Setting>>,
+    file: Option<&'a ServerProperties>,
+}
+
+/// One of the four places where a broker looks for a config.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct ConfigLayer {
+    pub source: ConfigSource,
+    /// `None` if the key is not set there, or if that is unknown.
+    pub setting: Option<Setting>,
+    /// Whether the broker uses this value.
+    pub is_effective: bool,
+}
+
+/// A broker's value for a key, as far as it may be shown.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum ConfigValue {
+    Text(String),
+    /// Secrets are not compared, so that not even their equality shows.
+    Secret,
+    /// Not set, and without a default.
+    Null,
+    /// Neither reported nor in a given file.
+    Unknown,
+}
+
+/// The brokers that share a value, by ascending id.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct ValueGroup {
+    pub value: ConfigValue,
+    pub brokers: Vec<i32>,
+}
+
+named! {
+    /// How a key compares between brokers, most notable first.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+    pub(crate) enum ConfigAgreement {
+        /// Brokers run with different values.
+        Differs = "differs",
+        /// The static values differ, but are overridden.
+        Overridden = "overridden",
+        /// Each node has its own value by nature, like `node.id`.
+        PerNode = "per-node",
+        Same = "same",
+    }
+}
+
+/// One key on all brokers.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct KeyComparison {
+    pub key: Arc<str>,
+    pub agreement: ConfigAgreement,
+    /// The static values, the most common first. Brokers whose static configs are all unknown are left out.
+    pub static_groups: Vec<ValueGroup>,
+    /// The values in force, the most common first.
+    pub effective_groups: Vec<ValueGroup>,
+    /// The brokers on which a dynamic config is in force, by its source.
+    pub dynamic_brokers: BTreeMap<ConfigSource, Vec<i32>>,
+    /// A key with the same meaning that takes precedence on all brokers: `log.retention.ms` for `log.retention.hours`.
+    pub overriding_synonym: Option<&'static str>,
+}
+
+impl<'a> BrokerConfigs<'a> {
+    /// Each of `files` belongs to the broker that its `node.id` names; other files are ignored.
+    pub(crate) fn new(image: &'a Image, files: &'a [ServerProperties]) -> Self {
+        let brokers = image.cluster().brokers().values().map(|broker| {
+            let setting = |key: &str, value| Setting::from_registration(key, value, Some(broker.registration));
+            let reported = image.records().static_configs(broker);
+            let reported =
+                reported.map(|all| all.iter().map(|(key, value)| ((*key).into(), setting(&key, value))).collect());
+            let file = files.iter().find(|file| file.node_id() == Some(broker.id));
+            (broker.id, StaticSources { reported, file })
+        });
+        Self { image, brokers: brokers.collect() }
+    }
+
+    /// Whether a broker reported its static configs, or its file was given.
+    pub(crate) fn knows_static_configs(&self, broker: i32) -> bool {
+        self.brokers.get(&broker).is_some_and(|own| own.reported.is_some() || own.file.is_some())
+    }
+
+    /// The static configs in a broker's registration, by key; `None` if it reported none.
+    pub(crate) fn reported_configs(&self, broker: i32) -> Option<&BTreeMap<Arc<str>, Setting>> {
+        self.brokers.get(&broker)?.reported.as_ref()
+    }
+
+    /// The `server.properties` given for a broker.
+    pub(crate) fn properties_path(&self, broker: i32) -> Option<&'a Path> {
+        Some(&self.brokers.get(&broker)?.file?.path)
+    }
+
+    /// The keys that are set for a broker anywhere. If its file was given, these include the keys of all other files.
+    pub(crate) fn keys(&self, broker: i32) -> BTreeSet<Arc<str>> {
+        let mut keys: BTreeSet<_> =
+            self.reported_configs(broker).into_iter().flat_map(BTreeMap::keys).cloned().collect();
+        for name in [String::new(), broker.to_string()] {
+            let resource = Resource { kind: ConfigResourceType::BROKER.0, name: name.into() };
+            keys.extend(self.image.configs().get(&resource).into_iter().flat_map(|configs| configs.keys()).cloned());
+        }
+        if self.properties_path(broker).is_some() {
+            let files = self.brokers.values().filter_map(|other| other.file);
+            keys.extend(files.flat_map(ServerProperties::keys).map(Arc::from));
+        }
+        keys
+    }
+
+    /// The four places where a broker looks for a key, highest precedence first: dynamic for this broker, dynamic for
+    /// all, static, Kafka's default. None is in force if the static value is needed but unknown.
+    // Kafka: DynamicBrokerConfig.updateCurrentConfig.
+    pub(crate) fn layers(&self, broker: i32, key: &str) -> [ConfigLayer; 4] {
+        let dynamic = |source, name: &str| {
+            (source, EffectiveConfigs::new(self.image, None).dynamic_setting(source, name, key, 1))
+        };
+        let own = self.static_setting(broker, key);
+        let has_file = self.properties_path(broker).is_some();
+        let mut layers = [
+            dynamic(ConfigSource::Broker, &broker.to_string()),
+            dynamic(ConfigSource::ClusterDefault, ""),
+            match own {
+                Some(own) => (own.source, Some(own)),
+                None if has_file => (ConfigSource::File, None),
+                None => (ConfigSource::BrokerStatic, None),
+            },
+            (ConfigSource::Default, Setting::kafka_default(ConfigResourceType::BROKER, key)),
+        ]
+        .map(|(source, setting)| ConfigLayer { source, setting, is_effective: false });
+        let applies = |layer: &&mut ConfigLayer| {
+            let is_reached = has_file || layer.source != ConfigSource::Default;
+            is_reached && layer.setting.as_ref().is_some_and(|setting| !setting.is_ignored())
+        };
+        if let Some(layer) = layers.iter_mut().find(applies) {
+            layer.is_effective = true;
+        }
+        layers
+    }
+
+    /// The setting that a broker uses for a key, if it is known.
+    pub(crate) fn effective(&self, broker: i32, key: &str) -> Option<Setting> {
+        self.layers(broker, key).into_iter().find(|layer| layer.is_effective)?.setting
+    }
+
+    fn static_setting(&self, broker: i32, key: &str) -> Option<Setting> {
+        if let Some(reported) = self.reported_configs(broker).and_then(|reported| reported.get(key)) {
+            return Some(reported.clone());
+        }
+        let value = self.brokers.get(&broker)?.file?.get(key)?;
+        Some(Setting::new(ConfigSource::File, key, Some(value.to_owned()), None))
+    }
+
+    /// Whether a setting's value must be hidden: it is a secret, or its key may be damaged.
+    pub(crate) fn is_secret(&self, setting: &Setting) -> bool {
+        setting.value.as_ref().is_some_and(|value| is_secret_static_config(&setting.key, value))
+            || setting.record.is_some_and(|record| !self.image.records().has_valid_crc(record))
+    }
+
+    /// A setting's value as it is compared and shown.
+    pub(crate) fn display_value(&self, setting: &Setting) -> ConfigValue {
+        let Some(value) = &setting.value else { return ConfigValue::Null };
+        if self.is_secret(setting) {
+            return ConfigValue::Secret;
+        }
+        let normalized = definition(&setting.key).map(|known| known.normalize(value));
+        ConfigValue::Text(normalized.unwrap_or_else(|| value.trim().to_owned()))
+    }
+
+    /// Compares every key that is set on any broker: those that differ first, and then by name.
+    pub(crate) fn compare_all(&self) -> Vec<KeyComparison> {
+        let keys: BTreeSet<_> = self.brokers.keys().flat_map(|broker| self.keys(*broker)).collect();
+        keys.into_iter().map(|key| self.compare(key)).sorted_by_key(|comparison| comparison.agreement).collect()
+    }
+
+    /// Compares one key between all brokers.
+    pub(crate) fn compare(&self, key: Arc<str>) -> KeyComparison {
+        let (mut statics, mut effective) = (Vec::new(), Vec::new());
+        let mut overrides: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for &broker in self.brokers.keys() {
+            let [own, cluster_default, file, default] = self.layers(broker, &key);
+            let static_value = match (&file.setting, &default.setting) {
+                (Some(setting), _) => self.display_value(setting),
+                (None, _) if file.source != ConfigSource::File => ConfigValue::Unknown,
+                (None, default) => default.as_ref().map_or(ConfigValue::Null, |default| self.display_value(default)),
+            };
+            match [own, cluster_default].into_iter().find(|layer| layer.is_effective).and_then(|layer| layer.setting) {
+                Some(dynamic) => {
+                    overrides.entry(dynamic.source).or_default().push(broker);
+                    effective.push((broker, self.display_value(&dynamic)));
+                }
+                None => effective.push((broker, static_value.clone())),
+            }
+            if self.knows_static_configs(broker) {
+                statics.push((broker, static_value));
+            }
+        }
+        let (statics, effective) = (group_by_value(&key, statics), group_by_value(&key, effective));
+        let overridden_by = self.overriding_synonym(&key);
+        let known = |groups: &[ValueGroup]| groups.iter().filter(|group| group.value != ConfigValue::Unknown).count();
+        // An unknown value proves no difference, unless another broker was singled out with a dynamic config.
+        let differs = known(&effective) > 1 || (effective.len() > 1 && overrides.contains_key(&ConfigSource::Broker));
+        let agreement = if configs::is_node_specific(definition(&key).map_or(&key, |known| known.name)) {
+            ConfigAgreement::PerNode
+        } else if differs && overridden_by.is_none() {
+            ConfigAgreement::Differs
+        } else if differs || known(&statics) > 1 {
+            ConfigAgreement::Overridden
+        } else {
+            ConfigAgreement::Same
+        };
+        KeyComparison {
+            key,
+            agreement,
+            static_groups: statics,
+            effective_groups: effective,
+            dynamic_brokers: overrides,
+            overriding_synonym: overridden_by,
+        }
+    }
+
+    // Kafka: AbstractKafkaConfig.logRetentionTimeMillis takes the first of its synonyms that is not null.
+    fn overriding_synonym(&self, key: &str) -> Option<&'static str> {
+        let synonyms = configs::topic_synonyms(key).next()?.broker_synonyms.iter().copied();
+        let is_set = |broker: &i32, key: &str| self.effective(*broker, key).is_some_and(|set| set.value.is_some());
+        synonyms.take_while(|other| *other != key).find(|other| self.brokers.keys().all(|id| is_set(id, other)))
+    }
+}
+
+fn definition(key: &str) -> Option<&'static Config> {
+    configs::definition(ConfigResourceType::BROKER, key)
+}
+
+/// Groups brokers by value: known values first, then the largest group, then Kafka's default.
+fn group_by_value(key: &str, values: Vec<(i32, ConfigValue)>) -> Vec<ValueGroup> {
+    let mut by_value: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for (broker, value) in values {
+        by_value.entry(value).or_default().push(broker);
+    }
+    let mut groups: Vec<_> = by_value.into_iter().map(|(value, brokers)| ValueGroup { value, brokers }).collect();
+    groups.sort_by_key(|ValueGroup { value, brokers }| {
+        let is_default = matches!((value, definition(key)), (ConfigValue::Text(text), Some(d)) if d.is_default(text));
+        (*value == ConfigValue::Unknown, Reverse(brokers.len()), !is_default, brokers.first().copied())
+    });
+    groups
+}
+
+impl KeyComparison {
+    /// The values to show side by side: the static ones, or those in force if the static ones explain nothing.
+    pub(crate) fn displayed_groups(&self) -> &[ValueGroup] {
+        if self.static_groups.len() > 1 { &self.static_groups } else { &self.effective_groups }
+    }
+
+    /// What the brokers run with: `differs`, `2 everywhere: cluster default`, `overridden by log.retention.ms`.
+    pub(crate) fn describe_effective(&self) -> String {
+        if let Some(synonym) = self.overriding_synonym {
+            return format!("overridden by {synonym}");
+        }
+        let own = self.dynamic_brokers.get(&ConfigSource::Broker).map_or(&[][..], Vec::as_slice);
+        match (self.agreement, self.effective_groups.as_slice()) {
+            (_, [all]) if !own.is_empty() => format!("{} everywhere: dynamic on {}", all.value, join_and(own)),
+            (_, [all]) if !self.dynamic_brokers.is_empty() => format!("{} everywhere: cluster default", all.value),
+            (_, [all]) => format!("{} everywhere", all.value),
+            (ConfigAgreement::PerNode, _) => "per node".to_owned(),
+            (ConfigAgreement::Differs, groups) if !own.is_empty() => {
+                let dynamic = groups.iter().filter_map(|group| {
+                    let brokers: Vec<_> = group.brokers.iter().copied().filter(|id| own.contains(id)).collect();
+                    (!brokers.is_empty()).then(|| ValueGroup { value: group.value.clone(), brokers })
+                });
+                format!("differs: dynamic {}", join_and(&dynamic.collect::<Vec<_>>()))
+            }
+            (ConfigAgreement::Differs, _) => "differs".to_owned(),
+            (_, groups) => join_and(groups),
+        }
+    }
+}
+
+impl ConfigLayer {
+    /// The name of the layer: `dynamic, this broker`, `static`.
+    pub(crate) fn label(&self) -> &'static str {
+        match self.source {
+            ConfigSource::Topic | ConfigSource::Broker => "dynamic, this broker",
+            ConfigSource::ClusterDefault => "dynamic, all brokers",
+            ConfigSource::BrokerStatic | ConfigSource::File => "static",
+            ConfigSource::Default => "Kafka default",
+        }
+    }
+}
+
+impl fmt::Display for ConfigValue {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Text(text) if text.is_empty() => "empty",
+            Self::Text(text) => text,
+            Self::Secret => REDACTED,
+            Self::Null => "not set",
+            Self::Unknown => "not reported",
+        })
+    }
+}
+
+/// `8 (1, 2)`, or `8 (998 brokers)`.
+impl fmt::Display for ValueGroup {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        const MAX_LISTED: usize = 6;
+        if self.brokers.len() > MAX_LISTED {
+            return write!(f, "{} ({} brokers)", self.value, self.brokers.len());
+        }
+        write!(f, "{} ({})", self.value, self.brokers.iter().format(", "))
+    }
+}

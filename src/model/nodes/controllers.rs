@@ -1,0 +1,171 @@
+//! Each controller's role, its history, and the upgrades that its registration blocks.
+
+use crate::base::ids::NodeId;
+use crate::base::text::named;
+use crate::image::Image;
+use crate::kafka::decommission::DECOMMISSIONED_FEATURE;
+use crate::kafka::levels::{self, CONTROLLER_UNREGISTRATION};
+use crate::kafka::releases::Release;
+use crate::model::nodes::node_history::max_metadata_version;
+use crate::model::nodes::{ControllerEvent, EventTime, NodeHistory};
+use crate::record::RegisterControllerRecord;
+use itertools::Itertools;
+use std::collections::BTreeSet;
+
+named! {
+    /// What a controller is to the quorum, in display order.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+    pub enum ControllerState {
+        /// The last leader that the log names.
+        Leader = "leader",
+        /// A voter that is not the leader.
+        Voter = "voter",
+        /// The files do not name the voters.
+        Registered = "registered",
+        /// Registered, but not among the voters.
+        NotAVoter = "not a voter",
+        /// Decommissioned, and yet a voter: it is ignored in decisions about levels that it must be able to read.
+        DecommissionedVoter = "decommissioned voter",
+        /// Its registration has the entry `__decommissioned_controller` (KAFKA-20295).
+        Decommissioned = "decommissioned",
+        /// A former voter or controller without a registration.
+        Removed = "removed",
+    }
+}
+
+named! {
+    /// The feature ranges with which patched Kafka rewrote a registration (KAFKA-20295).
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum FeatureRangeForm {
+        /// The ranges that the controller registered.
+        Kept = "kept",
+        /// Ranges up to 32767, which block nothing, not even on stock Kafka.
+        Permissive = "permissive",
+        /// No ranges, which Kafka reads as 0 to 0.
+        Missing = "none",
+    }
+}
+
+impl FeatureRangeForm {
+    pub(crate) fn from_registration(registration: &RegisterControllerRecord<'_>) -> Self {
+        let features = registration.features.iter().filter(|feature| feature.name != *DECOMMISSIONED_FEATURE);
+        match features.map(|feature| feature.max_supported_version).max() {
+            None => Self::Missing,
+            Some(i16::MAX) => Self::Permissive,
+            Some(_) => Self::Kept,
+        }
+    }
+}
+
+/// A present or former controller.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ControllerLifecycle {
+    /// Its node id.
+    pub id: i32,
+    /// Its role at the end of the log.
+    pub state: ControllerState,
+    /// When it entered that state, if the files show it.
+    pub since: Option<EventTime>,
+    /// What happened to it, in log order; at most the last 64 events.
+    pub events: Vec<(ControllerEvent, EventTime)>,
+    /// `None` if it has no registration.
+    pub range_form: Option<FeatureRangeForm>,
+    /// The highest metadata.version that its software supports, if a registration of its own shows that.
+    pub max_metadata_version: Option<i16>,
+    /// Whether the cluster's metadata.version lets Kafka delete a registration (KIP-1312).
+    can_unregister: bool,
+}
+
+impl ControllerLifecycle {
+    /// All controllers that are or were registered or voters, by state and then by id.
+    pub fn all(image: &Image, history: &NodeHistory) -> Vec<Self> {
+        let voters: BTreeSet<i32> = image.quorum().voter_ids().iter().map(|id| id.0).collect();
+        let registered = image.cluster().controllers();
+        let ids: BTreeSet<i32> =
+            registered.keys().chain(&voters).chain(history.controller_events.keys()).copied().collect();
+        let level = image.features().metadata_version().map(|(level, _)| level);
+        let lifecycle = |id: i32| {
+            let controller = registered.get(&id);
+            let leadership = history.leaders.last().copied().filter(|(leader, _)| *leader == NodeId(id));
+            let state = match (controller.map(|controller| controller.decommission.is_some()), voters.contains(&id)) {
+                (Some(true), true) => ControllerState::DecommissionedVoter,
+                (Some(true), false) => ControllerState::Decommissioned,
+                (_, true) if leadership.is_some() => ControllerState::Leader,
+                (_, true) => ControllerState::Voter,
+                (Some(false), false) if voters.is_empty() => ControllerState::Registered,
+                (Some(false), false) => ControllerState::NotAVoter,
+                (None, false) => ControllerState::Removed,
+            };
+            let mut events: Vec<_> = history.controller_events.get(&id).into_iter().flatten().copied().collect();
+            // A snapshot has the voters before the registrations, which is not the order in which they happened.
+            events
+                .sort_by_key(|(event, since)| (since.offset, !since.is_exact && *event != ControllerEvent::Registered));
+            let entered = events.iter().rfind(|(event, _)| state.is_entered_by(*event)).map(|(_, since)| *since);
+            let since = if state == ControllerState::Leader { leadership.map(|(_, since)| since) } else { entered };
+            let registration = controller.and_then(|node| image.records().controller_record(node.registration));
+            Self {
+                id,
+                state,
+                since,
+                events,
+                range_form: registration.as_ref().map(FeatureRangeForm::from_registration),
+                max_metadata_version: registration
+                    .as_ref()
+                    .and_then(max_metadata_version)
+                    .or_else(|| history.self_reported_max_metadata_version(id)),
+                can_unregister: level >= Some(CONTROLLER_UNREGISTRATION),
+            }
+        };
+        ids.into_iter().map(lifecycle).sorted_by_key(|lifecycle| lifecycle.state).collect()
+    }
+
+    /// The oldest release that supports [`Self::max_metadata_version`].
+    pub(crate) fn release(&self) -> Option<Release> {
+        levels::first_production_release(self.max_metadata_version?)
+    }
+
+    /// What its registration means for upgrades. `None` for voters, which are upgraded with the cluster.
+    pub(crate) fn describe_blocked_upgrades(&self) -> Option<String> {
+        let next = self.max_metadata_version.and_then(|max| levels::level(max.checked_add(1)?));
+        let levels = next.map(|level| format!("{} and later", level.name));
+        let blocked = levels.as_deref().unwrap_or("levels that it does not know");
+        Some(match (self.state, self.range_form?) {
+            (ControllerState::Leader | ControllerState::Voter | ControllerState::Removed, _) => return None,
+            (ControllerState::Registered | ControllerState::NotAVoter, form) => match form {
+                FeatureRangeForm::Kept => format!("blocks {blocked}"),
+                FeatureRangeForm::Permissive => "blocks nothing: it claims every level".to_owned(),
+                FeatureRangeForm::Missing => "blocks every upgrade".to_owned(),
+            },
+            (ControllerState::Decommissioned | ControllerState::DecommissionedVoter, form) => match (form, &levels) {
+                (FeatureRangeForm::Kept, _) => format!("blocked {blocked}; on stock Kafka it still does"),
+                (FeatureRangeForm::Permissive, Some(levels)) => format!("blocked {levels}; now blocks nothing"),
+                (FeatureRangeForm::Permissive, None) => "blocks nothing, not even on stock Kafka".to_owned(),
+                (FeatureRangeForm::Missing, _) => {
+                    "ignored by patched Kafka; blocks every upgrade on stock Kafka".to_owned()
+                }
+            },
+        })
+    }
+
+    /// What can be done about a registration that is no longer needed, as a sentence.
+    pub(crate) fn next_step(&self) -> Option<&'static str> {
+        Some(match self.state {
+            ControllerState::DecommissionedVoter => "Restart it so that it counts again, or remove it from the voters.",
+            ControllerState::Decommissioned if self.can_unregister => "It can be unregistered now.",
+            ControllerState::Decommissioned => "From metadata.version 4.4-IV2 on it can be unregistered.",
+            ControllerState::NotAVoter if self.can_unregister => "If it will not come back, unregister it.",
+            ControllerState::NotAVoter => "If it will not come back, patched Kafka can decommission it.",
+            _ => return None,
+        })
+    }
+}
+
+impl ControllerState {
+    fn is_entered_by(self, event: ControllerEvent) -> bool {
+        match self {
+            Self::Leader | Self::Voter => event == ControllerEvent::AddedAsVoter,
+            Self::Decommissioned | Self::DecommissionedVoter => event == ControllerEvent::Decommissioned,
+            Self::Registered | Self::NotAVoter | Self::Removed => true,
+        }
+    }
+}

@@ -1,0 +1,10 @@
+//! The lifecycle of brokers and controllers, and where they can be reached.
+
+mod admin_endpoints;
+mod controllers;
+mod node_history;
+
+pub(crate) use admin_endpoints::admin_endpoints;
+pub use controllers::{ControllerLifecycle, ControllerState, FeatureRangeForm};
+pub(crate) use node_history::EventTime;
+pub use node_history::{ControllerEvent, NodeHistory};

@@ -1,0 +1,232 @@
+//! When controllers changed roles and brokers changed static configs. A snapshot drops these times, so they are read
+//! from the whole log.
+
+use crate::base::ids::{NodeId, Offset, Timestamp};
+use crate::base::text::{Utc, named};
+use crate::image::{Change, EventFilter, Image, Observer, RecordResolver, ReplayPass};
+use crate::kafka::levels::METADATA_VERSION;
+use crate::log::{BaseSnapshot, Log, Origin};
+use crate::model::configs::Setting;
+use crate::record::RegisterControllerRecord;
+use crate::source::RecordRef;
+use serde::Serialize;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::fmt;
+use std::sync::Arc;
+
+/// How many events are kept per node.
+const MAX_EVENTS: usize = 64;
+
+/// When something happened.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct EventTime {
+    pub offset: Offset,
+    /// Negative if the files have no time.
+    pub time: Timestamp,
+    /// If false, it happened at this point or earlier.
+    pub is_exact: bool,
+}
+
+impl From<&Origin> for EventTime {
+    fn from(origin: &Origin) -> Self {
+        Self { offset: origin.offset, time: origin.time, is_exact: !origin.in_snapshot }
+    }
+}
+
+/// `at 2026-01-01 00:10:00 UTC`, or `before ...`.
+impl fmt::Display for EventTime {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match (self.time.0 < 0, self.is_exact) {
+            (true, _) => f.write_str("at an unknown time"),
+            (false, true) => write!(f, "at {}", Utc(self.time)),
+            (false, false) => write!(f, "before {}", Utc(self.time)),
+        }
+    }
+}
+
+named! {
+    /// A change in a controller's registration or role.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum ControllerEvent {
+        /// Its first registration.
+        Registered = "registered",
+        /// It joined the voter set.
+        AddedAsVoter = "became a voter",
+        /// It left the voter set.
+        RemovedAsVoter = "removed from the voters",
+        /// Patched Kafka rewrote its registration (KAFKA-20295).
+        Decommissioned = "decommissioned",
+        /// It registered again after it was decommissioned.
+        Recommissioned = "back again",
+        /// Its registration was deleted (KIP-1312).
+        Unregistered = "unregistered",
+    }
+}
+
+/// The past of all nodes, as far as the files go back.
+#[derive(Debug)]
+pub struct NodeHistory {
+    /// The log that the handles below refer to.
+    log: Arc<Log>,
+    pub(crate) controller_events: BTreeMap<i32, VecDeque<(ControllerEvent, EventTime)>>,
+    /// The last registration that each controller wrote itself.
+    self_registrations: BTreeMap<i32, RecordRef>,
+    voters: BTreeSet<NodeId>,
+    has_dynamic_quorum: bool,
+    /// Each leader, with the start of the first of its consecutive epochs.
+    pub(crate) leaders: Vec<(NodeId, EventTime)>,
+    /// The registrations of each broker with which its static configs changed.
+    static_config_changes: BTreeMap<i32, VecDeque<RecordRef>>,
+}
+
+impl NodeHistory {
+    /// Replays the log of `image` from its earliest snapshot, which costs one more read. If the files cannot be opened
+    /// again, the history begins where the image does.
+    pub fn read(image: &Image) -> Self {
+        let own = image.log();
+        let earlier = own
+            .has_older_history()
+            .then(|| own.reopen(Some(image.provenance().offset), BaseSnapshot::EarliestWithDeleted));
+        let log = earlier.and_then(Result::ok).map_or_else(|| Arc::clone(own), Arc::new);
+        let mut history = Self {
+            log: Arc::clone(&log),
+            controller_events: BTreeMap::new(),
+            self_registrations: BTreeMap::new(),
+            voters: BTreeSet::new(),
+            has_dynamic_quorum: false,
+            leaders: Vec::new(),
+            static_config_changes: BTreeMap::new(),
+        };
+        ReplayPass::new(&log, &mut history).read_all();
+        history
+    }
+
+    /// Since when a broker has reported its current value for a key, and the setting that it reported before. The time
+    /// is an upper bound if the broker has never reported another value.
+    pub(crate) fn static_config_change(&self, broker: i32, key: &str) -> Option<(EventTime, Option<Setting>)> {
+        let setting = |record: RecordRef| {
+            let configs = RecordResolver::from_log(&self.log).broker_record(record)?.static_configs.present()?;
+            let config = configs.iter().find(|config| config.name == *key)?;
+            // The handle would be invalid for the caller, who then could not check the CRC.
+            let setting = Setting::from_registration(key, config.value, None);
+            RecordResolver::from_log(&self.log).has_valid_crc(record).then_some(setting)
+        };
+        let mut registrations = self.static_config_changes.get(&broker)?.iter().rev().copied();
+        let mut first = registrations.next()?;
+        let current = setting(first)?;
+        let mut previous = None;
+        for record in registrations {
+            let earlier = setting(record);
+            if earlier.as_ref() != Some(&current) {
+                previous = earlier;
+                break;
+            }
+            first = record;
+        }
+        let since = EventTime::from(&self.log.origin(first)?);
+        Some((EventTime { is_exact: since.is_exact && previous.is_some(), ..since }, previous))
+    }
+
+    /// The leader that wrote the record at a point, if the log has both.
+    pub(crate) fn leader_at(&self, point: EventTime) -> Option<NodeId> {
+        let elected = self.leaders.iter().rfind(|(_, since)| since.offset <= point.offset);
+        elected.filter(|_| point.is_exact).map(|(leader, _)| *leader)
+    }
+
+    /// The highest metadata.version that a controller supported when it last registered by itself.
+    pub(crate) fn self_reported_max_metadata_version(&self, controller: i32) -> Option<i16> {
+        max_metadata_version(
+            &RecordResolver::from_log(&self.log).controller_record(*self.self_registrations.get(&controller)?)?,
+        )
+    }
+
+    fn add(&mut self, controller: i32, event: ControllerEvent, since: EventTime) {
+        push_bounded(self.controller_events.entry(controller).or_default(), (event, since));
+    }
+
+    fn set_voters(&mut self, voters: BTreeSet<NodeId>, mut since: EventTime) {
+        let before = std::mem::replace(&mut self.voters, voters.clone());
+        // The first voter set in a log that was cleaned may be much older than its record.
+        since.is_exact &= !before.is_empty() || self.log.first_applied_offset() <= Offset(0);
+        for added in voters.difference(&before) {
+            self.add(added.0, ControllerEvent::AddedAsVoter, since);
+        }
+        for removed in before.difference(&voters) {
+            self.add(removed.0, ControllerEvent::RemovedAsVoter, since);
+        }
+    }
+
+    fn register_broker(&mut self, broker: i32, record: RecordRef) {
+        let records = RecordResolver::from_log(&self.log);
+        let configs = |record: RecordRef| {
+            let configs = records.broker_record(record)?.static_configs.present()?;
+            Some(configs.iter().map(|config| (config.name, config.value)).collect::<Vec<_>>())
+        };
+        let known = self.static_config_changes.entry(broker).or_default();
+        if known.back().and_then(|last| configs(*last)) != configs(record) {
+            push_bounded(known, record);
+        }
+    }
+}
+
+/// The highest metadata.version of a registration, unless its ranges were opened or dropped.
+pub(crate) fn max_metadata_version(registration: &RegisterControllerRecord<'_>) -> Option<i16> {
+    // Kafka: ControllerRegistration turns the list into a map, so the last entry wins.
+    let feature = registration.features.iter().filter(|feature| feature.name == *METADATA_VERSION).last()?;
+    Some(feature.max_supported_version).filter(|max| *max != i16::MAX)
+}
+
+fn push_bounded<T>(events: &mut VecDeque<T>, event: T) {
+    if events.len() == MAX_EVENTS {
+        events.pop_front();
+    }
+    events.push_back(event);
+}
+
+impl Observer for &mut NodeHistory {
+    fn event_filter(&self) -> EventFilter {
+        EventFilter::SkipRoutineChanges
+    }
+
+    fn change(&mut self, record: RecordRef, change: &Change) {
+        let log = Arc::clone(&self.log);
+        let since = || log.origin(record).as_ref().map(EventTime::from);
+        match change {
+            Change::Broker { id, after: Some(broker), .. } if broker.registration == record => {
+                self.register_broker(*id, record)
+            }
+            Change::Controller { id, before, after } => {
+                let [before, after] =
+                    [before, after].map(|side| side.as_ref().map(|known| known.decommission.is_some()));
+                if after == Some(false) {
+                    self.self_registrations.insert(*id, record);
+                }
+                let event = match (before, after) {
+                    (None, Some(false)) => ControllerEvent::Registered,
+                    (None | Some(false), Some(true)) => ControllerEvent::Decommissioned,
+                    (Some(true), Some(false)) => ControllerEvent::Recommissioned,
+                    (Some(_), None) => ControllerEvent::Unregistered,
+                    _ => return,
+                };
+                since().into_iter().for_each(|since| self.add(*id, event, since));
+            }
+            Change::Voters { after, .. } => {
+                self.has_dynamic_quorum = true;
+                let voters = || after.voters.iter().map(|voter| voter.id).collect();
+                since().into_iter().for_each(|since| self.set_voters(voters(), since));
+            }
+            Change::QuorumLeader { after, .. } => {
+                let Some(since) = since() else { return };
+                if !self.has_dynamic_quorum {
+                    self.set_voters(after.voters.iter().copied().collect(), since);
+                }
+                if self.leaders.last().is_none_or(|(leader, _)| *leader != after.leader) {
+                    self.leaders.push((after.leader, since));
+                }
+            }
+            _ => {}
+        }
+    }
+}
