@@ -26,7 +26,7 @@ pub(super) fn check_shared_schema<T: JsonSchema>(name: &str, commands: &str) {
 }
 
 /// The same for the document of a [`RowWriter`](crate::render::formats::rows::RowWriter).
-pub(super) fn check_stream<Head: JsonSchema, Item: JsonSchema, Tail: JsonSchema>(command: &str, key: &str) {
+pub(super) fn check_streamed_schema<Head: JsonSchema, Item: JsonSchema, Tail: JsonSchema>(command: &str, key: &str) {
     let mut generator = generator();
     let list = json!({"properties": {key: generator.subschema_for::<Vec<Item>>()}, "required": [key]});
     let tail = Tail::json_schema(&mut generator).to_value();

@@ -15,7 +15,7 @@ mod signal;
 mod usage_hints;
 
 use crate::base::error::{Error, ErrorKind};
-use crate::base::text::{Utc, escape_sentence};
+use crate::base::text::{Utc, escape_keeping_commands};
 use crate::log::Moment;
 use args::global::GlobalArgs;
 use args::moment::{AtArg, MomentSpec};
@@ -210,7 +210,7 @@ fn is_text_format(matches: &ArgMatches) -> bool {
 
 fn print_usage_hint(tokens: &[String], console: &mut Console<'_>) {
     if let Some(hint) = usage_hints::hint(&Cli::command(), tokens) {
-        let _ = writeln!(console.err, "hint: {}", escape_sentence(&hint));
+        let _ = writeln!(console.err, "hint: {}", escape_keeping_commands(&hint));
     }
 }
 

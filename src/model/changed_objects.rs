@@ -76,7 +76,7 @@ pub(crate) fn for_each_change<'a>(
             emit(id, before.as_ref().map(|p| Data::Partition(None, p)), Some(Data::Partition(None, after)));
         }
         Change::Mirror { topic, before, after } => {
-            emit(Id::Topic(*topic), Some(Data::Mirror(*before)), Some(Data::Mirror(*after)));
+            emit(Id::Topic(*topic), Some(Data::TopicMirrorRecord(*before)), Some(Data::TopicMirrorRecord(*after)));
         }
         Change::ElrCleared { partitions } => {
             for (topic, before, after) in partitions {

@@ -29,7 +29,7 @@ pub(crate) enum ObjectData<'a> {
     ZkMigration(i8, RecordRef),
     Topic(&'a Topic),
     /// A topic for which only the cluster mirror record is available.
-    Mirror(Option<RecordRef>),
+    TopicMirrorRecord(Option<RecordRef>),
     /// A partition, and its topic if available.
     Partition(Option<&'a Topic>, &'a Partition),
     /// An object defined by a single record: a config, ACL, credential or token.
@@ -51,7 +51,7 @@ impl ObjectData<'_> {
         match self {
             Self::FeatureLevel(_, record)
             | Self::ProducerIds(_, record)
-            | Self::Mirror(record)
+            | Self::TopicMirrorRecord(record)
             | Self::StaticVoter(record) => record,
             Self::Broker(broker) => Some(broker.last_record),
             Self::Controller(controller) => Some(controller.registration),
@@ -108,7 +108,7 @@ impl<'a> Object<'a> {
     }
 
     /// Reuses this object for another partition of the same topic.
-    pub(crate) fn set_partition(&mut self, partition: &'a Partition) {
+    pub(crate) fn reuse_for_partition(&mut self, partition: &'a Partition) {
         if let (Id::Partition(_, number), ObjectData::Partition(_, data)) = (&mut self.id, &mut self.data) {
             *number = partition.id();
             let (before, now) = (std::mem::replace(data, partition).last_record(), partition.last_record());

@@ -26,7 +26,7 @@ use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use crate::diagnosis::{DiagnoseOptions, Scope};
 use crate::evidence::Evidence;
 use crate::plan::{Safety, assess};
-use nodes::Nodes;
+use nodes::NodePlanner;
 use notes::Notes;
 use serde::Serialize;
 use source_selection::MetadataCopies;
@@ -160,7 +160,7 @@ pub fn recover(evidence: &Evidence, backups: &Evidence, options: &RecoverOptions
     let copies = MetadataCopies::choose(evidence, backups, &dirs, options)?;
     let features = features::feature_levels(&copies, options, &mut notes)?;
     let snapshot_id = copies.new_snapshot_id()?;
-    let mut nodes = Nodes::new(&disks, &copies, features.level.level, snapshot_id, options, &mut notes)?;
+    let mut nodes = NodePlanner::new(&disks, &copies, features.level.level, snapshot_id, options, &mut notes)?;
     let topics = topics::reconcile_with_disks(&copies, &dirs, &mut nodes, options, &mut notes)?;
     let content = snapshot::SnapshotContent { copies: &copies, nodes: &nodes, topics: &topics, features: &features };
     let snapshot = content.write(snapshot_id, options, &mut notes)?;

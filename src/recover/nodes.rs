@@ -24,7 +24,7 @@ const MIN_DYNAMIC_QUORUM_LEVEL: i16 = 21;
 pub(super) type Endpoint = (String, String, u16);
 
 /// The nodes of the repaired cluster, and what happens to their disks.
-pub(super) struct Nodes<'a> {
+pub(super) struct NodePlanner<'a> {
     pub disks: &'a [Disk<'a>],
     /// The indexes of each node's disks.
     disk_ranges: BTreeMap<i32, Range<usize>>,
@@ -38,7 +38,7 @@ pub(super) struct Nodes<'a> {
     pub voter_endpoints: BTreeMap<i32, Vec<Endpoint>>,
 }
 
-impl<'a> Nodes<'a> {
+impl<'a> NodePlanner<'a> {
     pub(super) fn new(
         disks: &'a [Disk<'a>],
         copies: &MetadataCopies<'_>,
@@ -307,7 +307,7 @@ impl<'a> Nodes<'a> {
     }
 
     /// Gives a directory its plain name again.
-    pub(super) fn restore(&mut self, replica: &Replica<'_>) {
+    pub(super) fn restore_dir_name(&mut self, replica: &Replica<'_>) {
         self.plans[replica.disk_index].restore.push(replica.dir.name.to_string());
     }
 

@@ -1,7 +1,7 @@
 //! Puts each partition's replicas where its data is, and makes those with the newest data its leader and ISR.
 
 use super::log_dir_scan::{Replica, TopicDirs};
-use super::nodes::Nodes;
+use super::nodes::NodePlanner;
 use super::notes::{NoteCode, Notes};
 use super::source_selection::{EPOCH_MARGIN, MetadataCopies};
 use super::topics::{CONSUMER_OFFSETS_TOPIC, TopicDefinition, highest_logged_epoch};
@@ -40,7 +40,7 @@ impl Assignment {
 
 pub(super) struct ReplicaPlacer<'a, 'b, 'c> {
     pub copies: &'a MetadataCopies<'b>,
-    pub nodes: &'a mut Nodes<'c>,
+    pub nodes: &'a mut NodePlanner<'c>,
     pub notes: &'a mut Notes,
     /// Whether the metadata proves nothing about where replicas belong.
     pub is_outdated: bool,
@@ -109,7 +109,7 @@ impl ReplicaPlacer<'_, '_, '_> {
             } else if is_wanted && used.iter().all(|other| other.broker() != replica.broker()) {
                 if *replica.dir.name != *original_name {
                     self.notes.add(NoteCode::RestoredDirectory, replica.path().display(), "");
-                    self.nodes.restore(replica);
+                    self.nodes.restore_dir_name(replica);
                 }
                 if let Some(epoch) = replica.epoch_missing_from_checkpoint() {
                     self.notes.add(NoteCode::EpochList, replica.path().display(), "");

@@ -1,7 +1,7 @@
 //! Writes the repaired state as one snapshot, in the record versions of the cluster's metadata.version.
 
 use super::features::FeatureLevels;
-use super::nodes::Nodes;
+use super::nodes::NodePlanner;
 use super::source_selection::MetadataCopies;
 use super::topics::TopicDefinition;
 use super::{NoteCode, Notes, Reason, RecoverOptions, Refusal};
@@ -23,7 +23,7 @@ const PRODUCER_ID_MARGIN: i64 = 1_000_000;
 /// All that goes into the snapshot.
 pub(super) struct SnapshotContent<'a> {
     pub copies: &'a MetadataCopies<'a>,
-    pub nodes: &'a Nodes<'a>,
+    pub nodes: &'a NodePlanner<'a>,
     pub topics: &'a [TopicDefinition],
     pub features: &'a FeatureLevels,
 }

@@ -1,7 +1,7 @@
 //! Decides which topics the repaired cluster has, and with which configs.
 
 use super::log_dir_scan::{PartitionDirs, Replica, TopicDirs};
-use super::nodes::Nodes;
+use super::nodes::NodePlanner;
 use super::replica_placement::{Assignment, ReplicaPlacer};
 use super::source_selection::MetadataCopies;
 use super::{NoteCode, Notes, Reason, RecoverOptions, Refusal};
@@ -106,7 +106,7 @@ impl<'a> CandidateTopic<'a> {
         format!("id {}, up to {messages}", self.topic.id)
     }
 
-    fn discard(&self, code: NoteCode, nodes: &mut Nodes<'_>, notes: &mut Notes) {
+    fn discard(&self, code: NoteCode, nodes: &mut NodePlanner<'_>, notes: &mut Notes) {
         self.replicas().for_each(|replica| nodes.set_aside(replica));
         if code == NoteCode::NameTaken || self.replicas().any(Replica::has_messages) {
             notes.add(code, self.topic.subject(), self.describe());
@@ -118,7 +118,7 @@ impl<'a> CandidateTopic<'a> {
 pub(super) fn reconcile_with_disks(
     copies: &MetadataCopies<'_>,
     dirs: &PartitionDirs<'_>,
-    nodes: &mut Nodes<'_>,
+    nodes: &mut NodePlanner<'_>,
     options: &RecoverOptions,
     notes: &mut Notes,
 ) -> Result<Vec<TopicDefinition>, Refusal> {
@@ -193,7 +193,7 @@ pub(super) fn reconcile_with_disks(
 }
 
 /// Finds partitions that had messages, and of which nothing is left but a line in an offset checkpoint.
-fn note_vanished_partitions(topics: &[TopicDefinition], nodes: &Nodes<'_>, notes: &mut Notes) {
+fn note_vanished_partitions(topics: &[TopicDefinition], nodes: &NodePlanner<'_>, notes: &mut Notes) {
     let dirs = || nodes.disks.iter().map(|disk| disk.dir);
     let on_disks = dirs().flat_map(|dir| &dir.partitions).map(|own| (own.topic(), own.partition));
     let planned = topics.iter().flat_map(|topic| topic.partitions.keys().map(|number| (&*topic.name, *number)));
@@ -216,7 +216,7 @@ fn describe_acl(object: Option<Object<'_>>) -> String {
 fn collect_candidates<'a>(
     copies: &MetadataCopies<'_>,
     dirs: &'a PartitionDirs<'a>,
-    nodes: &mut Nodes<'_>,
+    nodes: &mut NodePlanner<'_>,
     options: &RecoverOptions,
     notes: &mut Notes,
 ) -> Result<Vec<CandidateTopic<'a>>, Refusal> {
@@ -298,7 +298,7 @@ fn find_definition(copies: &MetadataCopies<'_>, id: Uuid) -> Option<(TopicDefini
 /// Keeps one topic of each name.
 fn resolve_name_conflicts<'a>(
     all: Vec<CandidateTopic<'a>>,
-    nodes: &mut Nodes<'_>,
+    nodes: &mut NodePlanner<'_>,
     options: &RecoverOptions,
     notes: &mut Notes,
 ) -> Result<Vec<CandidateTopic<'a>>, Refusal> {
@@ -332,7 +332,7 @@ fn resolve_name_conflicts<'a>(
     Ok(kept)
 }
 
-fn check_supported(all: &[CandidateTopic<'_>], nodes: &Nodes<'_>) -> Result<(), Refusal> {
+fn check_supported(all: &[CandidateTopic<'_>], nodes: &NodePlanner<'_>) -> Result<(), Refusal> {
     let is_tiered = |own: &CandidateTopic<'_>| {
         own.topic.config_equals("remote.storage.enable", "true") == Some(true)
             || own.topic.name == "__remote_log_metadata"
@@ -397,7 +397,7 @@ pub(super) fn highest_logged_epoch(copies: &MetadataCopies<'_>, topic: &TopicDef
 }
 
 /// Whether unclean elections are on by default, or a controller's settings are unknown.
-fn may_elect_unclean(image: Option<&Image>, nodes: &Nodes<'_>) -> bool {
+fn may_elect_unclean(image: Option<&Image>, nodes: &NodePlanner<'_>) -> bool {
     let is_on = |value: &str| !value.trim().eq_ignore_ascii_case("false");
     let is_on_in_metadata = |image: &Image| {
         let brokers = image.configs().iter().filter(|(resource, _)| resource.kind == ConfigResourceType::BROKER.0);

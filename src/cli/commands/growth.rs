@@ -250,5 +250,5 @@ fn types_table(log: &Log, activity: &LogActivity) -> Vec<Vec<String>> {
 #[cfg(test)]
 #[test]
 fn schema_matches_types() {
-    crate::cli::json_schemas::check_stream::<GrowthSummary<'static>, PeriodRow, ()>("growth", "rows");
+    crate::cli::json_schemas::check_streamed_schema::<GrowthSummary<'static>, PeriodRow, ()>("growth", "rows");
 }

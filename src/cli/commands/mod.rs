@@ -91,7 +91,7 @@ impl Command {
             Self::Completions(args) => completions::run(args, console),
             Self::Help(args) => help::run(args, console),
             Self::Complete(args) => completions::complete(args, global, console),
-            Self::ManPages(args) => completions::write_man_pages(args),
+            Self::ManPages(args) => completions::write_man_pages_and_completions(args),
         }
     }
 }

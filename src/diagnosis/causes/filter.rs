@@ -42,7 +42,7 @@ impl CauseFilter {
     }
 }
 
-/// Accepts these causes with their symptoms. The rules should list up to [`Baseline::MAX_LISTED`] objects each.
+/// Accepts these causes with their symptoms. The rules should list up to [`Baseline::MAX_OBJECTS_PER_PROBLEM`] objects each.
 pub(crate) fn to_baseline<'a>(causes: impl IntoIterator<Item = (&'a Cluster, &'a Cause)>) -> Baseline {
     let mut baseline = Baseline::default();
     for (cluster, cause) in causes {

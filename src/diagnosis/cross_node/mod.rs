@@ -31,7 +31,7 @@ const CHECKS: &[QuorumCheck] = &[
     check_never_elected,
     check_differing_snapshots,
     check_stuck_followers,
-    check_missing_identities,
+    check_voters_without_meta_properties,
     informational_causes,
 ];
 
@@ -418,7 +418,7 @@ fn check_stuck_followers(election: &Election<'_>) -> Vec<Cause> {
 
 /// A log without meta.properties beside nodes that have one, while a voter is missing. On its own such a log looks
 /// exactly like a copy of only the metadata directory.
-fn check_missing_identities(election: &Election<'_>) -> Vec<Cause> {
+fn check_voters_without_meta_properties(election: &Election<'_>) -> Vec<Cause> {
     let Election { cluster, voters, .. } = election;
     let (absent, voting) = (cluster.absent_voters(), election.voting_nodes());
     let report = |node: NodeIndex| {

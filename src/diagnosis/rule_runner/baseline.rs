@@ -24,7 +24,7 @@ pub(crate) struct InvalidBaseline(String);
 impl Baseline {
     const VERSION: u32 = 1;
     /// How many objects of one problem are accepted by name.
-    pub(crate) const MAX_LISTED: usize = 10_000;
+    pub(crate) const MAX_OBJECTS_PER_PROBLEM: usize = 10_000;
 
     /// Accepts the objects that violate a rule. If only some are listed, accepts any objects up to their count.
     pub(crate) fn add_objects(&mut self, code: Code, affected: &AffectedObjects) {

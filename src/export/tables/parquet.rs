@@ -104,11 +104,11 @@ fn format_column_schema(&Column(name, kind): &Column) -> String {
         T::Time => format!("optional int64 {name} (TIMESTAMP(MILLIS,true));"),
         T::Text | T::Id => format!("optional binary {name} (STRING);"),
         T::Fields => format!("optional binary {name} (JSON);"),
-        T::Range => format!("optional group {name} {{ {RANGE} }}"),
+        T::LevelRange => format!("optional group {name} {{ {RANGE} }}"),
         T::Numbers => list("required int64 element;"),
         T::Texts | T::Ids => list("required binary element (STRING);"),
         T::Endpoints => map(ENDPOINT),
-        T::Ranges => map(RANGE),
+        T::FeatureRanges => map(RANGE),
     }
 }
 

@@ -55,9 +55,9 @@ named! {
         /// Addresses by listener name.
         Endpoints = "endpoints",
         /// A range of supported levels.
-        Range = "range",
+        LevelRange = "range",
         /// Supported ranges by feature.
-        Ranges = "ranges",
+        FeatureRanges = "ranges",
         /// A group of named values, or a list of such groups.
         Fields = "fields",
     }
@@ -68,7 +68,7 @@ impl FieldType {
     pub(crate) fn element(self) -> Option<Self> {
         match self {
             Self::Numbers => Some(Self::Number),
-            Self::Texts | Self::Endpoints | Self::Ranges => Some(Self::Text),
+            Self::Texts | Self::Endpoints | Self::FeatureRanges => Some(Self::Text),
             Self::Ids => Some(Self::Id),
             _ => None,
         }
@@ -101,7 +101,7 @@ pub struct Field {
     /// Whether all objects last set by the same snapshot have the same value.
     pub same_per_snapshot: bool,
     /// Whether it follows from other fields of the object, which excludes it from diffs.
-    is_computed: bool,
+    is_derived_from_own_fields: bool,
     allowed_values: fn() -> Vec<&'static str>,
     getter: Getter,
 }
@@ -120,15 +120,15 @@ impl From<&Field> for Column {
 #[derive(Clone, Copy)]
 enum Getter {
     /// A number stored in the partition. No record is decoded, so filtering millions of partitions is fast.
-    PackedNumber(fn(&Partition) -> Option<i64>),
-    /// A count stored in the partition, as fast as `PackedNumber`.
-    PackedCount(fn(&Partition) -> usize),
+    NumberFromPartition(fn(&Partition) -> Option<i64>),
+    /// A count stored in the partition, as fast as `NumberFromPartition`.
+    CountFromPartition(fn(&Partition) -> usize),
     /// A partition's broker list. Membership can usually be tested without decoding the record.
     Brokers(BrokerList),
     /// A partition's directories.
     Directories,
     /// Read from the object's own records.
-    Read(fn(&Object<'_>, &mut dyn ValueSink)),
+    FromObject(fn(&Object<'_>, &mut dyn ValueSink)),
     /// Read from a defect, without the log.
     Defect(fn(&Defect, &mut dyn ValueSink)),
     /// Read from what a diagnosis adds to a defect, without the log.
@@ -149,9 +149,9 @@ impl Field {
             is_identity: false,
             same_per_topic: false,
             same_per_snapshot: false,
-            is_computed: false,
+            is_derived_from_own_fields: false,
             allowed_values: Vec::new,
-            getter: Getter::Read(|_, sink| sink.null()),
+            getter: Getter::FromObject(|_, sink| sink.null()),
         }
     }
 
@@ -196,12 +196,12 @@ impl Field {
         Self { allowed_values: values, ..self }
     }
 
-    const fn packed_number(self, get: fn(&Partition) -> Option<i64>) -> Self {
-        Self { getter: Getter::PackedNumber(get), ..self }
+    const fn number_from_partition(self, get: fn(&Partition) -> Option<i64>) -> Self {
+        Self { getter: Getter::NumberFromPartition(get), ..self }
     }
 
-    const fn packed_count(self, get: fn(&Partition) -> usize) -> Self {
-        Self { getter: Getter::PackedCount(get), is_computed: true, ..self }
+    const fn count_from_partition(self, get: fn(&Partition) -> usize) -> Self {
+        Self { getter: Getter::CountFromPartition(get), is_derived_from_own_fields: true, ..self }
     }
 
     const fn broker_list(self, list: BrokerList) -> Self {
@@ -221,12 +221,12 @@ impl Field {
     }
 
     const fn read(self, get: fn(&Object<'_>, &mut dyn ValueSink)) -> Self {
-        Self { getter: Getter::Read(get), ..self }
+        Self { getter: Getter::FromObject(get), ..self }
     }
 
     /// Sets a getter for a value that is derived from the object's own records and excluded from diffs.
     const fn compute(self, get: fn(&Object<'_>, &mut dyn ValueSink)) -> Self {
-        Self { getter: Getter::Read(get), is_computed: true, ..self }
+        Self { getter: Getter::FromObject(get), is_derived_from_own_fields: true, ..self }
     }
 
     const fn derive_from_state(self, get: for<'a> fn(&Object<'a>, &DerivedState<'a>, &mut dyn ValueSink)) -> Self {
@@ -240,23 +240,23 @@ impl Field {
 
     /// Whether the value consists of named subfields.
     pub(crate) fn has_subfields(&self) -> bool {
-        matches!(self.value_type, FieldType::Endpoints | FieldType::Ranges)
+        matches!(self.value_type, FieldType::Endpoints | FieldType::FeatureRanges)
     }
 
     /// Whether it is derived from other fields or from the whole state.
     pub(crate) fn is_derived(&self) -> bool {
-        self.is_computed || matches!(self.getter, Getter::FromState(_))
+        self.is_derived_from_own_fields || matches!(self.getter, Getter::FromState(_))
     }
 
     /// Writes the value, or null if it depends on the whole state and `derived` is `None`.
     #[inline(always)]
     pub(crate) fn write<'a>(&self, object: &Object<'a>, derived: Option<&DerivedState<'a>>, sink: &mut dyn ValueSink) {
         match self.getter {
-            Getter::PackedNumber(get) => sink.put(object.partition().and_then(get)),
-            Getter::PackedCount(get) => sink.put(object.partition().map(get)),
+            Getter::NumberFromPartition(get) => sink.put(object.partition().and_then(get)),
+            Getter::CountFromPartition(get) => sink.put(object.partition().map(get)),
             Getter::Brokers(list) => sink.put(object.partition_view().map(|view| view.list(list))),
             Getter::Directories => sink.put_all(directories(object).map(DirectoryId)),
-            Getter::Read(get) => get(object, sink),
+            Getter::FromObject(get) => get(object, sink),
             Getter::Defect(_) | Getter::Problem(_) => match object.data() {
                 ObjectData::Problem(defect, problem) => self.write_problem(defect, problem, sink),
                 _ => sink.null(),
@@ -284,7 +284,7 @@ impl Field {
     /// A fast equality check that builds no values. False means different or unknown.
     fn is_known_equal(&self, one: &Object<'_>, other: &Object<'_>) -> bool {
         match self.getter {
-            Getter::PackedNumber(get) => one.partition().and_then(get) == other.partition().and_then(get),
+            Getter::NumberFromPartition(get) => one.partition().and_then(get) == other.partition().and_then(get),
             Getter::Brokers(list) => {
                 one.partition_view().map(|view| view.list(list)) == other.partition_view().map(|view| view.list(list))
             }
@@ -295,10 +295,12 @@ impl Field {
 
     /// Fast path for integers. Returns `Some(None)` for null, and `None` if the field has no fast path.
     #[inline]
-    pub(crate) fn packed_int(&self, object: &Object<'_>) -> Option<Option<i64>> {
+    pub(crate) fn read_int_without_decoding(&self, object: &Object<'_>) -> Option<Option<i64>> {
         match self.getter {
-            Getter::PackedNumber(get) => Some(object.partition().and_then(get)),
-            Getter::PackedCount(get) => Some(object.partition().map(|p| i64::try_from(get(p)).unwrap_or(i64::MAX))),
+            Getter::NumberFromPartition(get) => Some(object.partition().and_then(get)),
+            Getter::CountFromPartition(get) => {
+                Some(object.partition().map(|p| i64::try_from(get(p)).unwrap_or(i64::MAX)))
+            }
             _ => None,
         }
     }

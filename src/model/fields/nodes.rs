@@ -17,7 +17,7 @@ const ENDPOINTS: Field = Field::new("endpoints", T::Endpoints, "", "endpoints by
 });
 
 const FEATURE_RANGES: Field =
-    Field::new("features", T::Ranges, "levels", "supported range of each feature; 7+ has no upper limit")
+    Field::new("features", T::FeatureRanges, "levels", "supported range of each feature; 7+ has no upper limit")
         .read(write_features);
 
 const RELEASE: Field = Field::text("release", "Kafka release, inferred from the supported metadata.version range")

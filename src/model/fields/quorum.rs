@@ -35,15 +35,15 @@ pub(super) static VOTER: &[Field] = &[
         let endpoints = voter(o).into_iter().flat_map(|voter| &voter.endpoints);
         to.put_named(endpoints.map(|e| (&*e.name, Value::Endpoint(e.host.to_string(), e.port, None))));
     }),
-    Field::new("kraftVersion", T::Range, "levels", "levels of kraft.version that it supports").default_column().read(
-        |o, to| {
+    Field::new("kraftVersion", T::LevelRange, "levels", "levels of kraft.version that it supports")
+        .default_column()
+        .read(|o, to| {
             to.scalar(
                 &voter(o).map_or(Value::Null, |voter| {
                     Value::Range(voter.kraft_version_range.0, voter.kraft_version_range.1)
                 }),
             );
-        },
-    ),
+        }),
     Field::flag("registered", "a controller of this id is registered").default_column().derive_from_state(
         |o, d, to| {
             let controllers = d.state().image().cluster().controllers();

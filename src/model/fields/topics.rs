@@ -59,10 +59,10 @@ pub(super) static PARTITION: &[Field] = &[
     Field::number("partition", "number", "its number in the topic")
         .default_column()
         .identity()
-        .packed_number(|p| Some(p.id().into())),
+        .number_from_partition(|p| Some(p.id().into())),
     Field::number("leader", "broker id", "its leader; null when it is offline")
         .default_column()
-        .packed_number(|p| Some(p.leader().0.into()).filter(|_| !p.is_offline())),
+        .number_from_partition(|p| Some(p.leader().0.into()).filter(|_| !p.is_offline())),
     Field::new("replicas", T::Numbers, "broker ids", "its replicas, the preferred leader first")
         .default_column()
         .broker_list(BrokerList::Replicas),
@@ -81,16 +81,17 @@ pub(super) static PARTITION: &[Field] = &[
     Field::number("leaderEpoch", "epoch", "increases with every election")
         .default_column()
         .volatile()
-        .packed_number(|p| Some(p.leader_epoch().0.into())),
+        .number_from_partition(|p| Some(p.leader_epoch().0.into())),
     Field::number("partitionEpoch", "epoch", "increases with every change record")
         .default_column()
         .volatile()
-        .packed_number(|p| Some(p.partition_epoch().0.into())),
+        .number_from_partition(|p| Some(p.partition_epoch().0.into())),
     Field::time("leaderSince", "when its leader last changed; null in JSON if only a snapshot shows it")
         .same_per_snapshot()
         .derive_from_state(|o, d, to| to.put(d.record_time(o, |o| Some(o.partition()?.leader_record())))),
-    Field::number("replicaCount", "replicas", "how many replicas it has").packed_count(Partition::replica_count),
-    Field::number("isrCount", "replicas", "how many replicas are in sync").packed_count(Partition::isr_count),
+    Field::number("replicaCount", "replicas", "how many replicas it has")
+        .count_from_partition(Partition::replica_count),
+    Field::number("isrCount", "replicas", "how many replicas are in sync").count_from_partition(Partition::isr_count),
     Field::number("minIsr", "replicas", "the effective min.insync.replicas")
         .default_column()
         .derive_from_state(|o, d, to| to.put(min_isr(o, d).map(|(min, _, _)| min))),
@@ -118,7 +119,7 @@ pub(super) static PARTITION: &[Field] = &[
 fn mirror<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, MirrorState)> {
     let record = match object.data() {
         ObjectData::Topic(topic) => topic.mirror_record(),
-        ObjectData::Mirror(record) => record,
+        ObjectData::TopicMirrorRecord(record) => record,
         _ => None,
     };
     object.records().mirror(record?)

@@ -112,7 +112,7 @@ impl<'a> RowCursor<'_, 'a> {
         if self.topic_rows.contains(&row)
             && let Some(object) = &mut self.object
         {
-            object.set_partition(&object.topic()?.partitions()[(row - self.topic_rows.start) as usize]);
+            object.reuse_for_partition(&object.topic()?.partitions()[(row - self.topic_rows.start) as usize]);
             return self.object.as_ref();
         }
         self.object = match self.table.kind {

@@ -82,7 +82,7 @@ pub(crate) fn sort(
             let mut cursor = table.cursor();
             let key = |row: &RowIndex| {
                 let object = cursor.seek(*row)?;
-                let value = match field.packed_int(object) {
+                let value = match field.read_int_without_decoding(object) {
                     Some(number) => number.map_or(Value::Null, Value::Int),
                     None => table.value(field, object),
                 };

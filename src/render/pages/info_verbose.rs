@@ -28,7 +28,7 @@ const MAX_ROWS: usize = 6;
 
 impl Page {
     /// The files of every node, then the quorum, the objects and the records of the copy to keep.
-    pub(crate) fn inventory(&mut self, Assessment { cluster, diagnosis, .. }: &Assessment) {
+    pub(crate) fn add_verbose_info(&mut self, Assessment { cluster, diagnosis, .. }: &Assessment) {
         for node in &cluster.nodes {
             self.blank_line();
             self.line(node.log.dir().unwrap_or(node.path()).to_string_lossy(), Tone::Heading);

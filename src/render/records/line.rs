@@ -29,14 +29,14 @@ pub(crate) struct RecordLine<'s, 'w, 'l> {
     pub(crate) reveal: bool,
     pub(crate) paint: Paint,
     /// Omits the record type and subject, for callers that show them in separate columns.
-    pub(crate) value_only: bool,
+    pub(crate) omits_type_and_subject: bool,
 }
 
 impl Display for RecordLine<'_, '_, '_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.context.content {
             RecordContent::Data(content) => self.write_data(f, content)?,
-            RecordContent::SuppliedSchema(external) => self.write_supplied(f, external)?,
+            RecordContent::SuppliedSchema(external) => self.write_supplied_schema_record(f, external)?,
             RecordContent::Control(Ok(parsed)) => self.write_control(f, parsed)?,
             RecordContent::Control(Err(error)) => self.write_unreadable(f, format!("unreadable: {error}"))?,
         }
@@ -76,8 +76,8 @@ impl<'l> RecordLine<'_, '_, 'l> {
         let frame = Frame::parse(value).ok();
         let key = frame.map(|frame| frame.api_key);
         let hidden = !self.reveal && redaction::redacts_entire_value(self.context.batch.has_valid_crc(), key, value);
-        if !self.value_only {
-            f.write_str(&type_name(self.context.batch.log.schemas(), frame))?;
+        if !self.omits_type_and_subject {
+            f.write_str(&frame_type_label(self.context.batch.log.schemas(), frame))?;
         }
         let (frame, error) = match content {
             Ok(_) | Err(ParseError::TrailingBytes(..)) if hidden => return write!(f, "  {REDACTED}"),
@@ -104,9 +104,9 @@ impl<'l> RecordLine<'_, '_, 'l> {
     }
 
     /// Writes a record decoded with a user-supplied or assumed schema.
-    fn write_supplied(&self, f: &mut fmt::Formatter<'_>, external: &DecodedRecord<'_>) -> fmt::Result {
+    fn write_supplied_schema_record(&self, f: &mut fmt::Formatter<'_>, external: &DecodedRecord<'_>) -> fmt::Result {
         let Some(decoded) = external.dynamic() else { return Ok(()) };
-        if !self.value_only {
+        if !self.omits_type_and_subject {
             f.write_str(&type_label(decoded.schema.name()))?;
         }
         if !self.reveal && redaction::redacts_supplied_schema_value(self.context.batch.has_valid_crc(), decoded) {
@@ -130,7 +130,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
     /// Writes the subject's name. The record type already implies its kind.
     fn write_name(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.context.subject().name() {
-            name if name.is_empty() || self.value_only => Ok(()),
+            name if name.is_empty() || self.omits_type_and_subject => Ok(()),
             name => write!(f, " {}", Escaped(&name)),
         }
     }
@@ -230,7 +230,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
     }
 
     fn write_control(&self, f: &mut fmt::Formatter<'_>, parsed: &ParsedControlRecord<'_>) -> fmt::Result {
-        let (label, gap) = if self.value_only { ("", "") } else { (control_name(&parsed.record), "  ") };
+        let (label, gap) = if self.omits_type_and_subject { ("", "") } else { (control_name(&parsed.record), "  ") };
         f.write_str(label)?;
         match &parsed.record {
             ControlRecord::Abort { coordinator_epoch: n } | ControlRecord::Commit { coordinator_epoch: n } => {
@@ -296,12 +296,12 @@ pub(crate) fn record_type_label(context: &RecordContext<'_, '_>) -> String {
         RecordContent::Control(Err(_)) => String::new(),
         _ => {
             let value = context.record.value.unwrap_or_default();
-            type_name(context.batch.log.schemas(), Frame::parse(value).ok())
+            frame_type_label(context.batch.log.schemas(), Frame::parse(value).ok())
         }
     }
 }
 
-fn type_name(schemas: &Schemas, frame: Option<Frame<'_>>) -> String {
+fn frame_type_label(schemas: &Schemas, frame: Option<Frame<'_>>) -> String {
     let Some(frame) = frame else { return String::new() };
     match schemas.metadata(frame.api_key) {
         Some(schema) => type_label(schema.name()),

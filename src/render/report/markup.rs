@@ -1,7 +1,7 @@
 //! Pages, rows and tables as HTML.
 
 use crate::base::problem::Severity;
-use crate::base::text::{ShortUtc, Thousands, capitalize, escape_sentence};
+use crate::base::text::{ShortUtc, Thousands, capitalize, escape_keeping_commands};
 use crate::model::{DerivedState, Field, Kind, Value, ValueFormat};
 use crate::query::table::Table;
 use crate::render::{Block, Page, Row, Tone};
@@ -12,7 +12,7 @@ pub(super) const MAX_ROWS: usize = 200;
 
 /// A sentence, with invisible characters spelled out as in a terminal. A command of ours is set as code.
 pub(super) fn text(sentence: &str) -> Markup {
-    let escaped = escape_sentence(sentence);
+    let escaped = escape_keeping_commands(sentence);
     match escaped.split_once("`kraftlens ").and_then(|(before, rest)| Some((before, rest.split_once('`')?))) {
         Some((before, (command, after))) => html! { (before) code { "kraftlens " (command) } (after) },
         None => html! { (escaped) },
@@ -46,7 +46,7 @@ pub(super) fn rows(rows: &[Row]) -> Markup {
     html! { dl { @for row in rows {
         @if !row.label.is_empty() { dt { (text(&row.label)) } }
         dd.(tone_class(row.tone)) {
-            @if row.is_command { pre { (escape_sentence(&row.text)) } } @else { (text(&row.text)) }
+            @if row.is_command { pre { (escape_keeping_commands(&row.text)) } } @else { (text(&row.text)) }
         }
     } } }
 }

@@ -93,7 +93,7 @@ impl ListCursor {
     }
 
     /// Adjusts for lines added or removed above, so that the view does not jump.
-    pub(crate) fn shift(&mut self, by: isize) {
+    pub(crate) fn keep_row_in_place(&mut self, by: isize) {
         self.cursor = self.cursor.saturating_add_signed(by);
         self.top = self.top.saturating_add_signed(by);
     }

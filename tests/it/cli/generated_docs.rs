@@ -141,8 +141,8 @@ fn json_type(kind: FieldType) -> Value {
         FieldType::Text | FieldType::Time | FieldType::Id => json!({"type": ["string", "null"]}),
         FieldType::Numbers => list("integer"),
         FieldType::Texts | FieldType::Ids => list("string"),
-        FieldType::Range => json!({"anyOf": [levels, {"type": "null"}]}),
-        FieldType::Endpoints | FieldType::Ranges => json!({"type": "object"}),
+        FieldType::LevelRange => json!({"anyOf": [levels, {"type": "null"}]}),
+        FieldType::Endpoints | FieldType::FeatureRanges => json!({"type": "object"}),
         FieldType::Fields => json!({"type": ["object", "array", "null"]}),
     }
 }

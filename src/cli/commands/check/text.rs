@@ -62,7 +62,7 @@ fn add_info_page(report: &CheckReport<'_>, global: &GlobalArgs, page: &mut Page)
     }
     if check_args.verbose {
         for assessment in &report.clusters {
-            page.inventory(assessment);
+            page.add_verbose_info(assessment);
             for index in 0..assessment.diagnosis.causes.len() {
                 page.blank_line();
                 page.verbose_cause(assessment, index);

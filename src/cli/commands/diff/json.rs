@@ -208,5 +208,7 @@ impl Totals {
 #[cfg(test)]
 #[test]
 fn the_schema_matches_the_types() {
-    crate::cli::json_schemas::check_stream::<DocumentHeader<'static>, Change<'static>, Totals>("diff", "changes");
+    crate::cli::json_schemas::check_streamed_schema::<DocumentHeader<'static>, Change<'static>, Totals>(
+        "diff", "changes",
+    );
 }

@@ -1,7 +1,9 @@
 //! The text of `diff`: one row per change or group of changes, and the totals.
 
 use super::{DiffArgs, DiffInputs};
-use crate::base::text::{DAY_MS, PadRight, ShortUtc, Thousands, Utc, counted, display_width, escape, escape_sentence};
+use crate::base::text::{
+    DAY_MS, PadRight, ShortUtc, Thousands, Utc, counted, display_width, escape, escape_keeping_commands,
+};
 use crate::cli::output::console::Console;
 use crate::diff::{AssessedDifference, Risk, RiskLevel, SummaryRow, Totals};
 use crate::image::State;
@@ -62,14 +64,14 @@ impl<'a> ChangeTable<'a> {
 
         let indent = indent + self.risk_width;
         let room = self.screen_width.map_or(usize::MAX, |width| width.saturating_sub(indent));
-        let message = wrap_text(&escape_sentence(&row.message), room).join(&format!("\n{:indent$}", ""));
+        let message = wrap_text(&escape_keeping_commands(&row.message), room).join(&format!("\n{:indent$}", ""));
         writeln!(console.out, "{start}{message}")?;
         if self.args.verbose == 0 {
             return Ok(());
         }
         let change = &row.changes[0];
         for Risk { code, reason } in &change.risks {
-            for line in wrap_text(&escape_sentence(&format!("{}: {reason}", code.name())), room) {
+            for line in wrap_text(&escape_keeping_commands(&format!("{}: {reason}", code.name())), room) {
                 writeln!(console.out, "{:indent$}{}", "", paint.text(Tone::Dim, line))?;
             }
         }

@@ -122,7 +122,7 @@ pub(crate) struct ManPagesArgs {
     directory: PathBuf,
 }
 
-pub(crate) fn write_man_pages(args: &ManPagesArgs) -> CommandResult {
+pub(crate) fn write_man_pages_and_completions(args: &ManPagesArgs) -> CommandResult {
     for (name, shell) in [("kraftlens.bash", Shell::Bash), ("_kraftlens", Shell::Zsh), ("kraftlens.fish", Shell::Fish)]
     {
         std::fs::write(args.directory.join(name), shell.script())?;

@@ -296,5 +296,7 @@ fn the_schema_matches_the_types() {
         Cluster(EventRow<'a>),
         Object(ChangeRow<'a>),
     }
-    crate::cli::json_schemas::check_stream::<DocumentHeader, Item<'static>, DocumentFooter>("history", "events");
+    crate::cli::json_schemas::check_streamed_schema::<DocumentHeader, Item<'static>, DocumentFooter>(
+        "history", "events",
+    );
 }

@@ -203,8 +203,8 @@ impl Interpreter for KafkaShell<'_> {
                     _ => return Candidates::default(),
                 };
                 let matching = self.tree.complete(&node, name, complete::MAX_CANDIDATES);
-                let dir = complete::escape_for_kafka(dir);
-                complete::entry_candidates(matching, &dir, from, complete::escape_for_kafka)
+                let dir = complete::escape_for_kafka_shell(dir);
+                complete::entry_candidates(matching, &dir, from, complete::escape_for_kafka_shell)
             }
             CompletionTarget::File | CompletionTarget::Nothing => Candidates::default(),
         }

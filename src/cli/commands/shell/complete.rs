@@ -127,7 +127,7 @@ fn quote_component(name: &str) -> String {
 }
 
 /// A name as a component at Kafka's prompt.
-pub(super) fn escape_for_kafka(name: &str) -> String {
+pub(super) fn escape_for_kafka_shell(name: &str) -> String {
     let mut typed = String::with_capacity(name.len());
     for c in name.chars() {
         if c.is_whitespace() || matches!(c, '\\' | '"' | '\'') {

@@ -201,7 +201,7 @@ impl<'a> TextWriter<'a> {
                     (Id::Partition(topic.id(), partition.id()), ObjectData::Partition(Some(topic), partition));
                 Object::new(self.tree.state().image().log(), id, part)
             });
-            object.set_partition(partition);
+            object.reuse_for_partition(partition);
             let line_start = out.len();
             indent(depth, out);
             if self.paint.is_enabled() {

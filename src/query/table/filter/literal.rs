@@ -9,8 +9,8 @@ use std::ops::Range;
 /// The type that a field has in filters.
 pub(super) fn filter_type(field: &Field) -> FieldType {
     match field.value_type {
-        FieldType::Range | FieldType::Fields => FieldType::Text,
-        FieldType::Endpoints | FieldType::Ranges => FieldType::Texts,
+        FieldType::LevelRange | FieldType::Fields => FieldType::Text,
+        FieldType::Endpoints | FieldType::FeatureRanges => FieldType::Texts,
         kind => kind,
     }
 }
@@ -19,12 +19,12 @@ pub(super) fn describe_type(kind: FieldType) -> &'static str {
     match kind {
         FieldType::Number | FieldType::Real => "a number",
         FieldType::Size => "a size",
-        FieldType::Text | FieldType::Range | FieldType::Fields => "text",
+        FieldType::Text | FieldType::LevelRange | FieldType::Fields => "text",
         FieldType::Bool => "yes or no",
         FieldType::Time => "a time",
         FieldType::Id => "an id",
         FieldType::Numbers => "a list of numbers",
-        FieldType::Texts | FieldType::Endpoints | FieldType::Ranges => "a list of texts",
+        FieldType::Texts | FieldType::Endpoints | FieldType::FeatureRanges => "a list of texts",
         FieldType::Ids => "a list of ids",
     }
 }

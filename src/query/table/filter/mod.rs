@@ -223,17 +223,19 @@ impl Predicate {
     fn eval<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> bool {
         match self {
             Self::IsTrue(field) => table.value(field, object) == Value::Bool(true),
-            Self::Compare(left, comparison, right) => match (left.packed_int(object), right.packed_int(object)) {
-                // Fast path: most filters on large tables compare integers.
-                (Some(left), Some(right)) => comparison.eval_ints(left, right),
-                _ => comparison.eval(&left.value(table, object), &right.value(table, object)),
-            },
+            Self::Compare(left, comparison, right) => {
+                match (left.read_int_without_decoding(object), right.read_int_without_decoding(object)) {
+                    // Fast path: most filters on large tables compare integers.
+                    (Some(left), Some(right)) => comparison.eval_ints(left, right),
+                    _ => comparison.eval(&left.value(table, object), &right.value(table, object)),
+                }
+            }
             Self::OneOf(operand, values) => {
                 let value = operand.value(table, object);
                 values.iter().any(|v| equal(v, &value))
             }
             Self::Contains(field, operand) => {
-                if let Some(Some(number)) = operand.packed_int(object)
+                if let Some(Some(number)) = operand.read_int_without_decoding(object)
                     && let Some(has) = field.list_contains_broker(object, number)
                 {
                     return has;
@@ -266,9 +268,9 @@ impl Operand {
     }
 
     /// Fast path for integers. Returns `Some(None)` for null, and `None` if there is no fast path.
-    fn packed_int(&self, object: &Object<'_>) -> Option<Option<i64>> {
+    fn read_int_without_decoding(&self, object: &Object<'_>) -> Option<Option<i64>> {
         match self {
-            Self::Field(field) => field.packed_int(object),
+            Self::Field(field) => field.read_int_without_decoding(object),
             Self::Literal(Value::Int(number)) => Some(Some(*number)),
             Self::Literal(Value::Null) => Some(None),
             Self::Length(_) | Self::Literal(_) => None,

@@ -19,7 +19,8 @@ impl RecordFormatter for CsvFormatter {
     }
 
     fn record(&self, context: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
-        let value = RecordLine { context, reveal: self.reveal, paint: Paint::new(false), value_only: true }.to_string();
+        let value = RecordLine { context, reveal: self.reveal, paint: Paint::new(false), omits_type_and_subject: true }
+            .to_string();
         let cells = [
             context.log_offset.to_string(),
             context.batch.header.epoch.to_string(),

@@ -148,7 +148,7 @@ impl RecordFormatter for TextFormatter {
             (true, false) => "-",
         };
         let offset = context.record.offset;
-        let line = RecordLine { context, reveal: self.reveal, paint: self.paint, value_only: false };
+        let line = RecordLine { context, reveal: self.reveal, paint: self.paint, omits_type_and_subject: false };
         out.push_str(&format!("{mark} {offset:>width$}  {line}\n", width = last.len()));
         if self.shows_raw_bytes {
             hex_dump::write_record(context, self.reveal, self.paint, out);

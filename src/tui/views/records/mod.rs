@@ -105,13 +105,13 @@ impl RecordsView {
             if excess > 0 {
                 self.rows.drain(..excess);
                 self.resume_above = self.rows.front().map(|row| row.position);
-                self.list.shift(-(excess as isize));
+                self.list.keep_row_in_place(-(excess as isize));
             }
         } else {
             self.resume_above = chunk.resume_at;
             chunk.rows.into_iter().rev().for_each(|row| self.rows.push_front(row));
             self.list.fit(self.rows.len(), 0);
-            self.list.shift(new as isize);
+            self.list.keep_row_in_place(new as isize);
             if self.rows.len() > MAX_ROWS {
                 self.rows.truncate(MAX_ROWS);
                 self.resume_below = self.rows.back().map(|row| row.position.next());

@@ -221,7 +221,7 @@ pub(super) fn cells(record: &RecordContext<'_, '_>, secrets: Secrets) -> [String
         context: record,
         reveal: secrets == Secrets::Revealed,
         paint: Paint::new(false),
-        value_only: true,
+        omits_type_and_subject: true,
     };
     let epoch = record.batch.header.epoch.to_string();
     let value = line.to_string().trim_start().to_owned();
