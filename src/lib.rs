@@ -58,7 +58,7 @@
 //! let mut deleted = Vec::new();
 //! diff(&before, &after, &Selection::default(), &mut |difference| {
 //!     if (difference.kind(), difference.action) == (Kind::Topic, DiffAction::Removed) {
-//!         deleted.push(difference.notation());
+//!         deleted.push(difference.selector_text());
 //!     }
 //!     Ok::<(), kraftlens::Error>(())
 //! })?;

@@ -418,7 +418,7 @@ pub fn record(value: &[u8]) {
         Some(tags) => {
             let (data, mut exact) =
                 (by_schema.as_ref().expect("a template writes only sound records").data, String::new());
-            json::JsonWriter { is_lossless: true, redact: None }.fields(&data, &mut exact);
+            json::JsonWriter { is_lossless: true, redact: None }.write_fields(&data, &mut exact);
             assert_eq!((&planned, tags), (&exact, data.known_tag_mask()));
             assert_eq!(Some(planned), as_kafka.ok().map(|record| json::struct_json(&record.data)));
         }

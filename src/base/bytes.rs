@@ -71,13 +71,15 @@ pub struct Cursor<'a> {
     rest: &'a [u8],
 }
 
-/// Defines a method named after each number type.
+/// Defines a method named after each number type. The slice pattern is for debug builds, where each call costs.
 macro_rules! read_big_endian {
-    ($($number:ident),*) => {$(
+    ($($number:ident [$($byte:ident)+]),*) => {$(
         #[doc = concat!("A big-endian `", stringify!($number), "`. Fails when too few bytes remain.")]
         #[inline]
         pub(crate) fn $number(&mut self) -> CursorResult<$number> {
-            self.array().map($number::from_be_bytes)
+            let &[$($byte,)+ ref rest @ ..] = self.rest else { return Err(self.unexpected_end(size_of::<$number>() as u64)) };
+            self.rest = rest;
+            Ok($number::from_be_bytes([$($byte),+]))
         }
     )*};
 }
@@ -154,18 +156,8 @@ impl<'a> Cursor<'a> {
         self.error(CursorErrorKind::UnexpectedEnd { wanted, left: self.remaining() as u64 })
     }
 
-    #[inline]
-    fn array<const N: usize>(&mut self) -> CursorResult<[u8; N]> {
-        match self.rest.split_first_chunk() {
-            Some((chunk, rest)) => {
-                self.rest = rest;
-                Ok(*chunk)
-            }
-            None => Err(self.unexpected_end(N as u64)),
-        }
-    }
-
-    read_big_endian!(u8, i8, i16, u16, i32, u32, i64, f64);
+    read_big_endian!(u8 [a], i8 [a], i16 [a b], u16 [a b], i32 [a b c d], u32 [a b c d]);
+    read_big_endian!(i64 [a b c d e f g h], f64 [a b c d e f g h]);
 
     /// A 16-byte id.
     ///
@@ -173,7 +165,9 @@ impl<'a> Cursor<'a> {
     /// When fewer than 16 bytes remain.
     #[inline]
     pub(crate) fn uuid(&mut self) -> CursorResult<Uuid> {
-        self.array().map(Uuid)
+        let Some((id, rest)) = self.rest.split_first_chunk() else { return Err(self.unexpected_end(16)) };
+        self.rest = rest;
+        Ok(Uuid(*id))
     }
 
     /// An unsigned varint of at most 5 bytes, 0 to 2^32-1.

@@ -92,7 +92,7 @@ pub(crate) fn interrupted_error() -> Failure {
 }
 
 /// Prints errors and damage to stderr, and returns the exit status. `command` is empty for the browser.
-pub(crate) fn finish(result: CommandResult, command: &str, is_strict: bool, err: &mut dyn Write) -> u8 {
+pub(crate) fn report_result(result: CommandResult, command: &str, is_strict: bool, err: &mut dyn Write) -> u8 {
     match result {
         Ok(outcome) => exit_status(&outcome, is_strict, err),
         Err(Failure::Write(error)) if error.kind() == io::ErrorKind::BrokenPipe => broken_pipe_status(command),

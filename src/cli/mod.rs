@@ -120,7 +120,7 @@ fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u
     let is_usage_error = |error: &Error| error.is_not_found() || matches!(error.kind(), ErrorKind::Usage(_));
     let is_misplaced = matches!(&answer, Err(Failure::Error(error)) if is_usage_error(error));
     global.print_notes(console.err);
-    let status = exit_status::finish(answer, name, global.strict, console.err);
+    let status = exit_status::report_result(answer, name, global.strict, console.err);
     if is_misplaced {
         print_usage_hint(&tokens, console);
     }
@@ -175,7 +175,7 @@ fn handle_parse_error(mut error: clap::Error, command_name: &str, tokens: &[Stri
         }
     };
     let written = console.out.write_all(answer.as_bytes()).and_then(|()| console.out.flush());
-    exit_status::finish(written.map(|()| Outcome::default()).map_err(Failure::Write), "help", false, console.err)
+    exit_status::report_result(written.map(|()| Outcome::default()).map_err(Failure::Write), "help", false, console.err)
 }
 
 /// Whether the output is finite, so that it can be paged.

@@ -29,7 +29,7 @@ impl BackupStatus {
         let (image, log) = (state.image(), state.image().log());
         let is_in_snapshot =
             |problem: &&Defect| log.snapshot().is_some_and(|file| problem.location.file.as_ref() == Some(&file.path));
-        let gap = log.find_missing_records().filter(|problem| problem.code != Code::MissingEnd);
+        let gap = log.find_missing_records().filter(|problem| problem.code != Code::MissingLogEnd);
         let lacks_start = gap.is_some_and(|gap| matches!(gap.code, Code::LoneSegment | Code::NoBaseSnapshot))
             || log.defects().stored().iter().filter(is_in_snapshot).any(|problem| problem.severity == Severity::Error);
         let first_lost =

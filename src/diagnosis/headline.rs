@@ -9,7 +9,7 @@ impl Diagnosis {
     /// The first line of an answer: the worst problem, or the situation.
     pub(crate) fn headline(&self, cluster: &Cluster) -> String {
         let situation = self.situation.describe();
-        let Some(first) = self.problems().next() else {
+        let Some(first) = self.actionable_causes().next() else {
             return match self.situation {
                 _ if self.has_code(Code::ZookeeperDirectory) => {
                     "This is the log directory of a broker in ZooKeeper mode: its topics are in ZooKeeper.".to_owned()
@@ -18,7 +18,7 @@ impl Diagnosis {
                 _ => format!("{situation} {}", self.caveat().unwrap_or_else(|| "No problem found.".to_owned())),
             };
         };
-        let problem = first.describe(cluster, self.offline_count());
+        let problem = first.describe(cluster, self.offline_partition_count());
         match self.situation {
             Situation::Stopped { .. } if first.scope == Scope::State => format!("{situation} {problem}"),
             _ => problem,
@@ -39,7 +39,7 @@ impl Diagnosis {
             None if self.has_code(Code::DeletedTopicData) => {
                 Some("The messages of a deleted topic are still in -delete directories, for a minute.".to_owned())
             }
-            None if self.offline_count() == 0 => self.has_code(Code::MIGRATION_DUAL_WRITE).then(|| {
+            None if self.offline_partition_count() == 0 => self.has_code(Code::MIGRATION_DUAL_WRITE).then(|| {
                 "The metadata was copied from ZooKeeper; the migration can be finished or rolled back.".to_owned()
             }),
             None if all_down && matches!(self.situation, Situation::Stopped { .. }) => {
@@ -47,7 +47,7 @@ impl Diagnosis {
             }
             None => Some(format!(
                 "{} waiting for a broker.",
-                counted(Thousands(self.offline_count()), "partition was", "partitions were")
+                counted(Thousands(self.offline_partition_count()), "partition was", "partitions were")
             )),
         }
     }

@@ -40,21 +40,21 @@ pub struct DiagnoseOptions {
     pub rules: AuditOptions,
     /// Whether to decode the records and snapshots that Kafka never loads, and to look for lost segments of
     /// partitions, however long that takes. This cannot change how the nodes are started.
-    pub decodes_all_records: bool,
+    pub is_exhaustive: bool,
 }
 
 impl DiagnoseOptions {
     fn reads_every_record(&self, node: &Node) -> bool {
         /// About 250,000 partitions.
         const MAX_FULL_DECODE_BYTES: u64 = 32 << 20;
-        self.decodes_all_records || log_and_snapshots_size(&node.log) <= MAX_FULL_DECODE_BYTES
+        self.is_exhaustive || log_and_snapshots_size(&node.log) <= MAX_FULL_DECODE_BYTES
     }
 
-    fn reads_segments(&self, cluster: &Cluster) -> bool {
+    fn reads_partition_logs(&self, cluster: &Cluster) -> bool {
         /// Each costs a few seeks. A bundle has the result already.
         const MAX_SEGMENTS: usize = 5_000;
         let partitions = cluster.log_dirs().flat_map(|dir| &dir.partitions);
-        self.decodes_all_records || partitions.map(|dir| dir.segment_count).sum::<usize>() <= MAX_SEGMENTS
+        self.is_exhaustive || partitions.map(|dir| dir.segment_count).sum::<usize>() <= MAX_SEGMENTS
     }
 }
 
@@ -85,9 +85,9 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
     let (mut audit, replayed) = audit_full_replay(best, &audit_options_for(best, options), progress)?;
     let election = Election::new(cluster);
     let (mut causes, mut inventories) = (Vec::new(), Vec::new());
-    let reads_segments = options.reads_segments(cluster);
+    let reads_partition_logs = options.reads_partition_logs(cluster);
     for (index, (report, mut dir_problems)) in
-        node_files::check_log_dirs(cluster, reads_segments).into_iter().enumerate()
+        node_files::check_log_dirs(cluster, reads_partition_logs).into_iter().enumerate()
     {
         let node = &cluster.nodes[index];
         let own = (index != cluster.best_node_index)
@@ -97,9 +97,11 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
         if index == cluster.best_node_index {
             audit.read_problems = file_problems.clone();
             audit.read_problems.extend(dir_problems.clone());
-        } else if node.config.is_some() && cluster.startable_nodes().contains(&index) {
+        } else if node.config.is_some() && cluster.one_copy_per_node().contains(&index) {
             dir_problems.extend(
-                rule_runner::check_config(node.state(), &audit_options_for(node, options)).into_iter().collect(),
+                rule_runner::check_server_properties(node.state(), &audit_options_for(node, options))
+                    .into_iter()
+                    .collect(),
             );
         }
         causes.extend(node_causes(&election, index, &file_problems, &dir_problems));
@@ -121,7 +123,7 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
     if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
         evidence_gaps.push("the records that Kafka does not load, which `verify` reads".to_owned());
     }
-    if !reads_segments {
+    if !reads_partition_logs {
         evidence_gaps.push("whether partitions lack segments, which `verify` checks".to_owned());
     }
     let (audited_state, baselined_count) = (audit.audited_state().clone(), audit.baselined_count);
@@ -187,13 +189,13 @@ fn node_causes(
 
 impl Diagnosis {
     /// The causes that need action: warnings and errors.
-    pub fn problems(&self) -> impl Iterator<Item = &Cause> {
+    pub fn actionable_causes(&self) -> impl Iterator<Item = &Cause> {
         self.causes.iter().filter(|cause| cause.needs_action())
     }
 
     /// The highest severity among the problems.
     pub fn worst_severity(&self) -> Option<Severity> {
-        self.problems().map(|cause| cause.problem.severity).max()
+        self.actionable_causes().map(|cause| cause.problem.severity).max()
     }
 
     /// Whether a problem with this code was found, as a cause or as a symptom.
@@ -202,7 +204,7 @@ impl Diagnosis {
     }
 
     /// The number of partitions without a leader, not counting those of a shutdown.
-    pub fn offline_count(&self) -> u64 {
+    pub fn offline_partition_count(&self) -> u64 {
         self.audited_state.image().topics().partition_counts().offline as u64
     }
 }

@@ -45,7 +45,7 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
     if !brokers.is_empty() && !image.topics().is_empty() {
         let noun = if brokers.len() == 1 { "broker" } else { "brokers" };
         phrases.push(format!("the partitions on {noun} {}", join_and(&brokers)));
-    } else if causes.iter().any(|cause| cause.problem.code == Code::AbsentDirectory) {
+    } else if causes.iter().any(|cause| cause.problem.code == Code::MissingLogDir) {
         phrases.push("some log directories".to_owned());
     }
     if cluster.log_dirs().any(|dir| dir.is_copy_without_segments) {

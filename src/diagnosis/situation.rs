@@ -79,7 +79,7 @@ impl Situation {
         let last = PointInTime { offset: provenance.offset, time: provenance.time };
         let mut counts = audit.state.defects().counts().chain(audit.read_problems.counts());
         let known = Some(last).filter(|last| last.offset >= Offset(0));
-        if counts.any(|(code, ..)| code == Code::MissingEnd) && !log.has_records_past_cutoff() {
+        if counts.any(|(code, ..)| code == Code::MissingLogEnd) && !log.has_records_past_cutoff() {
             return known.map_or(Self::LogMissing, |last| Self::LogTruncated { last });
         }
         if audit.rule_problems.iter().any(|problem| crate::diagnosis::rule_runner::means_no_quorum_leader(problem.code))
@@ -194,7 +194,7 @@ impl Situation {
 /// The last record of any kind. The provenance of an image ignores elections.
 fn last_record(log: &Log) -> Option<PointInTime> {
     let batch =
-        log.batches().rev().find(|batch| batch.may_be_applied() && log.includes_offset(batch.header.last_offset()))?;
+        log.batches().rev().find(|batch| batch.may_be_applied() && log.is_within_cutoff(batch.header.last_offset()))?;
     let header = &batch.header;
     (!batch.in_snapshot()).then_some(PointInTime { offset: header.last_offset(), time: header.max_timestamp })
 }

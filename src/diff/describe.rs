@@ -3,7 +3,7 @@
 use super::{Action, AssessedDifference, Difference, RiskCode, RiskLevel};
 use crate::base::ids::Uuid;
 use crate::base::text::{Thousands, counted, humanize_config_value, join_and};
-use crate::image::{Broker, Image, Resource};
+use crate::image::{Broker, ConfigResource, Image};
 use crate::kafka::codes::{ConfigResourceType, ScramMechanism};
 use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::model::{FieldChange, Id, Kind, Object, ObjectData, Value, entity_name};
@@ -103,7 +103,7 @@ impl Describer<'_> {
             [first, ..] => message += &format!(", {} each", counted(first.replica_count(), "replica", "replicas")),
             [] => {}
         }
-        let resource = Resource { kind: ConfigResourceType::TOPIC.0, name: topic.name().clone() };
+        let resource = ConfigResource { kind: ConfigResourceType::TOPIC.0, name: topic.name().clone() };
         // Internal topics have the same configs everywhere.
         let Some(configs) = image.configs().get(&resource).filter(|_| !topic.name().starts_with("__")) else {
             return message;
@@ -299,7 +299,7 @@ impl Describer<'_> {
     }
 
     fn describe_fields(self, difference: &Difference) -> String {
-        let fields = difference.fields.iter().filter(|field| !field.is_empty());
+        let fields = difference.fields.iter().filter(|field| !field.has_no_values());
         fields.map(|field| self.describe_field(&field.name, field)).join(", ")
     }
 
@@ -426,7 +426,7 @@ pub(crate) fn describe_setting(key: &str, old: Option<&Value>, new: Option<&Valu
 /// A node's old and new release, inferred from its supported levels, if these differ.
 fn releases_before_after(difference: &Difference) -> [Option<String>; 2] {
     difference.old_and_new(&format!("features.{METADATA_VERSION}")).map(|range| match range {
-        Some(Value::Range(_, max)) => levels::first_production_release(*max).map(|release| release.to_string()),
+        Some(Value::LevelRange(_, max)) => levels::first_production_release(*max).map(|release| release.to_string()),
         _ => None,
     })
 }

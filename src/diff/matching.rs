@@ -70,9 +70,10 @@ impl<'a> ImagePair<'a> {
         let (Some(old), Some(new)) = (before.sole_defining_record(), after.sole_defining_record()) else {
             return false;
         };
-        let old = self.before.log().value(old);
+        let old = self.before.log().record_value(old);
         // Equal masks do not mean equal secrets.
-        old.is_some_and(|old| old.first() != Some(&Frame::MASKED_FRAME_VERSION)) && old == self.after.log().value(new)
+        old.is_some_and(|old| old.first() != Some(&Frame::MASKED_FRAME_VERSION))
+            && old == self.after.log().record_value(new)
     }
 
     fn pairs_of_kind(self, kind: Kind) -> impl Iterator<Item = ObjectPair<'a>> {

@@ -76,8 +76,8 @@ impl Difference {
     }
 
     /// The object in query syntax, unescaped: `partition:orders-3`.
-    pub fn notation(&self) -> String {
-        self.id.notation(self.topic.as_deref())
+    pub fn selector_text(&self) -> String {
+        self.id.selector_text(self.topic.as_deref())
     }
 
     /// An unescaped description: `partition orders-3`.
@@ -209,8 +209,8 @@ fn compare_pair<T>(
     let difference = Difference {
         topic: id.topic_name(if new.is_some() { after } else { before }).map(str::to_owned),
         action,
-        before_record: old.as_ref().and_then(Object::last_set_record),
-        after_record: new.as_ref().and_then(Object::last_set_record),
+        before_record: old.as_ref().and_then(Object::origin_record),
+        after_record: new.as_ref().and_then(Object::origin_record),
         fields,
         former_id: pair.former_id,
         id: pair.id,

@@ -20,7 +20,7 @@ fn loses_records(defect: &Defect, state: &State) -> bool {
         | Code::EmptySnapshot
         | Code::LoneSegment
         | Code::NoBaseSnapshot
-        | Code::MissingEnd
+        | Code::MissingLogEnd
         | Code::UnreadableFile
         | Code::BadArchive
         | Code::MisnamedFile => true,

@@ -54,7 +54,7 @@ fn object_label(image: &Image, id: &Id) -> String {
             let text = |field| acl.get(field).as_ref().and_then(Value::as_text).unwrap_or_default().to_owned();
             format!("acl:{}:{}", text("resourceType").to_lowercase(), text("resourceName"))
         }
-        _ => id.notation(id.topic_name(image)),
+        _ => id.selector_text(id.topic_name(image)),
     };
     escape(&label).replace(' ', "\\x20")
 }

@@ -98,7 +98,7 @@ pub(super) struct SummaryBuilder<'a> {
     /// Topics that were created or deleted. Their partitions and configs get rows only for their risks.
     created_or_deleted_topics: HashSet<String>,
     /// Brokers that began or ceased to report static configs. Each gets one row, not one for every key.
-    brokers_with_reporting_row: HashSet<i32>,
+    summarized_brokers: HashSet<i32>,
     pending_resize: Option<TopicResize>,
     groups: Vec<Group>,
     group_indexes: HashMap<(GroupClass, Option<String>), usize>,
@@ -110,7 +110,7 @@ impl<'a> SummaryBuilder<'a> {
         Self {
             describer,
             created_or_deleted_topics: HashSet::new(),
-            brokers_with_reporting_row: HashSet::new(),
+            summarized_brokers: HashSet::new(),
             pending_resize: None,
             groups: Vec::new(),
             group_indexes: HashMap::new(),
@@ -138,7 +138,7 @@ impl<'a> SummaryBuilder<'a> {
             }
             Id::StaticConfig(broker, _) => {
                 if let Some(message) = self.describer.describe_static_config_reporting(*broker) {
-                    if self.brokers_with_reporting_row.insert(*broker) {
+                    if self.summarized_brokers.insert(*broker) {
                         self.add_to_group(GroupClass { kind, action, risk: None }, message.to_owned(), change);
                     }
                     return;

@@ -72,7 +72,7 @@ impl Manifest {
                 Some(_) if entry.kind != EntryKind::File => "is no longer a regular file".to_owned(),
                 Some(expected) => {
                     let source = SourceBuffers::default();
-                    match files.open(&source, &entry.path, true, &mut Defects::default()) {
+                    match files.load(&source, &entry.path, true, &mut Defects::default()) {
                         Ok(buffer) if Some(sha256(source.bytes(buffer))) == expected => continue,
                         Ok(_) => "was changed".to_owned(),
                         Err(error) => format!("cannot be read ({})", error.kind()),

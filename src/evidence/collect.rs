@@ -6,7 +6,7 @@ use super::{Cluster, Node};
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::problem::{Code, Defect};
 use crate::evidence::log_dirs::{LogDir, registered_dirs};
-use crate::log::{BUNDLE_MANIFEST, DiscoveredDirs, Log, LogOptions, SUPPLIED_CONFIG_FILE, ServerProperties, discover};
+use crate::log::{BUNDLE_MANIFEST, BUNDLED_CONFIG_FILE, DiscoveredPaths, Log, LogOptions, ServerProperties, discover};
 use crate::source::Storage;
 use rayon::prelude::*;
 use std::collections::BTreeSet;
@@ -45,7 +45,7 @@ impl Evidence {
 /// Finds all nodes in directories, files and archives, and groups them by cluster. `configs` are `server.properties`
 /// files that were given; they take the place of those that are found. Nothing is replayed for a single node.
 pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOptions) -> Evidence {
-    let mut collector = Collector { options, discovery: DiscoveredDirs::default(), evidence: Evidence::default() };
+    let mut collector = Collector { options, discovery: DiscoveredPaths::default(), evidence: Evidence::default() };
     collector.preload_archives(paths);
     for path in paths {
         collector.search(path);
@@ -71,7 +71,7 @@ pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOpt
 
 struct Collector<'a> {
     options: &'a LogOptions,
-    discovery: DiscoveredDirs,
+    discovery: DiscoveredPaths,
     evidence: Evidence,
 }
 
@@ -109,7 +109,7 @@ impl Collector<'_> {
         let mut found = match files.is_dir(path).then(|| discover(&files, path)) {
             Some(Ok(found)) => found,
             Some(Err(error)) => return self.evidence.unreadable.push(error),
-            None => DiscoveredDirs::default(),
+            None => DiscoveredPaths::default(),
         };
         self.preload_archives(&found.archives);
         for archive in std::mem::take(&mut found.archives) {
@@ -284,7 +284,9 @@ impl Collector<'_> {
 
     /// The `server.properties` in or beside a node's log directory. One that other nodes share must name this node.
     fn find_config(&self, node: &Node) -> Option<ServerProperties> {
-        if let Ok(given) = ServerProperties::load(node.log.storage(), &node.config_dir()?.join(SUPPLIED_CONFIG_FILE)) {
+        if let Ok(given) =
+            ServerProperties::load(node.log.storage(), &node.supplied_config_dir()?.join(BUNDLED_CONFIG_FILE))
+        {
             return Some(given);
         }
         let dir = &node.log_dirs.first()?.path;

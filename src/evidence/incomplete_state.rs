@@ -16,7 +16,8 @@ use std::collections::BTreeSet;
 #[serde(rename_all = "camelCase")]
 pub(crate) struct IncompleteState {
     /// How many records could not be applied.
-    records: u64,
+    #[serde(rename = "records")]
+    unapplied_count: u64,
     first_offset: Option<Offset>,
     /// The metadata.version at which they were written.
     metadata_version: Option<i16>,
@@ -78,7 +79,7 @@ impl IncompleteState {
         let first_offset =
             unapplied.first_records.first().and_then(|&reference| log.origin(reference)).map(|origin| origin.offset);
         Some(Self {
-            records: unapplied.count,
+            unapplied_count: unapplied.count,
             first_offset,
             metadata_version: unapplied.metadata_version,
             objects,
@@ -89,7 +90,7 @@ impl IncompleteState {
 
 /// What a record of an unknown version is about, when the newest known layout reads it.
 fn describe_object(state: &State, log: &Log, reference: RecordRef) -> Option<String> {
-    let value = log.value(reference)?;
+    let value = log.record_value(reference)?;
     let schemas = log.schemas();
     let decoded = decode_as_newest(schemas, Frame::parse(value).ok()?, value).ok()?;
     let known = reencode_as_builtin(schemas, &decoded).ok()??;

@@ -276,7 +276,7 @@ impl ClusterEvent {
     }
 
     /// That object in the notation of [`crate::model::Selector`], unescaped: `broker:2`.
-    pub fn notation(&self) -> Option<String> {
+    pub fn selector_text(&self) -> Option<String> {
         self.key().map(|key| key.object)
     }
 

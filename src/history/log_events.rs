@@ -27,7 +27,7 @@ pub(super) fn log_events<'a>(log: &Log, files: &[IgnoredFile], after: Offset) ->
 pub(super) fn missing_offsets(log: &Log) -> impl Iterator<Item = (Offset, Offset, Code)> {
     let lost = log.defects().stored().iter().filter_map(|defect| {
         let (first, last) = defect.lost.as_ref()?.offsets?;
-        (log.includes_offset(first) && last >= log.first_applied_offset()).then_some((first, last, defect.code))
+        (log.is_within_cutoff(first) && last >= log.first_applied_offset()).then_some((first, last, defect.code))
     });
     let mut lost: Vec<_> = lost.collect();
     lost.sort_by_key(|(first, ..)| *first);

@@ -226,7 +226,7 @@ fn metadata_version_name(id: &Id, after: Option<ObjectData<'_>>) -> Option<Strin
 }
 
 impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
-    fn batch(&mut self, batch: &Batch<'_>) {
+    fn on_batch(&mut self, batch: &Batch<'_>) {
         // Fetch the batch from the log again to get the longer lifetime.
         let Some(batch) = self.log.batch(batch.index).filter(|b| !b.may_be_applied() && !b.header.is_control()) else {
             return;
@@ -244,7 +244,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
         !self.skips_unselected_partitions || self.selector.matches(&self.names.subject(Id::Partition(topic, number)))
     }
 
-    fn change(&mut self, record_ref: RecordRef, change: &Change) {
+    fn on_change(&mut self, record_ref: RecordRef, change: &Change) {
         let records = RecordResolver::from_log(self.log);
         match change {
             Change::Topic { .. } => records.read(record_ref).iter().for_each(|record| self.names.insert(record)),
@@ -267,14 +267,14 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
         });
     }
 
-    fn conflict(&mut self, record_ref: RecordRef, defect: &Defect, applied: bool) {
+    fn on_conflict(&mut self, record_ref: RecordRef, defect: &Defect, applied: bool) {
         let kind = if applied { ObjectEventKind::AppliedWithWarning } else { ObjectEventKind::Refused };
         if let Some(record) = RecordResolver::from_log(self.log).read(record_ref) {
             self.emit_record(kind, record_ref, &record, &format!("{} [{}]", defect.summary, defect.code));
         }
     }
 
-    fn undecodable(&mut self, record_ref: RecordRef, defect: &Defect) {
+    fn on_undecodable(&mut self, record_ref: RecordRef, defect: &Defect) {
         // Only the bytes before the leftover show what the record is about.
         let record = self.log.record(record_ref).map(|record| record::read(record.value.unwrap_or_default()));
         if let Some(Err(record::ParseError::TrailingBytes(_, partial, _))) = record {
@@ -283,7 +283,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
         }
     }
 
-    fn aborted(&mut self, transaction: &Transaction, held_records: &[RecordRef]) {
+    fn on_abort(&mut self, transaction: &Transaction, held_records: &[RecordRef]) {
         let name = transaction.name.as_deref().unwrap_or("without a name");
         self.emit_unapplied(ObjectEventKind::Aborted, held_records, &format!("its transaction {name:?} was aborted"));
     }

@@ -4,7 +4,7 @@
 //! is cheap to create. Consumers compare fields themselves if they need to.
 
 use super::objects::cluster::{Broker, Controller};
-use super::objects::configs::{Resource, ResourceConfigs};
+use super::objects::configs::{ConfigResource, ResourceConfigs};
 use super::objects::partition::Partition;
 use super::objects::quorum::{EpochLeader, VoterSet};
 use super::objects::quotas::{Quota, QuotaEntity};
@@ -74,7 +74,7 @@ pub enum Change {
     },
     /// A config was set or deleted.
     Config {
-        resource: Resource,
+        resource: ConfigResource,
         key: Arc<str>,
         /// The ConfigRecord that set it before.
         before: Option<RecordRef>,

@@ -17,7 +17,7 @@ use crate::record::{
 #[derive(Clone, Debug)]
 pub(crate) enum DecodedRecord<'a> {
     /// Decoded with the built-in schemas.
-    Typed(ParsedRecord<'a>),
+    Builtin(ParsedRecord<'a>),
     /// Decoded with a user-supplied schema. The typed record has the fields common to both schemas, matched by name.
     SuppliedSchema(ParsedRecord<'a>, Box<DynamicRecord<'a>>),
     /// An unknown version that the newest known layout decodes with no trailing bytes. Only used if the user asked to
@@ -81,7 +81,7 @@ impl<'a> DecodedRecord<'a> {
 
     fn decode_builtin(value: &'a [u8]) -> Self {
         match record::read(value) {
-            Ok(parsed) => Self::Typed(parsed),
+            Ok(parsed) => Self::Builtin(parsed),
             Err(error) => Self::Undecodable(error),
         }
     }
@@ -89,7 +89,9 @@ impl<'a> DecodedRecord<'a> {
     /// The typed record to apply to an image, if any.
     pub(crate) fn parsed(&self) -> Option<&ParsedRecord<'a>> {
         match self {
-            Self::Typed(parsed) | Self::SuppliedSchema(parsed, _) | Self::AssumedCompatible(parsed, ..) => Some(parsed),
+            Self::Builtin(parsed) | Self::SuppliedSchema(parsed, _) | Self::AssumedCompatible(parsed, ..) => {
+                Some(parsed)
+            }
             _ => None,
         }
     }
@@ -102,14 +104,14 @@ impl<'a> DecodedRecord<'a> {
             | Self::SuppliedOnlyType(decoded)
             | Self::Incompatible(decoded, _)
             | Self::TrailingBytes(decoded) => Some(decoded),
-            Self::Typed(_) | Self::Undecodable(_) => None,
+            Self::Builtin(_) | Self::Undecodable(_) => None,
         }
     }
 
     /// The original frame of the value.
     pub(crate) fn frame(&self) -> Option<Frame<'a>> {
         match self {
-            Self::Typed(parsed) => Some(parsed.frame),
+            Self::Builtin(parsed) => Some(parsed.frame),
             Self::AssumedCompatible(_, _, frame) => Some(*frame),
             Self::SuppliedSchema(_, decoded)
             | Self::SuppliedOnlyType(decoded)
@@ -128,7 +130,7 @@ impl<'a> DecodedRecord<'a> {
     /// The number of tagged fields that the schema does not know.
     pub(crate) fn unknown_tag_count(&self) -> u32 {
         match (self, self.dynamic()) {
-            (Self::Typed(parsed), _) => parsed.unknown_tag_count,
+            (Self::Builtin(parsed), _) => parsed.unknown_tag_count,
             (_, Some(decoded)) => decoded.data.count_unknown_tags(),
             _ => 0,
         }
@@ -138,7 +140,7 @@ impl<'a> DecodedRecord<'a> {
     pub(crate) fn defect(&self, location: impl FnOnce() -> Location) -> Option<Defect> {
         let record = |frame: &Frame<'_>| format!("{} of version {}", self.type_name(), frame.version);
         let (code, message) = match self {
-            Self::Typed(_) | Self::SuppliedSchema(..) | Self::SuppliedOnlyType(_) => {
+            Self::Builtin(_) | Self::SuppliedSchema(..) | Self::SuppliedOnlyType(_) => {
                 let tags = self.unknown_tag_count();
                 return (tags > 0).then(|| unknown_tags_defect(location(), self.type_name(), tags));
             }

@@ -1,12 +1,12 @@
 //! Names of tree nodes: Kafka's names under `/image`, and our own where Kafka's are unusable or ambiguous.
 
-use super::{QuotaEntity, Resource};
+use super::{ConfigResource, QuotaEntity};
 use crate::kafka::codes;
 use std::borrow::Cow;
 use std::fmt::Write as _;
 
 /// `TYPE:name`, or `TYPE` for the default of a type (`ConfigurationsImageNode`).
-pub(crate) fn resource_name(resource: &Resource) -> String {
+pub(crate) fn resource_name(resource: &ConfigResource) -> String {
     let kind = codes::ConfigResourceType(resource.kind);
     if resource.name.is_empty() { kind.to_string() } else { format!("{kind}:{}", resource.name) }
 }

@@ -4,7 +4,7 @@ use super::replay::observer::{NoObserver, Observer};
 use super::replay::state::{PausedPass, State};
 use super::{Image, Replay};
 use crate::base::error::Result;
-use crate::log::{self, Divergence, Follower, Log, LogOptions};
+use crate::log::{self, Divergence, Log, LogFollower, LogOptions};
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use std::time::Duration;
 /// the previous one.
 #[derive(Debug)]
 pub struct LiveState {
-    follower: Follower,
+    follower: LogFollower,
     log: Arc<Log>,
     paused: PausedPass,
     applied_batches: usize,
@@ -47,12 +47,12 @@ impl LiveState {
     /// Opens a log without replaying it. The next [`apply_new_records`](Self::apply_new_records) replays all of it.
     ///
     /// # Errors
-    /// Fails like [`Log::open`], or if the input cannot grow; see [`Follower::new`].
+    /// Fails like [`Log::open`], or if the input cannot grow; see [`LogFollower::new`].
     pub fn new(path: &Path, options: LogOptions) -> Result<Self> {
         let options = LogOptions { follow: true, ..options };
         let log = Arc::new(Log::open(path, &options)?);
         Ok(Self {
-            follower: Follower::new(&log, &options)?,
+            follower: LogFollower::new(&log, &options)?,
             paused: PausedPass::new(&log, |_| true),
             log,
             applied_batches: 0,

@@ -23,7 +23,7 @@ pub use live::{LiveState, LiveUpdate};
 pub use objects::broker_lists::BrokerList;
 pub use objects::cluster::{Broker, Cluster, Controller};
 pub(crate) use objects::cluster::{BrokerState, BrokerView, Decommission};
-pub(crate) use objects::configs::{Configs, Resource};
+pub(crate) use objects::configs::{ConfigResource, Configs};
 pub(crate) use objects::features::KRAFT_VERSION;
 pub use objects::features::{Features, METADATA_VERSION};
 pub(crate) use objects::partition::Directories;

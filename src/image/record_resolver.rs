@@ -27,7 +27,7 @@ impl<'a> RecordResolver<'a> {
     #[inline]
     pub(super) fn value(self, handle: RecordRef) -> Option<&'a [u8]> {
         match self.0.reencoded_value(handle) {
-            None => self.0.value(handle),
+            None => self.0.record_value(handle),
             found => found,
         }
     }

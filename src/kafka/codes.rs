@@ -29,7 +29,7 @@ macro_rules! code {
             }
 
             /// The code with this name.
-            pub fn named(name: &str) -> Option<Self> {
+            pub fn from_name(name: &str) -> Option<Self> {
                 Self::ALL.iter().copied().find(|code| code.name() == Some(name))
             }
 
@@ -221,8 +221,8 @@ mod tests {
     fn unknown_codes_keep_their_number() {
         assert_eq!(AclOperation(99).display_name().to_string(), "unknown (99)");
         assert_eq!(AclOperation(2).display_name().to_string(), "ALL");
-        assert_eq!(AclOperation::named("TWO_PHASE_COMMIT"), Some(AclOperation(15)));
-        assert_eq!(AclOperation::named("UNKNOWN"), None);
+        assert_eq!(AclOperation::from_name("TWO_PHASE_COMMIT"), Some(AclOperation(15)));
+        assert_eq!(AclOperation::from_name("UNKNOWN"), None);
         // ZkMigrationState.values() of 3.6.2 and 3.9.2.
         let states = ZkMigrationState::ALL.iter().map(|s| s.to_string()).collect::<Vec<_>>();
         assert_eq!(states, ["NONE", "MIGRATION", "PRE_MIGRATION", "POST_MIGRATION", "ZK"]);

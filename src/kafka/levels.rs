@@ -119,7 +119,7 @@ pub(crate) const NEXT_RELEASE: Release = Release::new(4, 5);
 
 /// The candidates for the latest production level of the upcoming release. Nodes support a level above that one only
 /// where `unstable.feature.versions.enable` is set.
-pub(crate) const NEXT_RELEASE_CANDIDATES: &[i16] = &[33, 34, 35];
+pub(crate) const NEXT_RELEASE_LEVELS: &[i16] = &[33, 34, 35];
 
 /// The lowest level that 4.0 and later read: 3.3-IV3.
 pub(crate) const MIN_LEVEL_FOR_4X: i16 = 7;
@@ -215,7 +215,7 @@ pub fn releases() -> impl Iterator<Item = (Release, i16)> {
 
 /// Like `releases`, plus the upcoming release with its highest candidate level.
 pub(crate) fn releases_with_next() -> impl Iterator<Item = (Release, i16)> {
-    let (next, levels) = (NEXT_RELEASE, NEXT_RELEASE_CANDIDATES);
+    let (next, levels) = (NEXT_RELEASE, NEXT_RELEASE_LEVELS);
     releases().chain(levels.last().map(|&level| (next, level)))
 }
 

@@ -24,7 +24,7 @@ use std::sync::Arc;
 
 /// Incrementally reads a log that was opened with [`LogOptions::follow`].
 #[derive(Debug)]
-pub(crate) struct Follower {
+pub(crate) struct LogFollower {
     limits: DecompressionLimits,
     /// The position of a final batch that was complete but failed its CRC.
     bad_crc_position: Option<Position>,
@@ -48,17 +48,17 @@ pub struct Divergence {
     /// The logs are identical before this offset.
     pub diverges_at: Offset,
     /// The new log's first offset, if later than `offset`. The offsets in between are only in a snapshot.
-    pub new_start: Option<Offset>,
+    pub start_after_gap: Option<Offset>,
 }
 
 impl Divergence {
     /// Whether the new log lacks records of the previous one, or does not continue from it.
     pub fn has_lost_records(&self) -> bool {
-        self.diverges_at < self.previous_end || self.new_start.is_some()
+        self.diverges_at < self.previous_end || self.start_after_gap.is_some()
     }
 }
 
-impl Follower {
+impl LogFollower {
     /// Creates a follower for a log that was opened with `options`.
     ///
     /// # Errors
@@ -123,7 +123,7 @@ impl Follower {
             let buffer = if index + 1 == later.len() {
                 open_growing(log.source(), path)?
             } else {
-                log.storage().open(log.source(), path, log.options.mmap, &mut Defects::default())?
+                log.storage().load(log.source(), path, log.options.mmap, &mut Defects::default())?
             };
             appended.push(ScannedFile::scan(log.source(), buffer, path, &mut self.limits, (Position(0), None)));
         }
@@ -161,8 +161,8 @@ impl Follower {
         // With no batch in common, a snapshot covers everything before the new log's start.
         let offset =
             common_prefix_end(before, &log).unwrap_or(start.map_or(previous_end, |start| start.min(previous_end)));
-        let new_start = start.filter(|start| *start > offset);
-        Ok(LogUpdate::Reopened(log, Divergence { previous_end, diverges_at: offset, new_start }))
+        let start_after_gap = start.filter(|start| *start > offset);
+        Ok(LogUpdate::Reopened(log, Divergence { previous_end, diverges_at: offset, start_after_gap }))
     }
 
     /// Reads the bytes appended to a file. `is_sealed` means that it will not grow any more.

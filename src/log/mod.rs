@@ -29,12 +29,12 @@ pub(crate) use batch::header::{HEADER_SIZE, LOG_OVERHEAD, MASKED_ATTRIBUTE, Time
 pub(crate) use batch::records::{Record, RecordError, RecordErrorKind, Records};
 pub(crate) use batch::scan::{ScannedFile, Tail, control_type};
 pub(crate) use directory::discovery::{
-    BUNDLE_MANIFEST, BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, DiscoveredDirs, LOG_DIR_FILES, discover,
+    BUNDLE_MANIFEST, BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, DiscoveredPaths, LOG_DIR_FILES, discover,
     is_reserved_name,
 };
 pub(crate) use directory::file_type::{FileContent, may_be_log_file};
 pub use directory::listing::IgnoredFile;
-pub(crate) use directory::server_properties::{STATIC_VOTERS_KEY, SUPPLIED_CONFIG_FILE};
+pub(crate) use directory::server_properties::{BUNDLED_CONFIG_FILE, STATIC_VOTERS_KEY};
 pub use directory::server_properties::{ServerProperties, parse_voter_ids};
 pub(crate) use directory::side_files::{
     EMPTY_FILE_MESSAGE, LeaderEpochs, QuorumState, SideFileError, SideFiles, is_valid_side_file,
@@ -43,7 +43,7 @@ pub use directory::side_files::{MetaProperties, PartitionMetadata};
 pub(crate) use file::{BACKUP_DIR_PREFIX, MASKED_MARKER_FILE, METADATA_DIR, file_name, parse_log_file_offset};
 pub use file::{FileKind, LogFile};
 pub use follow::Divergence;
-pub(crate) use follow::{Follower, LogUpdate};
+pub(crate) use follow::{LogFollower, LogUpdate};
 pub use kafka_startup::recovery::simulate_dir_recovery;
 pub(crate) use kafka_startup::truncation::Truncation;
 pub use moment::Moment;
@@ -83,7 +83,7 @@ pub struct LogOptions {
     pub schemas: Option<Arc<Schemas>>,
     /// Whether to apply a record of an unknown newer version if the highest known layout consumes all its bytes.
     pub assume_compatible: bool,
-    /// Whether the log will be followed; see `Follower`. The last segment is then never mapped, since the node may
+    /// Whether the log will be followed; see `LogFollower`. The last segment is then never mapped, since the node may
     /// truncate it, and a partial batch at its end is skipped instead of reported.
     pub follow: bool,
     /// Changes to the files that exist only in memory.
@@ -345,7 +345,7 @@ impl Log {
     }
 
     /// Whether the offset is at or before [`Log::cutoff_offset`], even if the snapshot covers it.
-    pub(crate) fn includes_offset(&self, offset: Offset) -> bool {
+    pub(crate) fn is_within_cutoff(&self, offset: Offset) -> bool {
         self.cutoff.is_none_or(|cutoff| offset <= cutoff)
     }
 
@@ -469,7 +469,7 @@ impl Log {
     /// Rereads a record's value without looking up its batch, for use on millions of records. Returns `None` if it is
     /// unreadable.
     #[inline(always)]
-    pub(crate) fn value(&self, reference: RecordRef) -> Option<&[u8]> {
+    pub(crate) fn record_value(&self, reference: RecordRef) -> Option<&[u8]> {
         let position = usize::try_from(reference.position().0).ok()?;
         let bytes = self.source.bytes(reference.buffer());
         batch::records::read_value_fast(bytes, position).or_else(|| {

@@ -20,7 +20,7 @@ struct LastLookup {
     position: usize,
     index: u32,
     /// How many more records may be scanned. Bounds the work when decreasing offsets force repeated scans.
-    remaining_steps: u32,
+    scan_budget: u32,
 }
 
 impl Default for RecordLookupCache {
@@ -30,14 +30,14 @@ impl Default for RecordLookupCache {
             offset: Offset(0),
             position: 0,
             index: 0,
-            remaining_steps: 20_000_000,
+            scan_budget: 20_000_000,
         }))
     }
 }
 
 impl Log {
     /// Returns the batch at a defect's location, and the record if the location points to one.
-    pub fn locate(&self, location: &Location) -> Option<(Batch<'_>, Option<Record<'_>>)> {
+    pub fn find_at_location(&self, location: &Location) -> Option<(Batch<'_>, Option<Record<'_>>)> {
         let (path, position) = (location.file.as_ref()?, location.position?);
         let file = self.file(path)?;
         let batch = self.batch(self.batch_index_at(file, position)?)?;
@@ -61,7 +61,7 @@ impl Log {
             records = records.resume_at(last.position, last.index);
         }
         loop {
-            last.remaining_steps = last.remaining_steps.checked_sub(1)?;
+            last.scan_budget = last.scan_budget.checked_sub(1)?;
             let (position, index) = records.resume_point();
             let record = records.next()?.ok()?;
             if record.offset == offset {

@@ -1,7 +1,7 @@
 //! The objects that a record changes.
 
 use super::{Id, ObjectData, TopicNames};
-use crate::image::{Broker, Change, KRAFT_VERSION, Quota, RecordResolver, Resource, VoterSet};
+use crate::image::{Broker, Change, ConfigResource, KRAFT_VERSION, Quota, RecordResolver, VoterSet};
 use crate::kafka::codes::ConfigResourceType;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -67,7 +67,7 @@ pub(crate) fn for_each_change<'a>(
                 emit_removed(Id::Partition(before.id(), partition.id()), Data::Partition(Some(before), partition));
             }
             for (key, record) in configs.iter().flat_map(|configs| configs.iter()) {
-                let resource = Resource { kind: ConfigResourceType::TOPIC.0, name: before.name().clone() };
+                let resource = ConfigResource { kind: ConfigResourceType::TOPIC.0, name: before.name().clone() };
                 emit_removed(Id::Config(resource, key.clone()), Data::Record(*record));
             }
         }

@@ -3,7 +3,7 @@
 use super::{Kind, SideFile};
 use crate::base::ids::{Epoch, Uuid};
 use crate::base::text::{Append as _, tree_path};
-use crate::image::{Image, KRAFT_VERSION, METADATA_VERSION, QuotaEntity, Resource, entity_names};
+use crate::image::{ConfigResource, Image, KRAFT_VERSION, METADATA_VERSION, QuotaEntity, entity_names};
 use crate::kafka::codes::{ConfigResourceType, ScramMechanism};
 use itertools::Itertools;
 use std::sync::Arc;
@@ -30,7 +30,7 @@ pub enum Id {
     /// Topic id and partition number.
     Partition(Uuid, i32),
     /// One key of the dynamic configs of a resource.
-    Config(Resource, Arc<str>),
+    Config(ConfigResource, Arc<str>),
     /// A key of a broker's configuration file.
     StaticConfig(i32, Arc<str>),
     /// The effective value of a broker config, wherever it is set.

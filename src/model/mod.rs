@@ -17,7 +17,6 @@ mod selector;
 mod side_file;
 mod subject;
 mod value;
-mod value_writer;
 
 pub(crate) use changed_objects::{ObjectChange, for_each_change};
 pub use derived::DerivedState;
@@ -39,5 +38,5 @@ pub(crate) use selector::{SELECTOR_HELP, selected_paths, suggest_selectors};
 pub(crate) use side_file::SideFile;
 pub(crate) use subject::{ObjectKey, RecordSubject, TopicNames};
 pub use value::Value;
+pub(crate) use value::writer::{ValueFormat, ValueWriter};
 pub(crate) use value::{Fields, NamedValue, ValueSink, WriteValue, directory_name, format_version_range};
-pub(crate) use value_writer::{ValueFormat, ValueWriter};

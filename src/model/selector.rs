@@ -126,7 +126,7 @@ const OBJECT_TREE_DIRS: &[(&[&str], Kind)] = &[
 ];
 
 /// The directories that are above or below a path.
-fn object_dirs(path: &[NamePattern]) -> impl Iterator<Item = &'static (&'static [&'static str], Kind)> {
+fn overlapping_dirs(path: &[NamePattern]) -> impl Iterator<Item = &'static (&'static [&'static str], Kind)> {
     OBJECT_TREE_DIRS.iter().filter(|(dir, _)| path.iter().zip(*dir).all(|(part, name)| part.matches(name)))
 }
 
@@ -190,7 +190,7 @@ impl FromStr for Selector {
             Kind::Acl if name != "*" && name.parse::<Uuid>().is_err() => {
                 let resource = name.split_once(':').and_then(|(resource, name)| {
                     Some(Self::Acls(
-                        AclResourceType::named(&normalize_resource_type(resource))?,
+                        AclResourceType::from_name(&normalize_resource_type(resource))?,
                         NamePattern::parse(name),
                     ))
                 });
@@ -327,7 +327,7 @@ impl Selector {
             ),
             Self::User(_) => matches!(kind, Kind::Scram | Kind::Quota | Kind::Acl | Kind::Token),
             Self::Client(_) => kind == Kind::Quota,
-            Self::Path(path) => object_dirs(path).any(|(_, own)| *own == kind),
+            Self::Path(path) => overlapping_dirs(path).any(|(_, own)| *own == kind),
             _ => self.targets_directly(kind),
         }
     }
@@ -340,7 +340,7 @@ impl Selector {
             Self::User(name) | Self::Client(name) => name.pattern.is_none(),
             Self::Path(path) => {
                 path.iter().all(|part| part.pattern.is_none())
-                    && object_dirs(path).all(|(dir, _)| dir.len() < path.len())
+                    && overlapping_dirs(path).all(|(dir, _)| dir.len() < path.len())
             }
         }
     }

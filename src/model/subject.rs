@@ -3,7 +3,7 @@
 use super::{Id, Kind, Object, ObjectData, entity_name, mechanism_name};
 use crate::base::ids::{Epoch, Uuid};
 use crate::base::text::Append as _;
-use crate::image::{Image, KRAFT_VERSION, QuotaEntity, Resource};
+use crate::image::{ConfigResource, Image, KRAFT_VERSION, QuotaEntity};
 use crate::kafka::codes::{AclPatternType, AclResourceType, ConfigResourceType};
 use crate::record::{ControlRecord, MetadataRecord, Text};
 use serde::Serialize;
@@ -72,7 +72,7 @@ pub(crate) struct ObjectKey {
 impl ObjectKey {
     /// `topic` is the name of the topic, for a topic or a partition. Nothing is escaped.
     pub(crate) fn new(id: &Id, topic: Option<&str>) -> Self {
-        let mut key = Self { kind: id.kind().name(), object: id.notation(topic), ..Self::default() };
+        let mut key = Self { kind: id.kind().name(), object: id.selector_text(topic), ..Self::default() };
         key.topic = id.topic().map(|id| topic.map_or_else(|| id.to_string(), str::to_owned));
         match id {
             Id::Partition(_, number) => key.partition = Some(*number),
@@ -100,15 +100,16 @@ impl ObjectKey {
 impl Id {
     /// The object as commands accept it, unescaped: `partition:orders-3`, `producer-ids`. `topic` is the topic name, if
     /// known.
-    pub(crate) fn notation(&self, topic: Option<&str>) -> String {
+    pub(crate) fn selector_text(&self, topic: Option<&str>) -> String {
         let topic = topic.map(|name| Text::new(name.as_bytes()));
-        RecordSubject { kind: Some(self.kind()), id: Some(self.clone()), topic, ..RecordSubject::default() }.notation()
+        RecordSubject { kind: Some(self.kind()), id: Some(self.clone()), topic, ..RecordSubject::default() }
+            .selector_text()
     }
 }
 
 impl RecordSubject<'_> {
     /// The subject in selector syntax, unescaped: `partition:orders-3`. Empty if there is no subject.
-    pub(crate) fn notation(&self) -> String {
+    pub(crate) fn selector_text(&self) -> String {
         let Some(kind) = self.kind else { return String::new() };
         let mut notation = String::with_capacity(64);
         let prefix_len = notation.add(kind.name()).add(":").len();
@@ -251,7 +252,7 @@ impl<'l> TopicNames<'l> {
             R::Partition(r) => self.subject(Id::Partition(r.topic_id, r.partition_id)),
             R::PartitionChange(r) => self.subject(Id::Partition(r.topic_id, r.partition_id)),
             R::Config(r) => {
-                let resource = Resource { kind: r.resource_type, name: r.resource_name.to_str().into() };
+                let resource = ConfigResource { kind: r.resource_type, name: r.resource_name.to_str().into() };
                 self.subject(Id::Config(resource, r.name.to_str().into()))
             }
             R::ClientQuota(r) => self.subject(Id::Quota(QuotaEntity::from_record(r), r.key.to_str().into())),

@@ -19,10 +19,10 @@ fn quote_all(paths: &[PathBuf]) -> String {
 }
 
 /// Running nodes by their ids. Unlike in other lists, none is left out.
-fn format_all_node_ids(cluster: &Cluster, nodes: &[NodeIndex]) -> String {
+fn format_node_ids(cluster: &Cluster, nodes: &[NodeIndex]) -> String {
     let ids: Option<Vec<String>> = nodes.iter().map(|&node| Some(cluster.nodes[node].id()?.to_string())).collect();
     match ids.as_deref() {
-        _ if nodes.len() > 1 && nodes.len() == cluster.startable_nodes().len() => "all nodes".to_owned(),
+        _ if nodes.len() > 1 && nodes.len() == cluster.one_copy_per_node().len() => "all nodes".to_owned(),
         Some([id]) => format!("node {id}"),
         Some([first @ .., last]) => format!("nodes {} and {last}", first.join(", ")),
         _ => cluster.node_names(nodes),
@@ -46,7 +46,7 @@ impl Action {
         match self {
             Self::Stop { nodes } => {
                 let them = if nodes.len() == 1 { "it" } else { "them" };
-                format!("stop {}, and keep {them} from restarting", format_all_node_ids(cluster, nodes))
+                format!("stop {}, and keep {them} from restarting", format_node_ids(cluster, nodes))
             }
             Self::Backup { paths } => format!("save a copy of {}", quote_all(paths)),
             Self::AuditWithVoters { voters } if voters.is_empty() => {
@@ -69,7 +69,7 @@ impl Action {
                 cluster.node_name(*node)
             ),
             Self::Edit { edit, .. } => edit.describe(),
-            Self::Start { nodes } => format!("start {}", format_all_node_ids(cluster, nodes)),
+            Self::Start { nodes } => format!("start {}", format_node_ids(cluster, nodes)),
             Self::WaitForLeader { offset, .. } => {
                 format!("wait until there is a leader, and a majority of the voters is past offset {offset}")
             }
@@ -173,15 +173,15 @@ impl Loss {
 
 impl Plan {
     /// What matters most, in a sentence. `None` if the steps speak for themselves.
-    pub(crate) fn summary(&self, cluster: &Cluster) -> Option<String> {
+    pub(crate) fn start_warning(&self, cluster: &Cluster) -> Option<String> {
         if cluster.partly_applied_plan().is_some() {
             return Some("Do not start any node until the recovery plan is applied on all, or undone.".to_owned());
         }
         let stopped = self.steps.iter().find_map(|step| match &step.action {
-            Action::Stop { nodes } if nodes.len() > 1 && nodes.len() == cluster.startable_nodes().len() => {
+            Action::Stop { nodes } if nodes.len() > 1 && nodes.len() == cluster.one_copy_per_node().len() => {
                 Some("any node".to_owned())
             }
-            Action::Stop { nodes } => Some(format_all_node_ids(cluster, nodes)),
+            Action::Stop { nodes } => Some(format_node_ids(cluster, nodes)),
             _ => None,
         })?;
         Some(match self.safety {

@@ -127,7 +127,7 @@ pub enum Action {
     Fix {
         /// The index of the problem.
         #[serde(skip)]
-        cause: usize,
+        cause_index: usize,
         /// Its advice.
         fix: Fix,
     },
@@ -244,7 +244,7 @@ impl Assessment {
     /// is included.
     pub(crate) fn fixes(&self, index: usize) -> impl Iterator<Item = (&Fix, Option<&Condition>)> {
         let steps = self.plan.steps.iter().filter_map(move |step| match &step.action {
-            Action::Fix { cause, fix } if *cause == index => Some((fix, step.only_if.as_ref())),
+            Action::Fix { cause_index, fix } if *cause_index == index => Some((fix, step.only_if.as_ref())),
             _ => None,
         });
         let note = self.diagnosis.causes.get(index).filter(|cause| !cause.needs_action());
@@ -261,7 +261,7 @@ impl Assessment {
         }
         self.plan.safety == Safety::DoNotStart
             || !self.plan.loss.is_empty()
-            || self.diagnosis.problems().any(blocks_every_start)
+            || self.diagnosis.actionable_causes().any(blocks_every_start)
     }
 
     /// What to do first, in a sentence. `None` if there is nothing to do.
@@ -269,6 +269,6 @@ impl Assessment {
         let first = || {
             self.plan.steps.iter().find(|step| !matches!(&step.action, Action::Fix { fix, .. } if fix.when.is_some()))
         };
-        self.plan.summary(&self.cluster).or_else(|| Some(sentence(&first()?.describe(&self.cluster))))
+        self.plan.start_warning(&self.cluster).or_else(|| Some(sentence(&first()?.describe(&self.cluster))))
     }
 }

@@ -73,7 +73,7 @@ fn loses_nothing(before: &Node, after: &Node) -> bool {
         node.defects().counts().any(|(own, severity, _)| (own, severity) == (code, Severity::Error))
     };
     let is_new = |(code, severity, _)| severity == Severity::Error && !has_error(before, code);
-    let is_complete = after.log.find_missing_records().is_none_or(|problem| problem.code == Code::MissingEnd);
+    let is_complete = after.log.find_missing_records().is_none_or(|problem| problem.code == Code::MissingLogEnd);
     after.contiguous_end() >= before.contiguous_end()
         && !after.defects().counts().any(is_new)
         && (is_complete || !StartupPrediction::predict(after).is_log_unusable())

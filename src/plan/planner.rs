@@ -22,7 +22,7 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
         cluster,
         diagnosis,
         voters: cluster.voters(),
-        startable: cluster.startable_nodes(),
+        startable: cluster.one_copy_per_node(),
         simulation: Simulation::new(cluster),
         handled_nodes: Vec::new(),
         plan: Plan::default(),
@@ -32,12 +32,12 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
         planner.push(Action::Stop { nodes: planner.startable.clone() }, None);
         return planner.plan;
     }
-    let needs_repair = diagnosis.problems().any(|cause| match cause.scope {
+    let needs_repair = diagnosis.actionable_causes().any(|cause| match cause.scope {
         Scope::Quorum | Scope::Files => true,
         Scope::Node if cause.problem.code == Code::REPLACED_VOTER_DIRECTORY => {
             cause.nodes.iter().any(|&node| !cluster.nodes[node].has_records())
         }
-        Scope::Node => matches!(cause.problem.code, Code::MissingEnd | Code::NoIdentity | Code::BadSideFile),
+        Scope::Node => matches!(cause.problem.code, Code::MissingLogEnd | Code::NoMetaProperties | Code::BadSideFile),
         Scope::State => false,
     });
     // Where disks are in the wrong machines, every id that the plan would use is in doubt.
@@ -123,7 +123,7 @@ impl Planner<'_> {
     }
 
     fn nodes_with_problem(&self, code: Code) -> Vec<NodeIndex> {
-        let causes = self.diagnosis.problems().filter(|cause| cause.problem.code == code);
+        let causes = self.diagnosis.actionable_causes().filter(|cause| cause.problem.code == code);
         causes.flat_map(|cause| cause.nodes.iter().copied()).collect()
     }
 
@@ -234,7 +234,7 @@ impl Planner<'_> {
         let is_blank = (!node.has_records() || is_reformatted)
             && node.log_dirs.len() == 1
             && dir.partitions.is_empty()
-            && !self.diagnosis.problems().any(|cause| lacks_replicas(cause) && cause.nodes.contains(&index));
+            && !self.diagnosis.actionable_causes().any(|cause| lacks_replicas(cause) && cause.nodes.contains(&index));
         let voter = self.voters.directories.get(&id).copied();
         let directory = voter.filter(|_| needs_vote || node.meta_properties().is_none()).or(node.directory_id());
         let is_right = node.cluster_id() == Some(cluster_id) && directory == node.directory_id();
@@ -276,8 +276,9 @@ impl Planner<'_> {
                 self.voters.contains(own) && !repaired.has_records() && self.cluster.best_node().has_records();
             let mut loss = Loss::default();
             loss.add_lost_records(&Cluster::new(vec![Arc::clone(own)]), repaired.state(), end);
-            let has_lost = repaired.log.find_missing_records().is_some_and(|missing| missing.code == Code::MissingEnd)
-                || !loss.is_empty();
+            let has_lost =
+                repaired.log.find_missing_records().is_some_and(|missing| missing.code == Code::MissingLogEnd)
+                    || !loss.is_empty();
             to_refetch.contains(&node) || is_empty_voter || has_lost || self.loses_quorum_state(node)
         });
         let edited = self.edited_nodes();
@@ -287,7 +288,7 @@ impl Planner<'_> {
             return self.plan_start_without_repair();
         }
         self.push(Action::Stop { nodes: self.startable_copies(&all) }, None);
-        self.back_up(&all);
+        self.push_backup(&all);
         let mut condition = None;
         if !affected.is_empty() {
             self.require_audit_of_absent_voters();
@@ -320,7 +321,7 @@ impl Planner<'_> {
         self.startable_where(|node| nodes.iter().any(|&other| id(other) == id(node)))
     }
 
-    fn back_up(&mut self, nodes: &[NodeIndex]) {
+    fn push_backup(&mut self, nodes: &[NodeIndex]) {
         let dirs = nodes.iter().filter_map(|&node| self.cluster.nodes[node].log.dir());
         self.push(Action::Backup { paths: dirs.map(Into::into).collect() }, None);
     }
@@ -419,7 +420,7 @@ impl Planner<'_> {
         let is_harmless = |cause: &Cause| cause.problem.lost.is_none() && cause.scope != Scope::Quorum;
         if source.is_some()
             && self.cluster.node_indexes().all(loads_entire_log)
-            && self.diagnosis.problems().all(is_harmless)
+            && self.diagnosis.actionable_causes().all(is_harmless)
         {
             loss = Loss::default();
         }
@@ -429,7 +430,7 @@ impl Planner<'_> {
         let is_refused = self.forbid_lossy_start(&surviving);
         let has_work = !self.simulation.edits().is_empty()
             || !restart.to_stop.is_empty()
-            || self.diagnosis.problems().any(|cause| cause.problem.lost.is_some());
+            || self.diagnosis.actionable_causes().any(|cause| cause.problem.lost.is_some());
         if !is_refused && !has_work {
             return;
         }
@@ -437,9 +438,10 @@ impl Planner<'_> {
             self.push(Action::Stop { nodes: restart.to_stop.clone() }, None);
             let stops_all = restart.to_stop.len() == self.startable.len();
             let saves_all = stops_all || self.diagnosis.has_code(Code::RecordsAtRisk);
-            let needs_backup =
-                |node: &NodeIndex| saves_all || self.diagnosis.problems().any(|cause| cause.nodes.contains(node));
-            self.back_up(&self.cluster.node_indexes().filter(needs_backup).collect::<Vec<_>>());
+            let needs_backup = |node: &NodeIndex| {
+                saves_all || self.diagnosis.actionable_causes().any(|cause| cause.nodes.contains(node))
+            };
+            self.push_backup(&self.cluster.node_indexes().filter(needs_backup).collect::<Vec<_>>());
             if self.has_unknown_voters() && (stops_all || self.diagnosis.has_code(Code::EmptyVoter)) {
                 self.require_audit_of_absent_voters();
             }
@@ -589,7 +591,7 @@ impl Planner<'_> {
 
     /// Adds the advice of the problems that the steps so far leave open. What a start depends on goes before it.
     fn add_fixes(&mut self) {
-        let has_no_leader = self.diagnosis.problems().any(|cause| {
+        let has_no_leader = self.diagnosis.actionable_causes().any(|cause| {
             means_no_quorum_leader(cause.problem.code)
                 || cause.scope == Scope::Quorum && cause.problem.severity == Severity::Error
         });
@@ -611,9 +613,9 @@ impl Planner<'_> {
                 let is_late = needs_running_cluster
                     || self.plan.steps[first_start..]
                         .iter()
-                        .any(|step| matches!(step.action, Action::Fix { cause, .. } if cause == index));
+                        .any(|step| matches!(step.action, Action::Fix { cause_index, .. } if cause_index == index));
                 let position = if is_late { self.plan.steps.len() } else { first_start };
-                self.plan.steps.insert(position, Step { action: Action::Fix { cause: index, fix }, only_if });
+                self.plan.steps.insert(position, Step { action: Action::Fix { cause_index: index, fix }, only_if });
                 first_start += usize::from(!is_late);
             }
         }
@@ -630,7 +632,7 @@ impl Planner<'_> {
             |node| edits().any(|(own, edit)| own == node && matches!(edit, FileEdit::WriteIdentity { .. }));
         let code = cause.problem.code;
         let is_identity_problem =
-            matches!(code, Code::ClusterIdMismatch | Code::NoIdentity | Code::REPLACED_VOTER_DIRECTORY);
+            matches!(code, Code::ClusterIdMismatch | Code::NoMetaProperties | Code::REPLACED_VOTER_DIRECTORY);
         if is_identity_problem && cause.nodes.iter().all(has_new_identity) {
             return Vec::new();
         }
@@ -656,13 +658,16 @@ impl Planner<'_> {
 
 /// Whether a cause is that a broker lacks replicas which no other broker can simply refill.
 fn lacks_replicas(Cause { problem, .. }: &Cause) -> bool {
-    problem.severity == Severity::Error && matches!(problem.code, Code::MissingReplica | Code::AbsentDirectory)
+    problem.severity == Severity::Error && matches!(problem.code, Code::MissingReplica | Code::MissingLogDir)
 }
 
 /// The last offset that a node has, or is known to have had.
 fn last_known_offset(node: &Node) -> Option<Offset> {
-    let lost =
-        node.defects().stored().iter().filter(|problem| problem.code == Code::MissingEnd || problem.effect.is_some());
+    let lost = node
+        .defects()
+        .stored()
+        .iter()
+        .filter(|problem| problem.code == Code::MissingLogEnd || problem.effect.is_some());
     let lost = lost.filter_map(|problem| Some(problem.lost.as_ref()?.offsets?.1));
     lost.chain([node.log_end().1.plus(-1)]).max().filter(|offset| *offset >= Offset(0))
 }

@@ -97,7 +97,7 @@ impl Loss {
             let has_changes = state_changing_records(&node.log, from).any(|record| record.offset < own_end);
             if from < own_end && (has_changes || !unread.is_empty() || node.snapshot_end() > Some(from)) {
                 self.offsets.push((from, own_end.plus(-1)));
-                self.may_reuse_ids_or_epochs |= has_allocated_lost_ids(node, from, surviving);
+                self.may_reuse_ids_or_epochs |= has_lost_ids_or_epochs(node, from, surviving);
                 objects.extend(lost_objects(node, from, Some(surviving)));
                 let topics = node.state().image().topics().iter();
                 let lost_topics = topics.filter(|topic| {
@@ -135,12 +135,12 @@ impl Loss {
             (surviving.image(), StateWithDeletedTopics::new(surviving, cluster.log_dirs()).deleted_topics);
         let is_in_kraft =
             |node: &Node| !node.uses_zookeeper() || node.has_kraft_config() && !cluster.best_node().has_records();
-        let nodes = cluster.startable_nodes().into_par_iter().filter(|&node| is_in_kraft(&cluster.nodes[node]));
+        let nodes = cluster.one_copy_per_node().into_par_iter().filter(|&node| is_in_kraft(&cluster.nodes[node]));
         let reports: Vec<_> = nodes.map(|i| (i, ReplicaInventory::new(&cluster.nodes[i], Some(image)))).collect();
         let empty_leaders = reports.iter().filter(|(node, _)| emptied_nodes.contains(node));
         let last_copies: BTreeSet<_> = empty_leaders.flat_map(|(_, report)| &report.lost_last_replicas).collect();
         for &(node, ref report) in &reports {
-            for (log_dir, dir, classification) in report.partitions(&cluster.nodes[node].log_dirs) {
+            for (log_dir, dir, classification) in report.classified_dirs(&cluster.nodes[node].log_dirs) {
                 let (id, partition) = (dir.valid_topic_id(), dir.partition);
                 let is_live = id.is_some_and(|id| image.topics().by_id(id).is_some());
                 let has_moved = matches!(classification.class, DirClass::NotAReplica | DirClass::Future) && !is_behind;
@@ -162,7 +162,7 @@ impl Loss {
 
 /// Whether a node has given out producer ids that `surviving` has not, or leader epochs from offset `from` on.
 // Checked with Kafka 4.4.0: after such a loss, 70 of 80 new messages were acknowledged and could not be read.
-fn has_allocated_lost_ids(node: &Node, from: Offset, surviving: &State) -> bool {
+fn has_lost_ids_or_epochs(node: &Node, from: Offset, surviving: &State) -> bool {
     const NO_LEADER_CHANGE: i32 = -2;
     let next_producer_id = |state: &State| state.image().next_producer_id().map(|(next, _)| next);
     next_producer_id(node.state()) > next_producer_id(surviving)
@@ -176,7 +176,7 @@ fn has_allocated_lost_ids(node: &Node, from: Offset, surviving: &State) -> bool 
 fn unreadable_offset_ranges(node: &Node, has_damaged_header: bool) -> impl Iterator<Item = (Offset, Offset)> {
     let is_segment = |file: &std::path::Path| node.log.has_segment(file);
     let defects = node.defects().stored().iter().filter(move |defect| {
-        let is_in_log = defect.code == Code::MissingEnd || defect.location.file.as_deref().is_some_and(is_segment);
+        let is_in_log = defect.code == Code::MissingLogEnd || defect.location.file.as_deref().is_some_and(is_segment);
         let is_apparent = has_damaged_header && defect.code == Code::OffsetGap;
         defect.severity == Severity::Error && defect.code.is_data_damage() && is_in_log && !is_apparent
     });
@@ -200,7 +200,7 @@ pub(crate) fn lost_objects(node: &Node, from: Offset, other: Option<&State>) -> 
             continue;
         }
         if matches!(subject.id, Some(Id::Topic(_) | Id::Config(..) | Id::Acl(_) | Id::Scram(..) | Id::Quota(..))) {
-            objects.insert(subject.notation());
+            objects.insert(subject.selector_text());
         }
         if objects.len() >= MAX_LISTED_OBJECTS {
             break;

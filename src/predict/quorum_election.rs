@@ -30,7 +30,7 @@ impl<'a> Election<'a> {
 
     /// The nodes here that have a vote, whether or not they can start.
     pub fn voting_nodes(&self) -> Vec<NodeIndex> {
-        let mut nodes = self.cluster.startable_nodes();
+        let mut nodes = self.cluster.one_copy_per_node();
         nodes.retain(|&node| self.voters.contains(&self.cluster.nodes[node]));
         nodes
     }

@@ -95,7 +95,10 @@ impl StartupPrediction {
     }
 
     /// The events that keep the node from starting, or cost it records. `defects` are those of its files.
-    pub(crate) fn blockers<'a>(&'a self, defects: &'a [impl Borrow<Defect>]) -> impl Iterator<Item = &'a StartupEvent> {
+    pub(crate) fn harmful_events<'a>(
+        &'a self,
+        defects: &'a [impl Borrow<Defect>],
+    ) -> impl Iterator<Item = &'a StartupEvent> {
         self.events.iter().filter(|event| {
             let mut here =
                 defects.iter().map(Borrow::borrow).filter(|defect| defect.location == event.location).peekable();
@@ -150,7 +153,7 @@ fn startup_events(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupE
 
 /// The event for a log whose segments are gone.
 fn predict_empty_start(log: &Log, defects: &Defects) -> Option<StartupEvent> {
-    let missing = defects.stored().iter().find(|defect| defect.code == Code::MissingEnd)?;
+    let missing = defects.stored().iter().find(|defect| defect.code == Code::MissingLogEnd)?;
     let description = match log.snapshot() {
         Some(snapshot) => {
             let end = snapshot.kind.snapshot_end()?;
@@ -166,7 +169,7 @@ fn predict_empty_start(log: &Log, defects: &Defects) -> Option<StartupEvent> {
 
 fn prevents_start(log: &Log, defect: &Defect) -> bool {
     match defect.code {
-        Code::BadSideFile | Code::NoIdentity => true,
+        Code::BadSideFile | Code::NoMetaProperties => true,
         Code::MisnamedFile => defect.severity == Severity::Error,
         // Kafka checks only the names, so even a damaged snapshot that covers the log start passes.
         Code::NoBaseSnapshot => latest_snapshot(log).is_none() && log.cutoff_offset().is_none(),

@@ -100,7 +100,7 @@ impl<'a> Decode<'a> for bool {
 
 /// Reads a compact length or count: an unsigned varint of the length plus one, or 0 for null.
 #[inline(always)]
-pub(super) fn compact_length(cursor: &mut Cursor<'_>) -> CursorResult<Option<u32>> {
+pub(super) fn read_compact_length(cursor: &mut Cursor<'_>) -> CursorResult<Option<u32>> {
     Ok(cursor.uvarint()?.checked_sub(1))
 }
 
@@ -125,7 +125,7 @@ impl_decode_not_null! { #[inline(always)] Array<'a, T>, for T }
 impl<'a> Decode<'a> for Option<&'a [u8]> {
     #[inline]
     fn read<S: SpanSink>(cursor: &mut Cursor<'a>, _: i16, _: &mut S) -> CursorResult<Self> {
-        let Some(length) = compact_length(cursor)? else {
+        let Some(length) = read_compact_length(cursor)? else {
             return Ok(None);
         };
         cursor.take(length as usize).map(Some)
@@ -195,7 +195,7 @@ impl<'a> Decode<'a> for Option<Text<'a>> {
     #[inline]
     fn read<S: SpanSink>(cursor: &mut Cursor<'a>, _: i16, spans: &mut S) -> CursorResult<Self> {
         let position = cursor.position();
-        let Some(length) = compact_length(cursor)? else {
+        let Some(length) = read_compact_length(cursor)? else {
             return Ok(None);
         };
         if length > MAX_STRING_BYTES {
@@ -288,7 +288,7 @@ impl<'a, T: Decode<'a>> Decode<'a> for Option<Array<'a, T>> {
     #[inline(always)]
     fn read<S: SpanSink>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> CursorResult<Self> {
         let position = cursor.position();
-        let Some(len) = compact_length(cursor)? else {
+        let Some(len) = read_compact_length(cursor)? else {
             return Ok(None);
         };
         let bytes = if let Some(size) = T::SIZE {

@@ -7,7 +7,7 @@
 #![allow(clippy::disallowed_methods, reason = "this changes the real disk, so it has to see the real disk")]
 
 use super::log_dir_scan::{
-    META_PROPERTIES, combine_checksums, entry_checksums, listing_checksum, summarize, unreadable,
+    META_PROPERTIES, combine_checksums, entry_checksums, listing_checksum, refuse_unreadable, summarize,
 };
 use super::refusal::{Reason, Refusal};
 use super::{DiskPlan, RecoveryPlan};
@@ -120,7 +120,7 @@ fn check_not_bundled(dir: &Path) -> Result<(), Refusal> {
 
 fn read_checksums(dir: &Path) -> Result<BTreeMap<String, u32>, Refusal> {
     let options = LogOptions::default();
-    let dir = LogDir::read(dir, &options).map_err(|error| unreadable(dir, error.kind()))?;
+    let dir = LogDir::read(dir, &options).map_err(|error| refuse_unreadable(dir, error.kind()))?;
     // Any directory at all would pass for an empty disk.
     if let Some(name) = dir.unexpected_dirs.iter().find(|name| dir.is_empty() && ***name != *"lost+found") {
         let message = format!("{} is not a log directory: it contains {name}", dir.path.display());

@@ -11,7 +11,7 @@ const TESTED_METADATA_VERSIONS: [i16; 2] = [21, 33];
 
 /// The finalized features of the repaired cluster.
 pub(super) struct FeatureLevels {
-    pub level: &'static Level,
+    pub metadata_version: &'static Level,
     pub others: BTreeMap<String, i16>,
     pub is_guess: bool,
 }
@@ -71,5 +71,5 @@ pub(super) fn feature_levels(
     if !TESTED_METADATA_VERSIONS.contains(&number) {
         notes.add(NoteCode::UnprovenLevel, format!("feature:{METADATA_VERSION}"), MetadataVersionText(number));
     }
-    Ok(FeatureLevels { level, others, is_guess: image.is_none() })
+    Ok(FeatureLevels { metadata_version: level, others, is_guess: image.is_none() })
 }

@@ -33,7 +33,7 @@ pub(super) struct Replica<'a> {
     pub disk_index: usize,
     pub disk: &'a Disk<'a>,
     pub dir: &'a PartitionDir,
-    pub log: &'a PartitionSummary,
+    pub summary: &'a PartitionSummary,
     /// The gaps between its segments that compaction is not known to explain, newest first.
     pub gaps: &'a [Range<Offset>],
 }
@@ -58,36 +58,37 @@ impl Replica<'_> {
     }
 
     pub(super) fn has_messages(&self) -> bool {
-        self.log.end_offset > self.log.start_offset
+        self.summary.end_offset > self.summary.start_offset
     }
 
     /// The offsets that it should have, and has not.
     pub(super) fn lost_ranges(&self) -> impl Iterator<Item = Range<Offset>> {
-        self.log.lost_prefix().into_iter().chain(self.gaps.iter().rev().cloned())
+        self.summary.lost_prefix().into_iter().chain(self.gaps.iter().rev().cloned())
     }
 
     /// How far its log got. Of two replicas, the greater one has all that was acknowledged.
     pub(super) fn last_epoch_and_end(&self) -> (Option<Epoch>, Offset) {
         // After retention has removed every batch, only the list of epochs shows who wrote the last one.
-        let is_expired = self.log.start_offset > Offset(0) && !self.dir.has_lost_messages;
-        let listed = self.log.epochs.iter().rfind(|(_, start)| is_expired && *start <= self.log.end_offset);
-        (self.log.last_epoch.or(listed.map(|(epoch, _)| *epoch)), self.log.end_offset)
+        let is_expired = self.summary.start_offset > Offset(0) && !self.dir.has_lost_messages;
+        let listed = self.summary.epochs.iter().rfind(|(_, start)| is_expired && *start <= self.summary.end_offset);
+        (self.summary.last_epoch.or(listed.map(|(epoch, _)| *epoch)), self.summary.end_offset)
     }
 
     /// The epoch of its last batch, if its list of epochs denies that. A leader on older metadata cuts that list.
     // Checked with Kafka 4.4.0: the followers of such a leader truncate their logs over and over, and writes time out.
     pub(super) fn epoch_missing_from_checkpoint(&self) -> Option<Epoch> {
-        let is_listed =
-            |last: &Epoch| self.log.epochs.iter().any(|(epoch, start)| epoch == last && *start < self.log.end_offset);
-        self.log.last_epoch.filter(|last| last.0 >= 0 && !is_listed(last))
+        let is_listed = |last: &Epoch| {
+            self.summary.epochs.iter().any(|(epoch, start)| epoch == last && *start < self.summary.end_offset)
+        };
+        self.summary.last_epoch.filter(|last| last.0 >= 0 && !is_listed(last))
     }
 
     pub(super) fn highest_epoch(&self) -> Option<Epoch> {
-        self.log.epochs.iter().map(|(epoch, _)| *epoch).chain(self.log.last_epoch).max()
+        self.summary.epochs.iter().map(|(epoch, _)| *epoch).chain(self.summary.last_epoch).max()
     }
 }
 
-pub(super) fn unreadable(path: &Path, reason: impl Display) -> Refusal {
+pub(super) fn refuse_unreadable(path: &Path, reason: impl Display) -> Refusal {
     let hint = "give the log directories themselves, or a `kraftlens bundle` of each node, as a user who may read them";
     Reason::Unreadable.refuse(format!("{}: {reason}", path.display()), hint)
 }
@@ -106,7 +107,7 @@ pub(super) fn read_disks(evidence: &Evidence) -> Result<Vec<Disk<'_>>, Refusal> 
                 return Err(Reason::Incomplete.refuse(message, "put the node's server.properties beside it"));
             };
             if dir.is_copy_without_segments {
-                return Err(unreadable(&dir.path, "this copy lacks the segments of its partitions"));
+                return Err(refuse_unreadable(&dir.path, "this copy lacks the segments of its partitions"));
             }
             disks.push(Disk { node_id, node, dir, summaries: summarize(dir)? });
         }
@@ -125,15 +126,15 @@ fn has_unfinished_repair(dir: &Path, options: &LogOptions) -> bool {
 }
 
 pub(super) fn summarize(dir: &LogDir) -> Result<Vec<PartitionSummary>, Refusal> {
-    if let Err(MetaPropertiesError::Unreadable(reason)) = &dir.identity {
-        return Err(unreadable(&dir.path.join(META_PROPERTIES), reason));
+    if let Err(MetaPropertiesError::Unreadable(reason)) = &dir.meta_properties {
+        return Err(refuse_unreadable(&dir.path.join(META_PROPERTIES), reason));
     }
     let read = |partition: &PartitionDir| {
         let summary = match &partition.topic_id {
             TopicIdFile::Unreadable(reason) => Err(reason.to_string()),
             _ => partition.summarize(dir),
         };
-        summary.map_err(|reason| unreadable(&dir.path.join(&*partition.name), reason))
+        summary.map_err(|reason| refuse_unreadable(&dir.path.join(&*partition.name), reason))
     };
     dir.partitions.par_iter().map(read).collect()
 }
@@ -142,7 +143,7 @@ pub(super) fn index_partitions<'a>(disks: &'a [Disk<'a>], notes: &mut Notes) -> 
     let mut dirs = PartitionDirs::default();
     for (disk_index, disk) in disks.iter().enumerate() {
         for (dir, log) in disk.dir.partitions.iter().zip(&disk.summaries) {
-            let replica = Replica { disk_index, disk, dir, log, gaps: &log.gaps };
+            let replica = Replica { disk_index, disk, dir, summary: log, gaps: &log.gaps };
             match dir.valid_topic_id().filter(|id| *id != Uuid::ZERO) {
                 Some(id) => dirs.by_topic.entry(id).or_default().entry(dir.partition).or_default().push(replica),
                 None if !replica.has_messages() => dirs.without_id.push(replica),
@@ -180,7 +181,7 @@ pub(super) fn entry_checksums(dir: &LogDir, summaries: &[PartitionSummary]) -> R
     }
     let metadata = dir.path.join(METADATA_DIR);
     if files.is_dir(&metadata) {
-        let mut paths = files.list(&metadata).map_err(|error| unreadable(&metadata, error))?;
+        let mut paths = files.list(&metadata).map_err(|error| refuse_unreadable(&metadata, error))?;
         paths.retain(|path| path.extension().is_some_and(|extension| extension == "log" || extension == "checkpoint"));
         let sizes = paths.iter().filter_map(|path| Some((path.file_name()?.to_str()?, files.size(path)?)));
         sums.insert(METADATA_DIR.to_owned(), listing_checksum(sizes));

@@ -38,7 +38,7 @@ pub struct RecoverOptions {
     /// Names or ids of deleted topics to bring back.
     pub undelete: Vec<String>,
     /// Of several topics with one name, the one to keep.
-    pub keep: Vec<Uuid>,
+    pub keep_topic_ids: Vec<Uuid>,
     /// Keys of dynamic configs to remove from all resources.
     pub drop_configs: Vec<String>,
     /// The release or metadata.version to use if no copy has a feature level.
@@ -135,7 +135,7 @@ impl Recovery {
             None => Some(SimplerRepair::PlainStart),
             Some(_) => assessment
                 .diagnosis
-                .problems()
+                .actionable_causes()
                 .any(|cause| cause.scope != Scope::State)
                 .then_some(SimplerRepair::ByHand),
         }
@@ -160,19 +160,20 @@ pub fn recover(evidence: &Evidence, backups: &Evidence, options: &RecoverOptions
     let copies = MetadataCopies::choose(evidence, backups, &dirs, options)?;
     let features = features::feature_levels(&copies, options, &mut notes)?;
     let snapshot_id = copies.new_snapshot_id()?;
-    let mut nodes = NodePlanner::new(&disks, &copies, features.level.level, snapshot_id, options, &mut notes)?;
+    let mut nodes =
+        NodePlanner::new(&disks, &copies, features.metadata_version.level, snapshot_id, options, &mut notes)?;
     let topics = topics::reconcile_with_disks(&copies, &dirs, &mut nodes, options, &mut notes)?;
     let content = snapshot::SnapshotContent { copies: &copies, nodes: &nodes, topics: &topics, features: &features };
     let snapshot = content.write(snapshot_id, options, &mut notes)?;
     let outcome = RepairedCluster {
-        metadata_version: features.level.level,
+        metadata_version: features.metadata_version.level,
         is_dynamic: !nodes.voter_endpoints.is_empty(),
         voters: nodes.controllers.clone(),
         brokers: nodes.brokers.clone(),
         topics: topics.len(),
         partitions: topics.iter().map(|topic| topic.partitions.len()).sum(),
     };
-    let plan = nodes.into_plan(snapshot_id, features.level.level, snapshot)?;
+    let plan = nodes.into_plan(snapshot_id, features.metadata_version.level, snapshot)?;
     verify::check_repair(&plan, &outcome, &mut notes)?;
     let notes = notes.finish();
     Ok(Recovery { source: copies.describe_source(), outcome, notes, plan })

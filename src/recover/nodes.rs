@@ -302,7 +302,7 @@ impl<'a> NodePlanner<'a> {
 
     /// Replaces a partition's list of epochs by one that only says that `epoch` wrote its last message.
     pub(super) fn replace_epoch_checkpoint(&mut self, replica: &Replica<'_>, epoch: Epoch) {
-        let text = format!("0\n1\n{epoch} {}\n", replica.log.end_offset.plus(-1));
+        let text = format!("0\n1\n{epoch} {}\n", replica.summary.end_offset.plus(-1));
         self.plans[replica.disk_index].files.insert(format!("{}/{EPOCH_CHECKPOINT_FILE}", replica.dir.name), text);
     }
 
@@ -340,7 +340,8 @@ fn remove_checkpoints_of_replaced_dirs(disk: &Disk<'_>, plan: &mut DiskPlan) -> 
     for name in OFFSET_CHECKPOINT_FILES.into_iter().filter(|_| !replaced.is_empty()) {
         let path = disk.dir.path.join(name);
         let Ok(files) = disk.node.log.options().open_storage(&path) else { continue };
-        let (bytes, _) = files.head(&path, u64::MAX).map_err(|error| super::log_dir_scan::unreadable(&path, error))?;
+        let (bytes, _) =
+            files.head(&path, u64::MAX).map_err(|error| super::log_dir_scan::refuse_unreadable(&path, error))?;
         let text = String::from_utf8_lossy(&bytes);
         let kept: Vec<&str> =
             text.lines().skip(2).filter(|line| !replaced.contains(&line.split(' ').take(2).join("-"))).collect();

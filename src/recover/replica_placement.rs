@@ -43,7 +43,7 @@ pub(super) struct ReplicaPlacer<'a, 'b, 'c> {
     pub nodes: &'a mut NodePlanner<'c>,
     pub notes: &'a mut Notes,
     /// Whether the metadata proves nothing about where replicas belong.
-    pub is_outdated: bool,
+    pub has_stale_metadata: bool,
 }
 
 impl ReplicaPlacer<'_, '_, '_> {
@@ -54,20 +54,27 @@ impl ReplicaPlacer<'_, '_, '_> {
             if is_in_metadata && !topic.partitions.contains_key(&number) {
                 self.notes.add(NoteCode::AdoptedPartition, &subject, "");
             }
-            let assignment = self.place_one(topic, number, dirs.get(&number).map_or(&[], Vec::as_slice), &subject);
+            let assignment =
+                self.place_partition(topic, number, dirs.get(&number).map_or(&[], Vec::as_slice), &subject);
             topic.partitions.insert(number, assignment);
         }
     }
 
-    fn place_one(&mut self, topic: &TopicDefinition, number: i32, all: &[Replica<'_>], subject: &str) -> Assignment {
+    fn place_partition(
+        &mut self,
+        topic: &TopicDefinition,
+        number: i32,
+        all: &[Replica<'_>],
+        subject: &str,
+    ) -> Assignment {
         let old = topic.partitions.get(&number).cloned().unwrap_or_default();
         let original_name = &subject["partition:".len()..];
         let rank =
             |replica: &Replica<'_>| old.replicas.iter().position(|id| *id == replica.broker()).unwrap_or(usize::MAX);
         let mut all = all.to_vec();
-        let compacted_below = all.iter().filter_map(|own| own.dir.entry_in(&own.disk.dir.compacted_offsets)).max();
+        let compacted_below = all.iter().filter_map(|own| own.dir.offset_in(&own.disk.dir.compacted_offsets)).max();
         for own in &mut all {
-            own.gaps = if topic.may_be_compacted() { &[] } else { own.log.gaps_after(compacted_below) };
+            own.gaps = if topic.may_be_compacted() { &[] } else { own.summary.gaps_after(compacted_below) };
         }
         // Among equals the most complete log leads, then the longest: followers drop what is before their leader's start.
         all.sort_by_key(|own| {
@@ -75,7 +82,7 @@ impl ReplicaPlacer<'_, '_, '_> {
                 Reverse(own.last_epoch_and_end()),
                 own.dir.suffix.is_some(),
                 own.lost_ranges().map(|lost| lost.end.0.abs_diff(lost.start.0)).fold(0, u64::saturating_add),
-                own.log.start_offset,
+                own.summary.start_offset,
                 own.epoch_missing_from_checkpoint(),
                 rank(own),
             )
@@ -90,16 +97,19 @@ impl ReplicaPlacer<'_, '_, '_> {
                 _ if used.is_empty() => true,
                 // The source of a finished move is stale, but all replicas of a deleted topic look alike.
                 Some(DirSuffix::Delete | DirSuffix::Future) => is_assigned && is_newest && leader.dir.suffix.is_some(),
-                _ => is_assigned || self.is_outdated,
+                _ => is_assigned || self.has_stale_metadata,
             };
-            if let Some(end) = replica.log.end_behind_damage.filter(|end| *end > leader.log.end_offset) {
+            if let Some(end) = replica.summary.end_behind_damage.filter(|end| *end > leader.summary.end_offset) {
                 let detail = format!("up to offset {} in {}", end.plus(-1), replica.path().display());
                 self.notes.add(NoteCode::CorruptBatch, subject, detail);
                 loses_messages = true;
             }
             if let Some(from) = self.find_divergence(topic, number, replica, leader) {
-                let detail =
-                    format!("offsets {from} to {} in {}", replica.log.end_offset.plus(-1), replica.path().display());
+                let detail = format!(
+                    "offsets {from} to {} in {}",
+                    replica.summary.end_offset.plus(-1),
+                    replica.path().display()
+                );
                 self.notes.add(NoteCode::DivergedMessages, subject, detail);
                 self.nodes.set_aside(replica);
                 loses_messages = true;
@@ -183,7 +193,7 @@ impl ReplicaPlacer<'_, '_, '_> {
     /// Announces the messages that the leader, the first of `all`, has lost. Returns whether there are any.
     fn note_missing_segments(&mut self, all: &[Replica<'_>], subject: &str) -> bool {
         let describe = |lost: Range<Offset>| {
-            let other = all.iter().find(|own| own.log.has_any_in(&lost));
+            let other = all.iter().find(|own| own.summary.has_any_in(&lost));
             let rescue = other.map(|own| format!(" (some are in {})", own.path().display())).unwrap_or_default();
             format!("{} to {}{rescue}", lost.start, lost.end.plus(-1))
         };
@@ -200,25 +210,28 @@ impl ReplicaPlacer<'_, '_, '_> {
             self.notes.add(NoteCode::NoReplica, subject, "");
             return true;
         };
-        let recorded = |own: &Replica<'_>| own.dir.entry_in(&own.disk.dir.checkpointed_offsets);
+        let recorded = |own: &Replica<'_>| own.dir.offset_in(&own.disk.dir.checkpointed_offsets);
         let recorded = used.iter().filter(|own| own.dir.suffix.is_none()).filter_map(recorded).max();
-        if let Some(end) = recorded.filter(|end| *end > leader.log.end_offset) {
+        if let Some(end) = recorded.filter(|end| *end > leader.summary.end_offset) {
             self.notes.add(
                 NoteCode::ShortLog,
                 subject,
-                format!("offsets {} to {}", leader.log.end_offset, end.plus(-1)),
+                format!("offsets {} to {}", leader.summary.end_offset, end.plus(-1)),
             );
             return true;
         }
         let is_complete = |own: &Replica<'_>| {
-            let is_emptied = own.dir.has_lost_messages || own.log.end_offset == Offset(0) && leader.has_messages();
+            let is_emptied = own.dir.has_lost_messages || own.summary.end_offset == Offset(0) && leader.has_messages();
             old.isr.contains(&own.broker()) && !is_emptied
         };
         let is_newer = old.replicas.is_empty() || leader.highest_epoch() > Some(old.leader_epoch);
         let may_be_short = !used.iter().any(is_complete) && (!is_newer || leader.dir.has_lost_messages);
         if may_be_short {
-            let detail =
-                format!("the new leader is {}, whose log ends at offset {}", leader.broker(), leader.log.end_offset);
+            let detail = format!(
+                "the new leader is {}, whose log ends at offset {}",
+                leader.broker(),
+                leader.summary.end_offset
+            );
             self.notes.add(NoteCode::LastReplica, subject, detail);
         }
         may_be_short
@@ -233,27 +246,27 @@ impl ReplicaPlacer<'_, '_, '_> {
         replica: &Replica<'_>,
         leader: &Replica<'_>,
     ) -> Option<Offset> {
-        let (own, other) = (replica.log, leader.log);
+        let (own, other) = (replica.summary, leader.summary);
         let split =
             self.copies.split_brain.as_ref().filter(|split| split.separates(replica.disk.node, leader.disk.node));
         let is_shared =
             |epoch: &Epoch| split.is_none_or(|split| Some(*epoch) <= split.last_common_epoch(topic.id, number));
         let has = |log: &Replica<'_>, epoch: &Epoch| {
-            log.log.last_epoch == Some(*epoch) || log.log.epochs.iter().any(|(own, _)| own == epoch)
+            log.summary.last_epoch == Some(*epoch) || log.summary.epochs.iter().any(|(own, _)| own == epoch)
         };
         let epochs = own.epochs.iter().map(|(epoch, _)| *epoch).chain(own.last_epoch);
         let shared =
             epochs.filter(|epoch| Some(*epoch) <= own.last_epoch && has(leader, epoch) && is_shared(epoch)).max();
         let end_of = |log: &Replica<'_>, epoch: Epoch| {
-            let next = log.log.epochs.iter().find(|(own, _)| *own > epoch);
-            next.map_or(log.log.end_offset, |(_, start)| log.log.end_offset.min(*start))
+            let next = log.summary.epochs.iter().find(|(own, _)| *own > epoch);
+            next.map_or(log.summary.end_offset, |(_, start)| log.summary.end_offset.min(*start))
         };
         let common_end = shared.map_or(Offset(0), |epoch| end_of(replica, epoch).min(end_of(leader, epoch)));
         // One epoch may have had two leaders. But a replica that copied a compacted log sees epochs begin later.
         let are_comparable = !topic.may_be_compacted()
             && replica.epoch_missing_from_checkpoint().or(leader.epoch_missing_from_checkpoint()).is_none();
         let epoch_at =
-            |log: &Replica<'_>, offset| log.log.epochs.iter().rfind(|(_, start)| *start <= offset).map(|own| own.0);
+            |log: &Replica<'_>, offset| log.summary.epochs.iter().rfind(|(_, start)| *start <= offset).map(|own| own.0);
         let starts = own.epochs.iter().chain(&other.epochs).map(|(_, start)| *start).filter(|_| are_comparable);
         let differs =
             |start: &Offset| epoch_at(replica, *start).zip(epoch_at(leader, *start)).is_some_and(|(a, b)| a != b);
@@ -269,9 +282,9 @@ impl ReplicaPlacer<'_, '_, '_> {
 // Checked with Kafka 4.4.0: a leader without a middle segment serves the rest, and nothing reports the gap.
 fn differs_by_lost_segments(replica: &Replica<'_>, leader: &Replica<'_>) -> bool {
     let starts_later = |one: &Replica<'_>, other: &Replica<'_>| {
-        one.log.lost_prefix().is_some() && one.log.start_offset > other.log.start_offset
+        one.summary.lost_prefix().is_some() && one.summary.start_offset > other.summary.start_offset
     };
-    let is_corrupt = replica.log.end_behind_damage.is_some() && !std::ptr::eq(replica.log, leader.log);
-    let hides_messages = is_corrupt || replica.gaps.iter().any(|gap| leader.log.has_any_in(gap));
+    let is_corrupt = replica.summary.end_behind_damage.is_some() && !std::ptr::eq(replica.summary, leader.summary);
+    let hides_messages = is_corrupt || replica.gaps.iter().any(|gap| leader.summary.has_any_in(gap));
     starts_later(replica, leader) || starts_later(leader, replica) || hides_messages
 }

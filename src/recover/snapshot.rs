@@ -52,7 +52,7 @@ impl SnapshotContent<'_> {
         let mut writer = SnapshotWriter::new(epoch, time, time, &control);
         let mut push = |record: RecordBuilder| encode(&record).map(|value| writer.push(&value));
         let others = self.features.others.iter().map(|(name, level)| (name.as_str(), *level));
-        for (name, level) in [(METADATA_VERSION, self.features.level.level)].into_iter().chain(others) {
+        for (name, level) in [(METADATA_VERSION, self.features.metadata_version.level)].into_iter().chain(others) {
             push(record("FeatureLevelRecord", 0).set("Name", name).set("FeatureLevel", level))?;
         }
         self.nodes.brokers.iter().try_for_each(|id| push(self.broker_record(*id)))?;
@@ -72,7 +72,10 @@ impl SnapshotContent<'_> {
         push(record("ProducerIdsRecord", 0).set("BrokerId", -1).set("NextProducerId", self.next_producer_id()?))?;
         if let Some(image) = self.copies.image() {
             let handles = self.unchanged_records(image, options, notes);
-            handles.into_iter().filter_map(|handle| image.log().value(handle)).for_each(|value| writer.push(value));
+            handles
+                .into_iter()
+                .filter_map(|handle| image.log().record_value(handle))
+                .for_each(|value| writer.push(value));
         }
         Ok(writer.finish())
     }
@@ -99,7 +102,7 @@ impl SnapshotContent<'_> {
 
     /// A broker as after a crash: unfenced, so that its partitions get other leaders if it does not start.
     fn broker_record(&self, id: i32) -> RecordBuilder {
-        let level = self.features.level;
+        let level = self.features.metadata_version;
         let range = |name: &str, min: i16, max: i16| {
             fields().set("Name", name).set("MinSupportedVersion", min).set("MaxSupportedVersion", max)
         };
@@ -131,7 +134,7 @@ impl SnapshotContent<'_> {
     }
 
     fn partition_records(&self, topic: &TopicDefinition) -> impl Iterator<Item = RecordBuilder> {
-        let version = self.features.level.partition_record_version;
+        let version = self.features.metadata_version.partition_record_version;
         topic.partitions.iter().map(move |(number, own)| {
             let new = record("PartitionRecord", version)
                 .set("PartitionId", *number)
@@ -167,7 +170,7 @@ impl SnapshotContent<'_> {
             let is_topic = resource.kind == ConfigResourceType::TOPIC.0;
             for (key, handle) in configs.iter().filter(|_| !is_topic || !names.contains(&*resource.name)) {
                 if is_topic || options.drop_configs.iter().any(|own| **own == **key) {
-                    let subject = Id::Config(resource.clone(), key.clone()).notation(None);
+                    let subject = Id::Config(resource.clone(), key.clone()).selector_text(None);
                     notes.add(NoteCode::DroppedConfig, subject, if is_topic { "its topic does not exist" } else { "" });
                 } else {
                     handles.push(*handle);

@@ -28,7 +28,7 @@ pub(super) struct MetadataCopy<'a> {
     /// The topics on the disks that its log deletes. Only known for heads.
     pub deleted_topics: BTreeMap<Uuid, TopicDefinition>,
     /// How many of the topics on the disks it has or deletes.
-    known_disk_topics: usize,
+    known_topic_count: usize,
 }
 
 /// All copies of the metadata.
@@ -38,7 +38,7 @@ pub(super) struct MetadataCopies<'a> {
     /// The others, the newest first.
     pub superseded: Vec<MetadataCopy<'a>>,
     pub split_brain: Option<SplitBrain<'a>>,
-    topics_on_disks: usize,
+    disk_topic_count: usize,
     has_explicit_source: bool,
     highest_epoch: Epoch,
 }
@@ -72,7 +72,7 @@ fn leaves_state_incomplete(node: &Node, defect: &Defect) -> bool {
     let is_replayed = file.is_some_and(|file| node.log.has_segment(file))
         && (last.is_none() && defect.code < Code::BadFrame
             || last.or(defect.location.offset).is_none_or(|offset| offset >= node.log.first_applied_offset()));
-    let is_missing = matches!(defect.code, Code::MissingEnd | Code::NoBaseSnapshot | Code::BadArchive);
+    let is_missing = matches!(defect.code, Code::MissingLogEnd | Code::NoBaseSnapshot | Code::BadArchive);
     let is_serious = defect.severity == Severity::Error || defect.lost.is_some() || defect.code == Code::LeftoverBytes;
     is_serious && defect.code.is_data_damage() && (is_in_base || is_replayed || is_missing)
 }
@@ -86,7 +86,7 @@ fn lost_and_skipped_records(node: &Node) -> (Vec<&Defect>, Vec<&Defect>) {
 impl<'a> MetadataCopy<'a> {
     fn new(node: &'a Node, has_damaged_header: bool) -> Self {
         let is_in_segment = |defect: &&Defect| {
-            defect.code == Code::MissingEnd
+            defect.code == Code::MissingLogEnd
                 || defect.code != Code::NoBaseSnapshot
                     && defect.location.file.as_deref().is_some_and(|file| node.log.has_segment(file))
         };
@@ -97,7 +97,7 @@ impl<'a> MetadataCopy<'a> {
             let epoch = node.log.batch_at_offset(end.plus(-1)).map(|batch| batch.header.epoch);
             (epoch.max(node.log.snapshot().and_then(|file| file.kind.epoch())).unwrap_or(Epoch(-1)), end)
         };
-        Self { node, has_damaged_header, complete_until, deleted_topics: BTreeMap::new(), known_disk_topics: 0 }
+        Self { node, has_damaged_header, complete_until, deleted_topics: BTreeMap::new(), known_topic_count: 0 }
     }
 
     pub(super) fn image(&self) -> &'a Image {
@@ -135,7 +135,7 @@ impl<'a> MetadataCopy<'a> {
                 }
             });
         }
-        self.known_disk_topics = dirs.by_topic.len() - unknown + self.deleted_topics.len();
+        self.known_topic_count = dirs.by_topic.len() - unknown + self.deleted_topics.len();
     }
 
     fn refuse_unknown_records(&self) -> Result<(), Refusal> {
@@ -191,7 +191,7 @@ impl<'a> MetadataCopies<'a> {
                 branch_tips.push(copy);
             }
         }
-        branch_tips.sort_by_key(|copy| Reverse((is_chosen(copy), copy.known_disk_topics)));
+        branch_tips.sort_by_key(|copy| Reverse((is_chosen(copy), copy.known_topic_count)));
         let split_brain = evidence.clusters.iter().find_map(|cluster| {
             let forks = cluster.forks.iter().filter(|fork| matches!(fork.kind, ForkKind::SplitBrain | ForkKind::Reset));
             let last = forks.map(|fork| fork.last_common).min()?;
@@ -199,8 +199,8 @@ impl<'a> MetadataCopies<'a> {
             let last_common_state = cluster.nodes.iter().find_map(reopen).map(|log| State::read(Arc::new(log)));
             Some(SplitBrain { cluster, last_common_state })
         });
-        let (topics_on_disks, has_explicit_source) = (dirs.by_topic.len(), options.source.is_some());
-        Ok(Self { branch_tips, superseded, split_brain, topics_on_disks, has_explicit_source, highest_epoch })
+        let (disk_topic_count, has_explicit_source) = (dirs.by_topic.len(), options.source.is_some());
+        Ok(Self { branch_tips, superseded, split_brain, disk_topic_count, has_explicit_source, highest_epoch })
     }
 
     pub(super) fn source(&self) -> Option<&MetadataCopy<'a>> {
@@ -213,18 +213,18 @@ impl<'a> MetadataCopies<'a> {
 
     /// The states of the source, and of the other heads that know a topic on the disks.
     pub(super) fn relevant_images(&self) -> impl Iterator<Item = &'a Image> {
-        let others = self.branch_tips.iter().skip(1).filter(|copy| copy.known_disk_topics > 0);
+        let others = self.branch_tips.iter().skip(1).filter(|copy| copy.known_topic_count > 0);
         self.source().into_iter().chain(others).map(MetadataCopy::image)
     }
 
     /// Whether the metadata of the topics on the disks is gone, as after formatting all nodes.
     pub(super) fn source_lacks_all_disk_topics(&self) -> bool {
-        self.source().is_none_or(|source| source.known_disk_topics == 0 && self.topics_on_disks > 0)
+        self.source().is_none_or(|source| source.known_topic_count == 0 && self.disk_topic_count > 0)
     }
 
     /// Whether the disks have topics that the source knows nothing of.
     pub(super) fn source_lacks_any_disk_topic(&self) -> bool {
-        self.source().is_none_or(|source| source.known_disk_topics < self.topics_on_disks)
+        self.source().is_none_or(|source| source.known_topic_count < self.disk_topic_count)
     }
 
     /// The end offset and the epoch of the new snapshot.
@@ -243,13 +243,15 @@ impl<'a> MetadataCopies<'a> {
         let source = self.source()?;
         let why = match self.branch_tips.get(1) {
             _ if self.has_explicit_source => "--source names it",
-            Some(next) if next.known_disk_topics < source.known_disk_topics => "no other copy knows as many topics",
+            Some(next) if next.known_topic_count < source.known_topic_count => "no other copy knows as many topics",
             Some(_) => "no other copy is complete up to a later epoch and offset",
             None if self.superseded.is_empty() => "it is the only copy",
             None => "it has all that the other copies have",
         };
-        let reason =
-            format!("{why}; it knows {} of the {} topics on the disks", source.known_disk_topics, self.topics_on_disks);
+        let reason = format!(
+            "{why}; it knows {} of the {} topics on the disks",
+            source.known_topic_count, self.disk_topic_count
+        );
         let last = source.image().provenance();
         let path = source.node.path().display().to_string();
         Some(SourceCopy { path, offset: last.offset, epoch: last.epoch, time: last.time, reason })
@@ -297,7 +299,7 @@ impl<'a> MetadataCopies<'a> {
                 };
                 if let Some(code) = code.filter(|_| is_reported) {
                     has_config |= shares_history && difference.kind() == Kind::Config;
-                    notes.add(code, difference.notation(), other.node.path().display());
+                    notes.add(code, difference.selector_text(), other.node.path().display());
                 }
                 Ok::<(), Infallible>(())
             });

@@ -8,7 +8,7 @@ use super::{NoteCode, Notes, Reason, RecoverOptions, Refusal};
 use crate::base::ids::{Epoch, Uuid};
 use crate::base::text::{Thousands, counted};
 use crate::evidence::log_dirs::DirSuffix;
-use crate::image::{Image, RecordResolver, Resource, Topic};
+use crate::image::{ConfigResource, Image, RecordResolver, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::{Kind, Object, ids};
 use crate::record::MetadataRecord;
@@ -62,7 +62,7 @@ fn read_configs(
 }
 
 fn topic_configs<'a>(image: &'a Image, name: &str) -> Option<&'a BTreeMap<Arc<str>, RecordRef>> {
-    image.configs().get(&Resource { kind: ConfigResourceType::TOPIC.0, name: name.into() }).map(Arc::as_ref)
+    image.configs().get(&ConfigResource { kind: ConfigResourceType::TOPIC.0, name: name.into() }).map(Arc::as_ref)
 }
 
 impl TopicDefinition {
@@ -100,7 +100,7 @@ impl<'a> CandidateTopic<'a> {
     }
 
     fn describe(&self) -> String {
-        let size = |replica: &Replica<'_>| replica.log.end_offset.0.abs_diff(replica.log.start_offset.0);
+        let size = |replica: &Replica<'_>| replica.summary.end_offset.0.abs_diff(replica.summary.start_offset.0);
         let sizes = self.dirs.values().filter_map(|replicas| replicas.iter().map(size).max());
         let messages = counted(Thousands(sizes.fold(0, u64::saturating_add)), "message", "messages");
         format!("id {}, up to {messages}", self.topic.id)
@@ -138,26 +138,30 @@ pub(super) fn reconcile_with_disks(
     let handled = dirs.by_topic.keys().copied().chain(wanted.iter().map(|own| own.topic.id)).collect();
     let has_disputed_config = copies.note_differences(&handled, notes);
     note_outdated_metadata(copies, &wanted, notes);
-    let is_outdated =
+    let has_stale_metadata =
         [NoteCode::NoMetadata, NoteCode::MissingRecords, NoteCode::LaterChanges].iter().any(|code| notes.has(*code));
-    if let Some(source) = copies.source().filter(|_| is_outdated) {
+    if let Some(source) = copies.source().filter(|_| has_stale_metadata) {
         let state = source.node.state();
         for id in [Kind::Acl, Kind::Scram, Kind::Token].into_iter().flat_map(|kind| ids(state, kind)) {
-            notes.add(NoteCode::RevokedAccess, id.notation(None), describe_acl(Object::find(state, id.clone())));
+            notes.add(NoteCode::RevokedAccess, id.selector_text(None), describe_acl(Object::find(state, id.clone())));
         }
     }
     let is_empty = |id: &&i32| nodes.disks.iter().all(|disk| disk.node_id != **id || disk.dir.partitions.is_empty());
-    for id in nodes.brokers.iter().filter(is_empty).chain(&options.lost_nodes).filter(|_| is_outdated) {
+    for id in nodes.brokers.iter().filter(is_empty).chain(&options.lost_nodes).filter(|_| has_stale_metadata) {
         notes.add(NoteCode::UnknownReplicas, format!("node {id}"), "");
     }
     let drops_retention =
         options.drop_configs.iter().any(|key| key.contains("retention") || key.contains(CLEANUP_POLICY));
-    let disables_retention = !options.keep_retention && (is_outdated || has_disputed_config || drops_retention);
+    let disables_retention = !options.keep_retention && (has_stale_metadata || has_disputed_config || drops_retention);
     let allows_unclean = may_elect_unclean(copies.image(), nodes);
     let mut topics = Vec::new();
     for CandidateTopic { mut topic, origin, dirs } in wanted {
-        let is_outdated = is_outdated || origin != TopicOrigin::Source;
-        ReplicaPlacer { copies, nodes, notes, is_outdated }.place_topic(&mut topic, dirs, origin != TopicOrigin::Disks);
+        let has_stale_metadata = has_stale_metadata || origin != TopicOrigin::Source;
+        ReplicaPlacer { copies, nodes, notes, has_stale_metadata }.place_topic(
+            &mut topic,
+            dirs,
+            origin != TopicOrigin::Disks,
+        );
         let old_retention = RETENTION_KEYS.map(|key| (key, topic.configs.get(key).cloned()));
         for key in options.drop_configs.iter().filter(|key| topic.configs.remove(*key).is_some()) {
             notes.add(NoteCode::DroppedConfig, format!("config:TOPIC:{}/{key}", topic.name), "");
@@ -186,7 +190,7 @@ pub(super) fn reconcile_with_disks(
         }
         topics.push(topic);
     }
-    if is_outdated {
+    if has_stale_metadata {
         note_vanished_partitions(&topics, nodes, notes);
     }
     Ok(topics)
@@ -302,7 +306,7 @@ fn resolve_name_conflicts<'a>(
     options: &RecoverOptions,
     notes: &mut Notes,
 ) -> Result<Vec<CandidateTopic<'a>>, Refusal> {
-    if let Some(id) = options.keep.iter().find(|id| all.iter().all(|own| own.topic.id != **id)) {
+    if let Some(id) = options.keep_topic_ids.iter().find(|id| all.iter().all(|own| own.topic.id != **id)) {
         let message = format!("--keep {id}: no topic has this id");
         return Err(Reason::UnusedOption.refuse(message, "a deleted topic also needs --undelete"));
     }
@@ -311,7 +315,11 @@ fn resolve_name_conflicts<'a>(
     let mut kept = Vec::new();
     for (name, mut same_name_topics) in by_name {
         let name_priority = |own: &CandidateTopic<'_>| {
-            if options.keep.contains(&own.topic.id) { 2 } else { u8::from(own.replicas().any(Replica::has_messages)) }
+            if options.keep_topic_ids.contains(&own.topic.id) {
+                2
+            } else {
+                u8::from(own.replicas().any(Replica::has_messages))
+            }
         };
         same_name_topics.sort_by_cached_key(|own| (name_priority(own), own.origin == TopicOrigin::Source));
         if let [.., second, first] = same_name_topics.as_slice()

@@ -93,7 +93,7 @@ impl Storage {
     }
 
     /// Loads a file into `source`, mapping a large one if `mmap` is set. Damage to an archive member is a defect.
-    pub(crate) fn open(
+    pub(crate) fn load(
         &self,
         source: &SourceBuffers,
         path: &Path,

@@ -173,7 +173,7 @@ impl FuzzDriver {
                 0..3 => Some(Action::Resize(next(200), next(40))),
                 3 => self.load_action(next(8).into()),
                 4..10 => {
-                    Some(Action::Wheel { column: next(200), row: next(40), by: isize::from(byte).saturating_sub(7) })
+                    Some(Action::Wheel { column: next(200), row: next(40), lines: isize::from(byte).saturating_sub(7) })
                 }
                 10..16 => model.action_for_key(Key::Enter),
                 16..24 => Some(Action::Click { column: next(200), row: next(40), double: byte < 20 }),

@@ -16,7 +16,7 @@ pub(super) const MIN_WIDTH: u16 = 40;
 pub(super) const MIN_HEIGHT: u16 = 10;
 
 /// Below this height the tabs are left out, and the time bar has one line.
-const COMPACT_HEIGHT: u16 = 16;
+const MIN_HEIGHT_FOR_TABS: u16 = 16;
 /// The least height at which a panel is worth drawing, borders included.
 const MIN_PANEL_HEIGHT: u16 = 6;
 /// A panel that wants no more than this is completed before long lists grow.
@@ -48,7 +48,7 @@ pub(super) struct LayoutRequest {
     pub(super) banner_lines: usize,
     pub(super) detail_placement: Placement,
     /// Whether the user opened the details.
-    pub(super) details_open: bool,
+    pub(super) expands_details: bool,
     pub(super) has_time_bar: bool,
 }
 
@@ -83,9 +83,9 @@ impl Layout {
         if width < MIN_WIDTH || height < MIN_HEIGHT {
             return None;
         }
-        let tabs = u16::from(height >= COMPACT_HEIGHT);
+        let tabs = u16::from(height >= MIN_HEIGHT_FOR_TABS);
         let time = if request.has_time_bar { 1 + tabs } else { 0 };
-        let banner = if request.details_open { 0 } else { request.banner_lines.min(usize::from(height / 5)) as u16 };
+        let banner = if request.expands_details { 0 } else { request.banner_lines.min(usize::from(height / 5)) as u16 };
         let body = height - 2 - tabs - time - banner;
         let [header, tabs, banner, body, time, keys] =
             Split::vertical([1, tabs, banner, body, time, 1].map(Constraint::Length))
@@ -122,18 +122,18 @@ fn split_body(body: Rect, wanted: u16, filler_panels: u16, request: &LayoutReque
     let details = bordered_height(request.detail_lines);
     let is_beside = matches!(request.detail_placement, Placement::Beside { min_width: from, .. } if body.width >= from);
     let spare = body.height.saturating_sub(if is_beside { wanted.max(details) } else { wanted + details });
-    let spare = if spare < MIN_PANEL_HEIGHT || request.details_open { 0 } else { spare.min(filler_panels) };
+    let spare = if spare < MIN_PANEL_HEIGHT || request.expands_details { 0 } else { spare.min(filler_panels) };
     let height = body.height - spare;
     let [body, spare] = Split::vertical([height, spare].map(Constraint::Length)).areas(body);
     let panels = match request.detail_placement {
-        _ if request.is_dashboard => height * u16::from(!request.details_open),
+        _ if request.is_dashboard => height * u16::from(!request.expands_details),
         Placement::Beside { width_percent: percent, .. } if is_beside => {
             let [panels, detail] =
                 Split::horizontal([Constraint::Fill(1), Constraint::Percentage(percent)]).areas(body);
             return (panels, detail, spare);
         }
-        _ if request.details_open && height < 3 * MIN_PANEL_HEIGHT => 0,
-        _ if request.details_open => wanted.min((height / 4).max(MIN_PANEL_HEIGHT)),
+        _ if request.expands_details && height < 3 * MIN_PANEL_HEIGHT => 0,
+        _ if request.expands_details => wanted.min((height / 4).max(MIN_PANEL_HEIGHT)),
         _ if details == 0 => height,
         _ if wanted + details <= height => wanted,
         _ if height < 2 * MIN_PANEL_HEIGHT => height,

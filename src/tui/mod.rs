@@ -111,7 +111,7 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<Exit, BrowseE
         first => first.ok(),
     };
     let now = SystemTime::now().duration_since(UNIX_EPOCH).ok().and_then(|now| now.as_millis().try_into().ok());
-    let mut screen = terminal::Screen::open()?;
+    let mut screen = terminal::TerminalSession::open()?;
     terminal::spawn_input_reader(sender.clone());
     let settings = Settings {
         secrets: Secrets::Masked,

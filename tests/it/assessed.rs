@@ -56,7 +56,7 @@ pub(crate) fn assess_changed(from: &Path, change: impl FnOnce(&Path)) -> Assessm
 
 /// The errors and warnings that nothing else explains, in the order of the answer.
 pub(crate) fn alarms(answer: &Assessment) -> Vec<(Severity, &'static str)> {
-    answer.diagnosis.problems().map(|cause| (cause.problem.severity, cause.problem.code.as_str())).collect()
+    answer.diagnosis.actionable_causes().map(|cause| (cause.problem.severity, cause.problem.code.as_str())).collect()
 }
 
 /// The codes of [`alarms`].

@@ -124,7 +124,7 @@ codes! {
     /// A snapshot that does not match the log replayed up to its end.
     SnapshotDiffersFromLog = "snapshot-differs", Error;
     /// Other files in the directory show that the end of the log is missing.
-    MissingEnd = "missing-end", Error, ["CharSequence.length()\" because \"this.text\" is null"];
+    MissingLogEnd = "missing-end", Error, ["CharSequence.length()\" because \"this.text\" is null"];
     /// A snapshot that is ahead of the log.
     SnapshotAhead = "snapshot-ahead", Info;
     /// A segment or snapshot of the directory that the operating system refuses to open.
@@ -242,7 +242,7 @@ codes! {
     /// No record of a metadata.version.
     NoMetadataVersion = "no-metadata-version", Warning, ["Unknown metadata version for Feature"];
     /// A record of a version that the finalized metadata.version does not write yet.
-    VersionAheadOfLevel = "version-ahead-of-level", Warning;
+    PrematureRecordVersion = "version-ahead-of-level", Warning;
     /// A feature level that some or all releases do not support: their controllers stop at it.
     UnsupportedLevel = "unsupported-level", Warning, [
         "Unsupported metadata version - if you are currently upgrading",
@@ -256,7 +256,7 @@ codes! {
     /// A record in a version that no release reads yet: their controllers stop at it.
     DraftVersion = "draft-version", Info, ["Failed to deserialize record with type", "Can't read version * of "];
     /// A log directory id that two brokers have registered: a controller stops at the second.
-    SharedDirectory = "shared-directory", Error;
+    SharedDirectoryId = "shared-directory", Error;
 
     // disks: log directories against the metadata
     /// Log directories whose identities conflict, so that the broker refuses to start.
@@ -267,7 +267,7 @@ codes! {
         "Invalid reserved directory ID",
     ];
     /// A log directory without `meta.properties`.
-    NoIdentity = "no-identity", Error, ["No readable meta.properties files found", "No `meta.properties` found in"];
+    NoMetaProperties = "no-identity", Error, ["No readable meta.properties files found", "No `meta.properties` found in"];
     /// A log directory without a directory.id.
     NoDirectoryId = "no-directory-id", Info;
     /// A log directory of a node that the metadata does not know.
@@ -275,7 +275,7 @@ codes! {
     /// A log directory that its broker has not registered.
     UnregisteredDirectory = "unregistered-directory", Warning;
     /// A registered directory that is not among the broker's log directories.
-    AbsentDirectory = "absent-directory", Warning;
+    MissingLogDir = "absent-directory", Warning;
     /// Log directories whose topics are all unknown to the metadata.
     ForeignMetadata = "foreign-metadata", Error, ["does not exist in the metadata image", "treat it as a stray log"];
     /// A directory in a log directory that does not belong to a partition.
@@ -296,7 +296,7 @@ codes! {
     /// The directory of a partition with the name of one topic and the id of another.
     MisnamedDirectory = "misnamed-directory", Warning;
     /// A replica in a different directory than the metadata says.
-    WrongDirectory = "wrong-directory", Info;
+    WrongLogDir = "wrong-directory", Info;
     /// A directory that a broker renamed to -stray, and that Kafka never deletes.
     StrayDirectory = "stray-directory", Info;
     /// A replica without a directory.
@@ -334,7 +334,7 @@ codes! {
         "treat it as a stray log",
     ];
     /// A voter's disk that was restored to an earlier state, and continued from there.
-    NodeReset = "node-reset", Warning;
+    RolledBackVoter = "node-reset", Warning;
     /// The end of a log that the other nodes replaced, and that was probably never committed.
     UncommittedTail = "uncommitted-tail", Info;
     /// Logs that differ only in records that change no state.
@@ -424,14 +424,14 @@ impl Code {
                 | Self::OpenTransaction
                 | Self::DecommissionedVoter
                 | Self::NoMetadataVersion
-                | Self::VersionAheadOfLevel
+                | Self::PrematureRecordVersion
                 | Self::UnsupportedLevel
                 | Self::UnwritableState
                 | Self::DraftVersion
-                | Self::SharedDirectory
+                | Self::SharedDirectoryId
         );
         // The codes are ordered by layer, and those of the log directories come after all of reading.
-        self == Self::NoIdentity || self < Self::IdentityMismatch && !is_harmless
+        self == Self::NoMetaProperties || self < Self::IdentityMismatch && !is_harmless
     }
 }
 

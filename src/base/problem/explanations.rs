@@ -50,7 +50,7 @@ const KAFKA_READS_NORMALLY: &str = "Kafka reads it like any other.";
 const NO_ACTION_NEEDED: &str = "Nothing needs to be done.";
 const RENAMES_TO_STRAY: &str =
     "A broker renames the directory to -stray at start and does not serve it. Releases before 3.7 may delete it.";
-const SAVE_FIRST: &str = "Copy the directory before the broker starts, if its data matters.";
+const SAVE_PARTITION_DIR: &str = "Copy the directory before the broker starts, if its data matters.";
 const REFUSES_TO_START: &str = "Kafka refuses to start.";
 
 impl Code {
@@ -160,7 +160,7 @@ impl Code {
                 "Move the snapshot away before the node starts, if the log has everything.",
             )
             .quorum_advice("Otherwise compare with the other controllers."),
-            Self::MissingEnd => help(
+            Self::MissingLogEnd => help(
                 "The newest segments are gone, or the copy was made without its *.log files.",
                 "Kafka silently opens what is there, and forgets that there was more. Without any log it starts an \
                  empty cluster, and brokers treat all their partitions as strays.",
@@ -298,7 +298,7 @@ impl Code {
                 "Kafka 3.x assumes 3.0-IV1. A controller of 4.x stops.",
                 "Raise metadata.version with Kafka 3.9 before the upgrade to 4.x.",
             ),
-            Self::VersionAheadOfLevel => help(
+            Self::PrematureRecordVersion => help(
                 "The cluster went back to a lower metadata.version, or a patched release wrote the record.",
                 "Releases that know the record read it. An older one that only knows the finalized level stops.",
                 "Do not start an older release on this log.",
@@ -318,7 +318,7 @@ impl Code {
                 "A controller of a released Kafka stops at this record, and so does a broker that cannot decode it.",
                 "Start the build that wrote it.",
             ),
-            Self::SharedDirectory => help(
+            Self::SharedDirectoryId => help(
                 "The disk of one broker was copied to another one, with its meta.properties.",
                 "A controller stops at the second registration. Brokers apply it.",
                 "Stop the copy, and format its disk, so that it gets a new directory.id.",
@@ -328,7 +328,7 @@ impl Code {
                 REFUSES_TO_START,
                 "Mount the right disk. Do not change the cluster.id of a disk whose data you need.",
             ),
-            Self::NoIdentity => help(
+            Self::NoMetaProperties => help(
                 "The file meta.properties was deleted, or left out of the copy.",
                 REFUSES_TO_START,
                 "Write it again with version=1 and the node.id, cluster.id and directory.id of the registration. Do not \
@@ -349,7 +349,7 @@ impl Code {
                 "The broker registers the directory when it starts.",
                 "Check that this is the right disk.",
             ),
-            Self::AbsentDirectory => help(
+            Self::MissingLogDir => help(
                 "A disk failed, is not mounted, or was taken out of log.dirs. Or you did not name all log directories.",
                 "The broker recreates the missing replicas, and copies them from their leaders.",
                 "Mount the disk before the broker starts, if it has the only copy of a partition.",
@@ -372,25 +372,29 @@ impl Code {
             Self::RecreatedTopic => help(
                 "The topic was deleted while the broker was down, and another one has its name now.",
                 RENAMES_TO_STRAY,
-                SAVE_FIRST,
+                SAVE_PARTITION_DIR,
             ),
             Self::OrphanDirectory => help(
                 "The topic was deleted while the broker was down, or the disk is from another cluster.",
                 RENAMES_TO_STRAY,
-                SAVE_FIRST,
+                SAVE_PARTITION_DIR,
             ),
-            Self::NotAReplica => {
-                help("The replica was moved to another broker while this one was down.", RENAMES_TO_STRAY, SAVE_FIRST)
-            }
-            Self::NoTopicId => {
-                help("The file partition.metadata was deleted, or left out of the copy.", RENAMES_TO_STRAY, SAVE_FIRST)
-            }
+            Self::NotAReplica => help(
+                "The replica was moved to another broker while this one was down.",
+                RENAMES_TO_STRAY,
+                SAVE_PARTITION_DIR,
+            ),
+            Self::NoTopicId => help(
+                "The file partition.metadata was deleted, or left out of the copy.",
+                RENAMES_TO_STRAY,
+                SAVE_PARTITION_DIR,
+            ),
             Self::MisnamedDirectory => help(
                 "Somebody renamed the directory, or copied partition.metadata from another one.",
                 "The broker opens it under its name, and does not find it for its topic.",
                 "Give the directory its right name before the broker starts.",
             ),
-            Self::WrongDirectory => help(
+            Self::WrongLogDir => help(
                 "The replica was moved from disk to disk by hand.",
                 "The broker opens it here, and reports the directory to the controllers.",
                 NO_ACTION_NEEDED,
@@ -458,7 +462,7 @@ impl Code {
                 "Brokers that reach it truncate their own copies of the log, and rename their partitions to -stray.",
                 "Stop all nodes, and give the controllers a copy of the newest log that a broker has. Use persistent disks.",
             ),
-            Self::NodeReset => help(
+            Self::RolledBackVoter => help(
                 "The machine or its disk was restored from an older image, and the node has run since.",
                 "Kafka does not notice. Topics that were created in between are unknown to it.",
                 "Keep the older copy, and recreate what only it has.",

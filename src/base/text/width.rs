@@ -43,7 +43,7 @@ fn char_width(c: char) -> usize {
 }
 
 /// How many bytes of these characters fit into some columns.
-fn fitting_len(chars: impl Iterator<Item = char>, columns: usize) -> usize {
+fn bytes_that_fit(chars: impl Iterator<Item = char>, columns: usize) -> usize {
     let mut used = 0;
     let fitting = chars.take_while(|c| {
         used += char_width(*c);
@@ -55,18 +55,18 @@ fn fitting_len(chars: impl Iterator<Item = char>, columns: usize) -> usize {
 /// The text if it fits into some columns, else its start and `…`.
 pub(crate) fn truncate_end(text: &str, columns: usize) -> String {
     match columns {
-        _ if fitting_len(text.chars(), columns) == text.len() => text.to_owned(),
+        _ if bytes_that_fit(text.chars(), columns) == text.len() => text.to_owned(),
         0 => String::new(),
-        _ => format!("{}…", &text[..fitting_len(text.chars(), columns - 1)]),
+        _ => format!("{}…", &text[..bytes_that_fit(text.chars(), columns - 1)]),
     }
 }
 
 /// The text if it fits into some columns, else `…` and its end.
 pub(crate) fn truncate_start(text: &str, columns: usize) -> String {
     match columns {
-        _ if fitting_len(text.chars(), columns) == text.len() => text.to_owned(),
+        _ if bytes_that_fit(text.chars(), columns) == text.len() => text.to_owned(),
         0 => String::new(),
-        _ => format!("…{}", &text[text.len() - fitting_len(text.chars().rev(), columns - 1)..]),
+        _ => format!("…{}", &text[text.len() - bytes_that_fit(text.chars().rev(), columns - 1)..]),
     }
 }
 

@@ -12,7 +12,7 @@ use crate::image::State;
 use crate::kafka::codes::{AclOperation, AclResourceType};
 use crate::log::{Log, Origin, ServerProperties};
 use crate::model::{Column, DerivedState, Field, FieldType, Kind, Selector, UnknownField, Value};
-use crate::query::table::{Filter, FilterError, Table, count, select, sort};
+use crate::query::table::{Filter, FilterError, Table, count_by_field, select, sort};
 use crate::render::formats::rows::RowFormat;
 use crate::render::formats::table::{RowBuffer, TableWriter};
 use crate::render::{Page, Row, stopped_cluster_note, wrap_text};
@@ -128,7 +128,7 @@ pub(crate) fn run(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_
     let request = ListRequest::parse(args, *kind)?;
     let files = read_all_server_properties(&args.server_properties)?;
     let (state, unlisted) = match kind {
-        Kind::Problem => super::check::diagnose_state(&args.path, &files, global)?,
+        Kind::Problem => super::check::read_diagnosed_state(&args.path, &files, global)?,
         _ => (global.read_state(&args.path)?, 0),
     };
     let state = global.leak_on_exit(state);
@@ -285,7 +285,7 @@ fn print(
         reveal: table.reveals_secrets(),
     };
     if let Some(field) = request.count_by {
-        let mut counts = count(table, &rows, field, &keep_going).unwrap_or_default();
+        let mut counts = count_by_field(table, &rows, field, &keep_going).unwrap_or_default();
         counts.truncate(limit);
         let columns = [
             Column(field.name, field.value_type.element().unwrap_or(field.value_type)),

@@ -123,7 +123,7 @@ fn rows<'a>(outage: &'a Outage<'a>) -> impl Iterator<Item = PartitionRow<'a>> {
         let election = outage.predict_election(topic, partition);
         PartitionRow {
             without: &outage.failed.components,
-            object: Id::Partition(topic.id(), partition.id()).notation(Some(topic.name())),
+            object: Id::Partition(topic.id(), partition.id()).selector_text(Some(topic.name())),
             topic: topic.name(),
             partition: partition.id(),
             impact: affected.impact,

@@ -82,7 +82,7 @@ impl Cause {
     }
 
     /// Takes over another cause and its symptoms.
-    pub(crate) fn absorb(&mut self, mut other: Self) {
+    pub(crate) fn add_as_symptom(&mut self, mut other: Self) {
         self.symptoms.push(other.problem);
         self.symptoms.append(&mut other.symptoms);
     }
@@ -111,8 +111,9 @@ impl Cause {
             own.location.file == other.location.file
                 && (own.location == other.location || kind.is_some_and(FileKind::is_snapshot))
         });
-        let is_same_cut = own.code == Code::MissingEnd && matches!(other.code, Code::TruncatedBatch | Code::ZeroTail)
-            || (own.code, own.severity, other.code) == (Code::ZeroTail, Severity::Error, Code::MissingEnd);
+        let is_same_cut = own.code == Code::MissingLogEnd
+            && matches!(other.code, Code::TruncatedBatch | Code::ZeroTail)
+            || (own.code, own.severity, other.code) == (Code::ZeroTail, Severity::Error, Code::MissingLogEnd);
         let lacks_history = own.code == Code::LoneSegment && other.kafka_behavior.is_none();
         is_same_kind || self.needs_action() && (is_same_file || is_same_cut || lacks_history)
     }
@@ -124,7 +125,7 @@ pub(crate) fn group_by_cause(all: impl IntoIterator<Item = Cause>) -> Vec<Cause>
     for next in all {
         let is_near = |cause: &Cause| cause.nodes == next.nodes || next.scope == Scope::State;
         match causes.iter_mut().find(|cause| is_near(cause) && cause.explains(&next.problem)) {
-            Some(cause) => cause.absorb(next),
+            Some(cause) => cause.add_as_symptom(next),
             None => causes.push(next),
         }
     }
@@ -143,7 +144,7 @@ pub(crate) fn merge_across_nodes(all: Vec<Cause>) -> Vec<Cause> {
             Some(cause) if cause.problem == next.problem => cause.nodes.append(&mut next.nodes),
             Some(cause) => {
                 cause.nodes.append(&mut next.nodes);
-                cause.absorb(next);
+                cause.add_as_symptom(next);
             }
             None => causes.push(next),
         }

@@ -36,27 +36,29 @@ const CAUSAL_LINKS: &[CausalLink] = {
         (&[ReformattedVoter, StandaloneVoter], &[TooFewVoters], always),
         (
             &[ReformattedVoter, StandaloneVoter, RecordsAtRisk, EmptyVoter],
-            &[EmptyVoter, NoIdentity],
+            &[EmptyVoter, NoMetaProperties],
             covers_symptom_nodes,
         ),
         (&[DuplicateNodeId], &[Code::SERVER_PROPERTIES], covers_symptom_nodes),
-        (&[TooFewVoters], &[NoIdentity], |cause, _| cause.needs_action()),
+        (&[TooFewVoters], &[NoMetaProperties], |cause, _| cause.needs_action()),
         (&[ClusterIdMismatch], &[NeverElected], always),
         (&[ClusterIdMismatch], &[EmptyVoter], covers_symptom_nodes),
         (&[VoterListsDiffer], &[SideFileMismatch, UnregisteredNode], covers_symptom_nodes),
         // That some nodes have less than others hardly matters if none has it all.
-        (&[MissingEnd], &[RecordsAtRisk], |cause, symptom| {
+        (&[MissingLogEnd], &[RecordsAtRisk], |cause, symptom| {
             is_error(cause) && covers_symptom_nodes(cause, symptom) && cause.nodes.len() > symptom.nodes.len()
         }),
         // Between files, log directories and the state.
-        (&[AbsentDirectory], &[NoIdentity], |cause, symptom| is_error(cause) && covers_symptom_nodes(cause, symptom)),
+        (&[MissingLogDir], &[NoMetaProperties], |cause, symptom| {
+            is_error(cause) && covers_symptom_nodes(cause, symptom)
+        }),
         (
             &[MetadataBehindData],
             &[MetadataBehindData, OrphanDirectory, RecreatedTopic, NotAReplica, MissingReplica],
             always,
         ),
         (&[SnapshotDiffersFromLog], &[SnapshotsDisagree, Code::UNREGISTERED_BROKER], always),
-        (&[Code::ELR_WITHOUT_FEATURE], &[VersionAheadOfLevel], |cause, _| is_error(cause)),
+        (&[Code::ELR_WITHOUT_FEATURE], &[PrematureRecordVersion], |cause, _| is_error(cause)),
         (&[Code::CONFLUENT_SERVER], &[UnknownRecordType, UnknownRecordVersion, UnknownTag], always),
         (&[], &[OrphanDirectory], |cause, symptom| cause.loses_records() && covers_symptom_nodes(cause, symptom)),
     ]
@@ -126,7 +128,7 @@ pub(crate) fn link_causes(mut causes: Vec<Cause>) -> Vec<Cause> {
                 if cause.needs_action() {
                     cause.problem.severity = cause.problem.severity.max(symptom.problem.severity);
                 }
-                cause.absorb(symptom);
+                cause.add_as_symptom(symptom);
             }
             None => causes.insert(index, symptom),
         }
@@ -152,14 +154,15 @@ pub(crate) fn link_rule_problems(problems: Vec<Problem>, defects: &Defects) -> V
         }
     }
     let mut problems: Vec<Problem> = all.into_iter().map(|cause| cause.problem).collect();
-    let missing_end = defects.stored().iter().find(|defect| defect.code == Code::MissingEnd && defect.lost.is_some());
+    let missing_end =
+        defects.stored().iter().find(|defect| defect.code == Code::MissingLogEnd && defect.lost.is_some());
     for problem in &mut problems {
         if let Some(end) = missing_end.filter(|_| TRANSIENT_CODES.contains(&problem.code)) {
             demote_to_symptom(problem, &end.location, "this may have changed in the missing records");
         }
         // No release writes such a record at this level, so it does not reflect a controller's decision.
         let listed = problem.affected.as_ref().filter(|all| all.count == all.objects.len() as u64);
-        let mut early = defects.stored().iter().filter(|defect| defect.code == Code::VersionAheadOfLevel);
+        let mut early = defects.stored().iter().filter(|defect| defect.code == Code::PrematureRecordVersion);
         let early =
             early.find(|defect| listed.is_some_and(|all| all.objects.iter().all(|o| o.location == defect.location)));
         if let Some(defect) = early.filter(|_| problem.severity == Severity::Warning) {

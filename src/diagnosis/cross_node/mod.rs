@@ -7,7 +7,7 @@ use crate::base::error::Location;
 use crate::base::ids::{NodeId, Offset};
 use crate::base::problem::{Code, DataLoss, Defect, Fix, Problem, Severity, StartupEffect};
 use crate::base::text::{Thousands, Utc, counted, join_and};
-use crate::diagnosis::node_files::metadata_files::at_risk_detail;
+use crate::diagnosis::node_files::metadata_files::lost_objects_detail;
 use crate::evidence::log_dirs::registered_dirs;
 use crate::evidence::{Cluster, Fork, ForkKind, NodeIndex, compare_snapshots, normalize_cluster_id, overlap};
 use crate::predict::Election;
@@ -117,7 +117,7 @@ fn check_forks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
                 ),
             ),
             (ForkKind::Reset, _) => (
-                Code::NodeReset,
+                Code::RolledBackVoter,
                 format!(
                     "this node was reset to offset {}: {winning_names} is the current copy, not {names}",
                     fork.offset.plus(-1)
@@ -136,7 +136,8 @@ fn check_forks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
         for (nodes, rest) in
             [(&winning, &other), (&other, &winning)].into_iter().filter(|_| fork.kind != ForkKind::UncommittedTail)
         {
-            let objects = at_risk_detail(&cluster.nodes[nodes[0]], fork.offset, Some(cluster.nodes[rest[0]].state()));
+            let objects =
+                lost_objects_detail(&cluster.nodes[nodes[0]], fork.offset, Some(cluster.nodes[rest[0]].state()));
             let detail = objects.map(|(_, text)| (format!("only on {}", cluster.node_names(nodes)), text));
             cause.problem.details.extend(detail);
         }
@@ -179,7 +180,7 @@ fn check_standalone_voters(Election { cluster, voters, .. }: &Election<'_>) -> V
         let kafka = "lets it elect itself with an empty log, and other nodes may follow it";
         cause(cluster, Code::StandaloneVoter, &[node], summary).map_problem(|problem| problem.kafka_behavior(kafka))
     };
-    cluster.startable_nodes().into_iter().filter(is_standalone).map(report).collect()
+    cluster.one_copy_per_node().into_iter().filter(is_standalone).map(report).collect()
 }
 
 fn check_cluster_id_mismatches(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
@@ -219,7 +220,7 @@ fn check_cluster_id_mismatches(Election { cluster, .. }: &Election<'_>) -> Vec<C
 
 /// Several disks with one node id, unless they are that node at different times.
 fn check_repeated_node_ids(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cause> {
-    let current = cluster.startable_nodes();
+    let current = cluster.one_copy_per_node();
     let report = |older: NodeIndex| {
         let node = &cluster.nodes[older];
         let id = node.id().filter(|_| cluster.agrees_with_best(older))?;
@@ -262,7 +263,7 @@ fn check_repeated_node_ids(Election { cluster, voters, .. }: &Election<'_>) -> V
 // Kafka: QuorumState of 3.x refuses to start with other voters in its configuration than in quorum-state.
 fn check_voter_list_mismatches(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cause> {
     let mut lists: BTreeMap<Vec<NodeId>, Vec<NodeIndex>> = BTreeMap::new();
-    for node in cluster.startable_nodes().into_iter().filter(|&node| cluster.agrees_with_best(node)) {
+    for node in cluster.one_copy_per_node().into_iter().filter(|&node| cluster.agrees_with_best(node)) {
         let file = cluster.nodes[node].log.side_files().quorum_state.as_ref();
         let mut ids = file.and_then(|file| file.current_voters.clone()).unwrap_or_default();
         ids.sort_unstable();
@@ -321,7 +322,7 @@ fn check_records_at_risk(election: &Election<'_>) -> Vec<Cause> {
     let kafka =
         format!("lets {} elect a leader without these records, which are then lost", cluster.node_names(&nodes));
     vec![cause(cluster, Code::RecordsAtRisk, &nodes, summary).map_problem(|mut problem| {
-        problem.details.extend(at_risk_detail(&cluster.nodes[source], from, None));
+        problem.details.extend(lost_objects_detail(&cluster.nodes[source], from, None));
         let records = u64::try_from(last.0.saturating_sub(from.0).saturating_add(1)).ok();
         problem.kafka_behavior(kafka).lost(DataLoss { records, offsets: Some((from, last)), bytes: None })
     })]
@@ -329,7 +330,7 @@ fn check_records_at_risk(election: &Election<'_>) -> Vec<Cause> {
 
 fn check_too_few_voters(election: &Election<'_>) -> Vec<Cause> {
     let Election { cluster, voters, .. } = election;
-    let (current, voting) = (cluster.startable_nodes(), election.voting_nodes());
+    let (current, voting) = (cluster.one_copy_per_node(), election.voting_nodes());
     let is_unnamed = cluster.nodes.iter().any(|node| node.id().is_none());
     if voters.ids.is_empty() || voting.len() >= voters.majority() || current.len() < 2 || is_unnamed {
         return Vec::new();
@@ -413,7 +414,7 @@ fn check_stuck_followers(election: &Election<'_>) -> Vec<Cause> {
         cause(cluster, Code::LogEndsInsideBatch, &[node], summary)
             .map_problem(|problem| problem.kafka_behavior("stops it at its first fetch"))
     };
-    cluster.startable_nodes().into_iter().filter(is_stuck).map(report).collect()
+    cluster.one_copy_per_node().into_iter().filter(is_stuck).map(report).collect()
 }
 
 /// A log without meta.properties beside nodes that have one, while a voter is missing. On its own such a log looks
@@ -437,7 +438,7 @@ fn check_voters_without_meta_properties(election: &Election<'_>) -> Vec<Cause> {
             cluster.id()?
         );
         Some(
-            cause(cluster, Code::NoIdentity, &[node], summary)
+            cause(cluster, Code::NoMetaProperties, &[node], summary)
                 .map_problem(|p| p.severity(Severity::Warning).fix(Fix::new(fix))),
         )
     };

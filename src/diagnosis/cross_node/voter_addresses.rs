@@ -43,7 +43,7 @@ pub(in crate::diagnosis) fn check_voter_addresses(cluster: &Cluster, known: &[Ca
         let fix = Fix::new(format!("correct the ports in {key}"));
         Some(Cause::new(problem.severity(severity).kafka_behavior(kafka).fix(fix), Scope::Node, [node]))
     };
-    cluster.startable_nodes().into_iter().filter_map(check).collect()
+    cluster.one_copy_per_node().into_iter().filter_map(check).collect()
 }
 
 /// Where the controllers listen: by their own files, or else by their registrations. Those may be out of date if

@@ -45,7 +45,7 @@ fn advise_on_code(defect: &Defect) -> Option<&'static str> {
     Some(match defect.code {
         Code::NotPermitted => PermissionDenied::ADVICE,
         Code::BadArchive => "copy the files again: the originals may be complete",
-        Code::BadSideFile | Code::NoIdentity if is_meta_properties || defect.code == Code::NoIdentity => {
+        Code::BadSideFile | Code::NoMetaProperties if is_meta_properties || defect.code == Code::NoMetaProperties => {
             "recreate meta.properties with version=1, this node's node.id, the cluster.id of another node, and the \
              directory.id from its registration or the voter set"
         }
@@ -56,7 +56,7 @@ fn advise_on_code(defect: &Defect) -> Option<&'static str> {
             "do not raise any feature; restart the controller, so that it registers again, or remove it from the \
              quorum with kafka-metadata-quorum.sh"
         }
-        Code::SharedDirectory => {
+        Code::SharedDirectoryId => {
             "one of the two runs on a copy of the other's disk: stop it, and format its disk again so that it gets \
              new ids"
         }

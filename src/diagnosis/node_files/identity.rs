@@ -4,7 +4,7 @@ use crate::base::error::Location;
 use crate::base::ids::{NodeId, Uuid};
 use crate::base::problem::{Code, Fix, Problem, Problems, Severity, StartupEffect};
 use crate::base::text::{Thousands, counted, join_and};
-use crate::diagnosis::rule_runner::check_log_dir;
+use crate::diagnosis::rule_runner::run_log_dir_rules;
 use crate::evidence::Node;
 use crate::evidence::log_dirs::{LogDir, MetaPropertiesError, is_controller, registered_dirs};
 use crate::image::{Image, State};
@@ -69,8 +69,8 @@ fn no_identity_problem(dir: &LogDir) -> Problem {
     const AUDIT_FIRST: &str = "audit it together with the other nodes before you format it: empty voters can elect a leader with an empty log";
     const FORMAT: &str = "format it with kafka-storage.sh, with the cluster.id and the option --ignore-formatted";
     let summary = format!("log directory {} has no meta.properties", dir.path.display());
-    let absent = Problem::new(Code::NoIdentity, Location::file(&*dir.path), summary);
-    match &dir.identity {
+    let absent = Problem::new(Code::NoMetaProperties, Location::file(&*dir.path), summary);
+    match &dir.meta_properties {
         Ok(_) if dir.is_empty() => absent
             .startup_effect(StartupEffect::Refuses, "refuses to start until kafka-storage.sh has formatted it")
             .fix(Fix::new(AUDIT_FIRST).when("if it is a controller"))
@@ -102,7 +102,7 @@ pub(super) fn check_registration(
         let is_new = dirs.len() == 1
             && dir.partitions.is_empty()
             && dir.directory_id().is_some_and(|own| !registered.contains(&own));
-        for problem in check_log_dir(state, (id, dir.directory_id()), dir.metadata_dir.is_some() || is_new) {
+        for problem in run_log_dir_rules(state, (id, dir.directory_id()), dir.metadata_dir.is_some() || is_new) {
             // A problem in the metadata is the same for every directory, so report it once.
             if !problems.stored().contains(&problem) {
                 problems.push(problem);
@@ -159,7 +159,7 @@ fn absent_dir_problem(broker: NodeId, directory: Uuid, inventory: &ReplicaInvent
         replicas.map_or("no replica is".to_owned(), |all| counted(Thousands(all.count), "replica is", "replicas are"));
     let summary =
         format!("directory {directory} of broker {broker} is not among these log directories; {count} assigned to it");
-    let problem = Problem::new(Code::AbsentDirectory, Location::default(), summary).kafka_behavior(
+    let problem = Problem::new(Code::MissingLogDir, Location::default(), summary).kafka_behavior(
         "keeps its replicas offline while the failed directory is in log.dirs; once it is removed from log.dirs, \
          recreates them in the others",
     );

@@ -29,7 +29,7 @@ pub(crate) fn has_damaged_records(problems: &Defects) -> bool {
     let errors = problems.counts().filter(|(_, severity, _)| *severity == Severity::Error);
     errors
         .map(|(code, ..)| code)
-        .any(|code| code.is_data_damage() && !matches!(code, Code::NoIdentity | Code::BadSideFile))
+        .any(|code| code.is_data_damage() && !matches!(code, Code::NoMetaProperties | Code::BadSideFile))
 }
 
 /// Runs all checks of a node's metadata directory. `full_replay` is its state as read from [`reopen_from_earliest`].
@@ -99,7 +99,7 @@ pub(crate) fn rank_by_startup_effect(problems: &Problems, election: &Election<'_
     // A file that is damaged in the archive may be fine on the node.
     let in_archive: Vec<Problem> = all.iter().filter(|problem| problem.code == Code::BadArchive).cloned().collect();
     let mut first: Vec<Problem> = Vec::new();
-    for event in election.startups[node].blockers(problems.stored()) {
+    for event in election.startups[node].harmful_events(problems.stored()) {
         let here = all.iter().enumerate().filter(|(_, problem)| problem.location == event.location);
         let worst =
             here.max_by_key(|(index, problem)| (problem.code.severity(), Reverse(*index))).map(|(index, _)| index);
@@ -129,7 +129,7 @@ pub(crate) fn rank_by_startup_effect(problems: &Problems, election: &Election<'_
         downgrade_if_refetchable(problem, election, node);
         let is_truncated = problem.effect == Some(StartupEffect::Truncates) && problem.severity == Severity::Error;
         if let Some((from, _)) = problem.lost.as_ref().and_then(|lost| lost.offsets).filter(|_| is_truncated) {
-            problem.details.extend(at_risk_detail(&election.cluster.nodes[node], from, None));
+            problem.details.extend(lost_objects_detail(&election.cluster.nodes[node], from, None));
         }
     }
     first.sort_by_key(|problem| problem.code != Code::BadArchive);
@@ -137,7 +137,7 @@ pub(crate) fn rank_by_startup_effect(problems: &Problems, election: &Election<'_
 }
 
 /// A detail row with what administrators set in a node's records from an offset on.
-pub(crate) fn at_risk_detail(node: &Node, from: Offset, other: Option<&State>) -> Option<(String, String)> {
+pub(crate) fn lost_objects_detail(node: &Node, from: Offset, other: Option<&State>) -> Option<(String, String)> {
     let objects: Vec<String> = lost_objects(node, from, other).into_iter().rev().collect();
     (!objects.is_empty()).then(|| ("at risk".to_owned(), join_and(&objects)))
 }
@@ -147,11 +147,11 @@ fn is_symptom_of(other: &Problem, problem: &Problem, event: &StartupEvent) -> bo
     let last = |lost: &Option<DataLoss>| Some(lost.as_ref()?.offsets?.1);
     match (problem.code, other.code) {
         (Code::CrcMismatch | Code::NotABatch, Code::NotABatch) => other.location.file == problem.location.file,
-        (Code::CrcMismatch | Code::NotABatch, Code::MissingEnd) => {
+        (Code::CrcMismatch | Code::NotABatch, Code::MissingLogEnd) => {
             last(&other.lost).is_some_and(|end| Some(end) <= last(&event.lost))
         }
         (Code::NoFooter, Code::NoBaseSnapshot) => true,
-        (Code::MisnamedFile, Code::MissingEnd) => other
+        (Code::MisnamedFile, Code::MissingLogEnd) => other
             .suggested_rename
             .as_ref()
             .is_some_and(|(from, _)| Some(from.as_path()) == problem.location.file.as_deref()),
@@ -162,7 +162,7 @@ fn is_symptom_of(other: &Problem, problem: &Problem, event: &StartupEvent) -> bo
 /// Records that a node truncates or lacks are not lost if it can fetch them again.
 fn downgrade_if_refetchable(problem: &mut Problem, election: &Election<'_>, node: NodeIndex) {
     let is_truncated = problem.effect == Some(StartupEffect::Truncates);
-    if !is_truncated && problem.code != Code::MissingEnd {
+    if !is_truncated && problem.code != Code::MissingLogEnd {
         return;
     }
     let (cluster, own) = (election.cluster, &election.cluster.nodes[node]);

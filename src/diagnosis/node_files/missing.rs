@@ -10,7 +10,12 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 /// Reports replicas without a directory, unless the partitions were simply left out of this copy.
-pub(super) fn check_missing(node: &Node, report: &ReplicaInventory, registered: &[Uuid], problems: &mut Problems) {
+pub(super) fn check_missing_replicas(
+    node: &Node,
+    report: &ReplicaInventory,
+    registered: &[Uuid],
+    problems: &mut Problems,
+) {
     let (dirs, Some(id)) = (&node.log_dirs, node.id()) else { return };
     let is_used = |dir: &LogDir| node.log.storage().is_file(&dir.path.join(".lock"));
     if dirs.iter().all(|dir| dir.partitions.is_empty()) {
@@ -21,11 +26,11 @@ pub(super) fn check_missing(node: &Node, report: &ReplicaInventory, registered: 
             problems.push(problem.kafka_behavior("recreates them empty").fix(fix));
         } else if node.log.dir().is_none() && (node.config.is_some() || dirs.iter().any(is_used)) {
             // Nobody collects evidence and leaves out the metadata log too: this disk was wiped, or is not mounted.
-            if !problems.counts().any(|(code, ..)| code == Code::AbsentDirectory) {
+            if !problems.counts().any(|(code, ..)| code == Code::MissingLogDir) {
                 report_missing(id, &report.missing, problems);
             }
         } else if node.log.dir().is_some() && node.has_records() {
-            problems.retain_codes(|code| code != Code::AbsentDirectory);
+            problems.retain_codes(|code| code != Code::MissingLogDir);
             problems.downgrade_to_info(&[Code::UnregisteredDirectory]);
         }
         return;
@@ -38,7 +43,7 @@ pub(super) fn check_missing(node: &Node, report: &ReplicaInventory, registered: 
     report_missing(id, lost, problems);
     if !elsewhere.is_empty() {
         let summary = format!("some replicas of broker {id} are not here; it may have more log directories");
-        problems.push(Problem::new(Code::AbsentDirectory, Location::default(), summary).severity(Severity::Info));
+        problems.push(Problem::new(Code::MissingLogDir, Location::default(), summary).severity(Severity::Info));
     }
 }
 
@@ -49,11 +54,11 @@ fn report_missing<'a>(broker: NodeId, missing: impl IntoIterator<Item = &'a Miss
         match replica
             .renamed_dir
             .as_ref()
-            .filter(|_| replica.recovery == ReplicaRecovery::Lost && !replica.has_directory)
+            .filter(|_| replica.recovery == ReplicaRecovery::Lost && !replica.has_incomplete_dir)
         {
             Some((path, suffix)) => problems.push(renamed_dir_problem(broker, replica, path, *suffix)),
             None => {
-                let key = (&replica.topic, replica.topic_id, replica.has_directory, &replica.recovery);
+                let key = (&replica.topic, replica.topic_id, replica.has_incomplete_dir, &replica.recovery);
                 groups.entry(key).or_default().push(replica.partition);
             }
         }
@@ -67,7 +72,7 @@ fn report_missing<'a>(broker: NodeId, missing: impl IntoIterator<Item = &'a Miss
         };
         let (outcome, then) = match recovery {
             ReplicaRecovery::Copied => (String::new(), ", and copies their data from the leaders"),
-            ReplicaRecovery::Later(sources) => (
+            ReplicaRecovery::WaitsForBrokers(sources) => (
                 format!(", and nobody leads until {} starts", format_broker_choice(sources)),
                 ", and copies their data once another broker leads",
             ),

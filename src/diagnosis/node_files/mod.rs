@@ -22,7 +22,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// Checks the log directories of every node against the metadata to keep, or against its own if that has diverged.
-pub(super) fn check_log_dirs(cluster: &Cluster, reads_segments: bool) -> Vec<(ReplicaInventory, Problems)> {
+pub(super) fn check_log_dirs(cluster: &Cluster, reads_partition_logs: bool) -> Vec<(ReplicaInventory, Problems)> {
     let load = |node: &Node| StateWithDeletedTopics::new(node.state(), cluster.log_dirs());
     let best = load(cluster.best_node());
     let diverged =
@@ -33,14 +33,14 @@ pub(super) fn check_log_dirs(cluster: &Cluster, reads_segments: bool) -> Vec<(Re
         let metadata = Some(own.as_ref().unwrap_or(&best)).filter(|metadata| metadata_applies_to(metadata, node));
         (node, metadata, ReplicaInventory::new(node, metadata.map(|metadata| metadata.state.image())))
     });
-    let (mut nodes, current): (Vec<_>, _) = (nodes.collect(), cluster.startable_nodes());
+    let (mut nodes, current): (Vec<_>, _) = (nodes.collect(), cluster.one_copy_per_node());
     let running = nodes.iter_mut().enumerate().filter(|(index, _)| current.contains(index));
     let mut reports: Vec<_> = running.filter_map(|(_, (node, _, report))| Some((node.id()?.0, report))).collect();
     ReplicaInventory::mark_lost_on_all_brokers(&mut reports, best.state.image());
     let checked = nodes.into_par_iter().map(|(node, metadata, report)| {
         let mut problems = check_node(cluster, node, metadata, &report);
         problems.extend(metadata.and_then(|metadata| check_deleted_topics(node, metadata)).into_iter().collect());
-        if let Some(metadata) = metadata.filter(|_| reads_segments) {
+        if let Some(metadata) = metadata.filter(|_| reads_partition_logs) {
             problems
                 .extend(segments::check_segments(cluster, node, &report, metadata.state.image()).into_iter().collect());
         }
@@ -67,20 +67,21 @@ fn check_node(
     }
     problems.retain(|problem| {
         let is_same = |read: &Defect| {
-            read.code == problem.code && (read.location.file == problem.location.file || read.code == Code::NoIdentity)
+            read.code == problem.code
+                && (read.location.file == problem.location.file || read.code == Code::NoMetaProperties)
         };
         !node.defects().stored().iter().any(is_same)
     });
     if let Some((metadata, id)) = metadata.zip(node.id()) {
         let registered = registered_dirs(metadata.state.image(), id.0);
-        missing::check_missing(node, inventory, &registered, &mut problems);
+        missing::check_missing_replicas(node, inventory, &registered, &mut problems);
         if cluster.absent_voters().is_empty() && metadata.missing_records().is_none() {
             problems.extend(check_partition_epochs(node, metadata).into_iter().collect());
         }
         // The other disks may be fine elsewhere, unless the configuration has no others.
         let has_all = node.config.as_ref().is_some_and(|file| file.log_dirs().len() == node.log_dirs.len());
         if registered.len() > node.log_dirs.len() && !has_all {
-            problems.downgrade_to_info(&[Code::AbsentDirectory, Code::UnregisteredDirectory]);
+            problems.downgrade_to_info(&[Code::MissingLogDir, Code::UnregisteredDirectory]);
         }
     }
     if !cluster.nodes.iter().any(|node| node.has_records()) && node.log.find_missing_records().is_none() {
@@ -182,7 +183,7 @@ fn check_no_metadata_log(node: &Node) -> Option<Problem> {
     node.log_dirs.iter().flat_map(|dir| &dir.partitions).find(|partition_dir| partition_dir.suffix.is_none())?;
     let find = "look for __cluster_metadata-0 in metadata.log.dir and the other log.dirs, and give that directory too";
     let restore = Fix::new("restore its old meta.properties, and start it in ZooKeeper mode");
-    let problem = Problem::new(Code::MissingEnd, location, "this log directory has partitions, but no metadata log");
+    let problem = Problem::new(Code::MissingLogEnd, location, "this log directory has partitions, but no metadata log");
     let fixes = [Fix::new(find), restore.when("if it used ZooKeeper")].into_iter();
     // A node that has a metadata directory has run in KRaft mode, with its metadata here.
     Some(fixes.filter(|_| node.log.dir().is_none()).fold(problem.kafka_behavior(strays), Problem::fix))

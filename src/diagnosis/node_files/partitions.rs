@@ -20,7 +20,7 @@ pub(super) fn check_partition_dirs<'a>(
     inventory: &'a ReplicaInventory,
     metadata: Option<&'a StateWithDeletedTopics>,
 ) -> impl Iterator<Item = Problem> {
-    inventory.partitions(&node.log_dirs).filter_map(move |(log_dir, dir, classification)| {
+    inventory.classified_dirs(&node.log_dirs).filter_map(move |(log_dir, dir, classification)| {
         let mut problem = check_partition_dir(log_dir, dir, classification)
             .or_else(|| check_unassigned_dir(dir, classification.class, node.id()?, metadata?))?;
         problem.location = Location::file(log_dir.path.join(&*dir.name));
@@ -69,8 +69,8 @@ fn check_partition_dir(log_dir: &LogDir, dir: &PartitionDir, classification: &Di
                 .kafka_behavior("refuses to start while both are there")
                 .fix(Fix::new(choice + ", and move the other one away"))
         }
-        (DirClass::WrongDirectory, _, Some(assigned)) => {
-            problem(Code::WrongDirectory, format!("the metadata has {name} in another directory"))
+        (DirClass::WrongLogDir, _, Some(assigned)) => {
+            problem(Code::WrongLogDir, format!("the metadata has {name} in another directory"))
                 .expected_found(format!("directory {assigned}"), format!("directory {}", log_dir.directory_id()?))
                 .kafka_behavior("opens it here, and reports the directory to the controller")
         }
@@ -156,7 +156,7 @@ pub(super) fn check_foreign_metadata(
     inventory: &ReplicaInventory,
     metadata: &StateWithDeletedTopics,
 ) -> Option<Problem> {
-    let in_use = inventory.partitions(&node.log_dirs);
+    let in_use = inventory.classified_dirs(&node.log_dirs);
     let in_use =
         in_use.filter(|(.., classification)| !matches!(classification.class, DirClass::Stray | DirClass::Delete));
     let unknown_ids = in_use.map(|(_, dir, classification)| {

@@ -20,8 +20,8 @@ pub(super) fn check_segments(
     image: &Image,
 ) -> Vec<Problem> {
     // One that has lost its newest segment is reported as a missing replica.
-    let in_use = inventory.partitions(&node.log_dirs).filter(|(_, dir, classification)| {
-        matches!(classification.class, DirClass::Expected | DirClass::WrongDirectory) && !dir.has_lost_messages
+    let in_use = inventory.classified_dirs(&node.log_dirs).filter(|(_, dir, classification)| {
+        matches!(classification.class, DirClass::Expected | DirClass::WrongLogDir) && !dir.has_lost_messages
     });
     let check = |(log_dir, dir, _)| check_replica(cluster, &Replica::load(node, log_dir, dir)?, image);
     in_use.collect_vec().into_par_iter().filter_map(check).collect()
@@ -41,7 +41,7 @@ impl<'a> Replica<'a> {
 
     /// All replicas of its partition that are here, itself included.
     fn load_all(&self, cluster: &'a Cluster) -> Vec<Self> {
-        let nodes = cluster.startable_nodes().into_iter().map(|index| &*cluster.nodes[index]);
+        let nodes = cluster.one_copy_per_node().into_iter().map(|index| &*cluster.nodes[index]);
         let log_dirs = nodes.flat_map(|node| node.log_dirs.iter().map(move |log_dir| (node, log_dir)));
         log_dirs.filter_map(|(node, log_dir)| Self::load(node, log_dir, log_dir.find_replica_of(self.dir)?)).collect()
     }
@@ -65,7 +65,7 @@ fn check_replica(cluster: &Cluster, own: &Replica<'_>, image: &Image) -> Option<
         return None;
     }
     let all = own.load_all(cluster);
-    let compacted_below = all.iter().filter_map(|other| other.dir.entry_in(&other.log_dir.compacted_offsets)).max();
+    let compacted_below = all.iter().filter_map(|other| other.dir.offset_in(&other.log_dir.compacted_offsets)).max();
     let gaps = log.gaps_after(compacted_below).iter().rev().filter(|_| has_gaps).cloned();
     let corrupt = log.end_behind_damage.map(|end| log.end_offset.min(end.plus(-1))..end);
     let lost: Vec<Range<Offset>> = prefix.iter().cloned().chain(gaps).collect();

@@ -78,7 +78,7 @@ fn audit_to_end(log: &Arc<Log>, options: &AuditOptions) -> Audit {
 
 /// Runs the rules about a single log directory, which need not contain the log: who owns the disk, and whether a topic
 /// collides with the metadata directory.
-pub(crate) fn check_log_dir(state: &State, identity: (NodeId, Option<Uuid>), has_metadata: bool) -> Vec<Problem> {
+pub(crate) fn run_log_dir_rules(state: &State, identity: (NodeId, Option<Uuid>), has_metadata: bool) -> Vec<Problem> {
     let options = AuditOptions::default();
     let mut context = options.new_context(state, state.image().provenance().time);
     context.identity = Some(identity);
@@ -87,7 +87,7 @@ pub(crate) fn check_log_dir(state: &State, identity: (NodeId, Option<Uuid>), has
 }
 
 /// Runs the rule about a node's `server.properties`, without a pass over the partitions.
-pub(crate) fn check_config(state: &State, options: &AuditOptions) -> Option<Problem> {
+pub(crate) fn check_server_properties(state: &State, options: &AuditOptions) -> Option<Problem> {
     run_state_rule(SERVER_PROPERTIES_RULE, &options.new_context(state, state.image().provenance().time), options)?
         .into_problem()
 }
@@ -186,7 +186,7 @@ fn run_rules(state: &State, now: Timestamp, observer: LogRuleObserver, options: 
     let mut context = options.new_context(state, now);
     let scan = partition_scan::scan(&context, options);
     context.placements = scan.placements;
-    context.down_broker_impact = scan.down_impact;
+    context.down_broker_impact = scan.down_broker_impact;
     context.shared_address_impact = scan.shared_address_impact;
     context.unexplained_offline = scan.unexplained_offline;
     context.decommissions = observer.decommissions;
@@ -249,7 +249,7 @@ impl Observer for LogRuleObserver {
         EventFilter::SkipRoutineChanges
     }
 
-    fn change(&mut self, record: RecordRef, change: &Change) {
+    fn on_change(&mut self, record: RecordRef, change: &Change) {
         self.decommissions.on_change(record, change);
         for (rule, kept) in &mut self.by_rule {
             match rule.check {

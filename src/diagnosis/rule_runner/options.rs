@@ -22,7 +22,7 @@ pub struct AuditOptions {
     /// Previously accepted problems.
     pub baseline: Baseline,
     /// The maximum number of objects listed per problem.
-    pub max_objects: usize,
+    pub max_listed_objects: usize,
 }
 
 impl Default for AuditOptions {
@@ -33,7 +33,7 @@ impl Default for AuditOptions {
             now: None,
             runs_rules: true,
             baseline: Baseline::default(),
-            max_objects: 100,
+            max_listed_objects: 100,
         }
     }
 }
@@ -54,6 +54,6 @@ impl AuditOptions {
     }
 
     pub(super) fn new_violations<'a>(&'a self, rule: &'static Rule, image: &'a Image) -> Violations<'a> {
-        Violations::new(rule, image, self.max_objects, self.baseline.accepted_for(rule.code.id))
+        Violations::new(rule, image, self.max_listed_objects, self.baseline.accepted_for(rule.code.id))
     }
 }

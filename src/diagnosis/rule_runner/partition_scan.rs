@@ -9,7 +9,7 @@ use rayon::prelude::*;
 #[derive(Default)]
 pub(super) struct PartitionScan<'a> {
     pub(super) placements: BrokerPlacements<'a>,
-    pub(super) down_impact: PartitionImpact,
+    pub(super) down_broker_impact: PartitionImpact,
     pub(super) shared_address_impact: PartitionImpact,
     pub(super) unexplained_offline: Vec<(&'a Arc<Topic>, &'a Partition)>,
     pub(super) violations: Vec<(&'static Rule, Violations<'a>)>,
@@ -45,11 +45,11 @@ fn scan_topics<'a>(context: &Context<'a>, options: &'a AuditOptions, topics: &[&
                 && !partition.leader_candidates().electable_once_active.is_empty()
                 && partition.unclean_candidate_in_elr().is_none();
             match partition.missing_replica_cause() {
-                MissingReplicaCause::BrokerDown => count_impact(&mut scan.down_impact, partition),
+                MissingReplicaCause::BrokerDown => count_impact(&mut scan.down_broker_impact, partition),
                 MissingReplicaCause::SharedAddress => count_impact(&mut scan.shared_address_impact, partition),
                 MissingReplicaCause::Unexplained if state.is_offline() => {
                     scan.unexplained_offline.push((topic, state));
-                    scan.down_impact.offline += u64::from(waits_for_broker);
+                    scan.down_broker_impact.offline += u64::from(waits_for_broker);
                 }
                 MissingReplicaCause::NoneMissing
                 | MissingReplicaCause::CatchingUp
@@ -74,7 +74,7 @@ fn scan_topics<'a>(context: &Context<'a>, options: &'a AuditOptions, topics: &[&
 fn count_impact(impact: &mut PartitionImpact, partition: &PartitionContext<'_>) {
     impact.offline += u64::from(partition.state.is_offline());
     impact.under_min_isr += u64::from(partition.rejects_acks_all());
-    impact.out_of_sync += u64::from(!partition.state.is_offline());
+    impact.under_replicated += u64::from(!partition.state.is_offline());
 }
 
 impl PartitionScan<'_> {
@@ -83,7 +83,7 @@ impl PartitionScan<'_> {
         for (broker, placement) in next.placements {
             self.placements.entry(broker).or_default().merge(placement);
         }
-        self.down_impact.merge(next.down_impact);
+        self.down_broker_impact.merge(next.down_broker_impact);
         self.shared_address_impact.merge(next.shared_address_impact);
         self.unexplained_offline.extend(next.unexplained_offline);
         for ((_, violations), (_, more)) in self.violations.iter_mut().zip(next.violations) {

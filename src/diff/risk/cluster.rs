@@ -70,7 +70,9 @@ fn assess_registration(difference: &Difference, found: &mut RiskList) {
                 let is_weaker = (encrypts(old) && !encrypts(new)) || (authenticates(old) && !authenticates(new));
                 found.add_if(is_weaker, R::ListenerWeakened);
             }
-            (Some(Value::Range(_, old)), Some(Value::Range(_, new))) if field.name == "features.metadata.version" => {
+            (Some(Value::LevelRange(_, old)), Some(Value::LevelRange(_, new)))
+                if field.name == "features.metadata.version" =>
+            {
                 found.add_if(new < old, R::SoftwareOlder);
             }
             _ => {}

@@ -1,13 +1,19 @@
 //! Risks from changes to dynamic configs, static configs and quotas.
 
 use super::{Action, Difference, RiskAssessor, RiskCode as R, RiskList, Value};
-use crate::image::{Image, Resource};
+use crate::image::{ConfigResource, Image};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{Scope, config as defined, definition, topic_synonyms};
 use std::collections::BTreeSet;
 
 impl RiskAssessor<'_> {
-    pub(super) fn assess_config(&self, difference: &Difference, resource: &Resource, key: &str, found: &mut RiskList) {
+    pub(super) fn assess_config(
+        &self,
+        difference: &Difference,
+        resource: &ConfigResource,
+        key: &str,
+        found: &mut RiskList,
+    ) {
         let kind = ConfigResourceType(resource.kind);
         // The configs of a topic matter only if both states have the topic.
         let has_topic = |image: &Image| image.topics().by_name(&resource.name).is_some();
@@ -96,7 +102,7 @@ impl EffectiveValue {
 
 /// The value of a key that a resource does not set: the dynamic cluster-wide default, or else Kafka's default.
 // Kafka: KafkaConfigSchema.resolveEffectiveTopicConfig; static broker configs rank between the two.
-fn inherited_value(image: &Image, resource: &Resource, key: &str) -> Option<String> {
+fn inherited_value(image: &Image, resource: &ConfigResource, key: &str) -> Option<String> {
     let kind = ConfigResourceType(resource.kind);
     let scope = Scope::from_resource_type(kind)?;
     let definition = defined(scope, key)?;
@@ -106,7 +112,7 @@ fn inherited_value(image: &Image, resource: &Resource, key: &str) -> Option<Stri
         ConfigResourceType::BROKER if !resource.name.is_empty() => {}
         _ => names.clear(),
     }
-    let default = Resource { kind: ConfigResourceType::BROKER.0, name: "".into() };
+    let default = ConfigResource { kind: ConfigResourceType::BROKER.0, name: "".into() };
     let dynamic = image.configs().get(&default).and_then(|configs| {
         // Skip broker synonyms that use a different unit.
         let names = names.iter().filter(|name| !name.ends_with(".hours") && !name.ends_with(".minutes"));

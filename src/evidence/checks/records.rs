@@ -64,7 +64,7 @@ fn check_data_record(log: &Log, batch: &Batch<'_>, record: &Record<'_>, defects:
     let is_reported = batch.in_snapshot() || record.offset >= log.first_applied_offset();
     if !log.has_only_built_in_schemas() {
         let decoded = DecodedRecord::decode(log, record);
-        if !matches!(decoded, DecodedRecord::Typed(_) | DecodedRecord::Undecodable(_)) {
+        if !matches!(decoded, DecodedRecord::Builtin(_) | DecodedRecord::Undecodable(_)) {
             // Kafka's encoding of this record is unknown.
             let defect = decoded.defect(|| batch.record_location(record));
             if let Some(defect) = defect.filter(|_| !is_reported) {

@@ -144,7 +144,7 @@ impl Cluster {
     /// The `server.properties` of its nodes, followed by the `given` ones of other nodes.
     pub(crate) fn server_properties(&self, given: &[ServerProperties]) -> Vec<ServerProperties> {
         let mut files: Vec<_> =
-            self.startable_nodes().into_iter().filter_map(|node| self.nodes[node].config.clone()).collect();
+            self.one_copy_per_node().into_iter().filter_map(|node| self.nodes[node].config.clone()).collect();
         let ids: Vec<_> = files.iter().map(ServerProperties::node_id).collect();
         files.extend(given.iter().filter(|file| !ids.contains(&file.node_id())).cloned());
         files
@@ -157,7 +157,7 @@ impl Cluster {
     }
 
     /// The nodes that a start would run: of several copies of a node only the best, and no single files.
-    pub fn startable_nodes(&self) -> Vec<NodeIndex> {
+    pub fn one_copy_per_node(&self) -> Vec<NodeIndex> {
         let mut by_id: BTreeMap<Option<NodeId>, NodeIndex> = BTreeMap::new();
         for node in self.node_indexes().filter(|&node| self.nodes[node].metadata_dir().is_some()) {
             let rank = |node: NodeIndex| {
@@ -192,7 +192,7 @@ impl Cluster {
         let waiting = self.nodes.iter().filter(|node| node.log.segments().is_empty()).flat_map(|node| &node.log_dirs);
         waiting.flat_map(|dir| &dir.recovery_backups).find_map(|(plan, _)| {
             let lacks = |dir: &LogDir| dir.recovery_backups.iter().all(|(own, _)| own != plan);
-            let mut nodes = self.startable_nodes();
+            let mut nodes = self.one_copy_per_node();
             nodes.retain(|&node| self.nodes[node].log_dirs.iter().any(lacks));
             (!nodes.is_empty()).then_some((plan.as_str(), nodes))
         })

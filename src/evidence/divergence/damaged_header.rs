@@ -47,6 +47,6 @@ fn batches_around_breaks(node: &Node) -> Vec<usize> {
     let breaks = node.state().defects().stored().iter().filter(|defect| {
         matches!(defect.code, EpochDecreases | LeaderChangeMismatch | MisnumberedBatch | OffsetGap | OffsetOverlap)
     });
-    let batches = breaks.filter_map(|defect| Some(node.log.locate(&defect.location)?.0.index));
+    let batches = breaks.filter_map(|defect| Some(node.log.find_at_location(&defect.location)?.0.index));
     batches.flat_map(|index| [index.saturating_sub(1), index]).collect()
 }

@@ -104,11 +104,11 @@ fn records_equal(x: &Record<'_>, batch_x: &Batch<'_>, y: &Record<'_>, batch_y: &
         && x.key == y.key
         && (x.value == y.value
             || (batch_x.header.is_masked() || batch_y.header.is_masked())
-                && are_equal_unless_masked(x.value.unwrap_or_default(), y.value.unwrap_or_default()))
+                && eq_ignoring_masks(x.value.unwrap_or_default(), y.value.unwrap_or_default()))
 }
 
 /// Masking replaces bytes in place, and a mask matches any byte.
-fn are_equal_unless_masked(x: &[u8], y: &[u8]) -> bool {
+fn eq_ignoring_masks(x: &[u8], y: &[u8]) -> bool {
     let is_mask = |byte: &u8| [MASK_BYTE, 0xff].contains(byte);
     let frame_version = usize::from([x, y].iter().any(|value| value.first() == Some(&Frame::MASKED_FRAME_VERSION)));
     x.len() == y.len() && x.iter().zip(y).skip(frame_version).all(|(a, b)| a == b || is_mask(a) || is_mask(b))

@@ -68,7 +68,8 @@ pub struct PartitionDir {
     #[serde(skip)]
     pub has_lost_messages: bool,
     /// In a bundle, what was read from its segments, or why that failed.
-    pub bundled_log: Option<Box<std::result::Result<PartitionSummary, String>>>,
+    #[serde(rename = "bundledLog")]
+    pub bundled_summary: Option<Box<std::result::Result<PartitionSummary, String>>>,
 }
 
 impl PartitionDir {
@@ -87,13 +88,13 @@ impl PartitionDir {
     }
 
     /// Its partition's entry in one of the offset checkpoints of its log directory.
-    pub(crate) fn entry_in(&self, offsets: &BTreeMap<(String, i32), Offset>) -> Option<Offset> {
+    pub(crate) fn offset_in(&self, offsets: &BTreeMap<(String, i32), Offset>) -> Option<Offset> {
         offsets.get(&(self.topic().to_owned(), self.partition)).copied()
     }
 
     /// Where its log begins and ends, or why that cannot be read.
     pub(crate) fn summarize(&self, log_dir: &LogDir) -> std::result::Result<PartitionSummary, String> {
-        self.bundled_log
+        self.bundled_summary
             .as_deref()
             .cloned()
             .unwrap_or_else(|| PartitionSummary::load(&log_dir.storage, &log_dir.path.join(&*self.name)))
@@ -136,7 +137,7 @@ impl PartitionDir {
             newest_segment: None,
             segment_count: 0,
             has_lost_messages: false,
-            bundled_log: None,
+            bundled_summary: None,
         };
         if entry.kind == EntryKind::Link {
             return Some(dir);
@@ -171,7 +172,7 @@ pub struct LogDir {
     /// The disk or the archive that it is in.
     pub(crate) storage: Storage,
     /// Its `meta.properties`; `Ok(None)` if the file is absent.
-    pub identity: std::result::Result<Option<MetaProperties>, MetaPropertiesError>,
+    pub meta_properties: std::result::Result<Option<MetaProperties>, MetaPropertiesError>,
     /// Directories of partitions, by topic and number.
     pub partitions: Vec<PartitionDir>,
     /// Directories that Kafka would not create here.
@@ -211,7 +212,7 @@ impl LogDir {
         let mut dir = Self {
             path: path.into(),
             storage: storage.clone(),
-            identity: read_meta_properties(&storage, &path.join("meta.properties")),
+            meta_properties: read_meta_properties(&storage, &path.join("meta.properties")),
             partitions,
             unexpected_dirs: Vec::new(),
             recovery_backups: Vec::new(),
@@ -270,7 +271,7 @@ impl LogDir {
         let has_segments = self.partitions.iter().any(|dir| dir.newest_segment.is_some());
         for dir in self.partitions.iter_mut().filter(|dir| dir.suffix.is_none() && dir.valid_topic_id().is_some()) {
             let (base, has_bytes) = dir.newest_segment.unwrap_or_default();
-            if !has_bytes && dir.entry_in(&self.checkpointed_offsets) > Some(base) {
+            if !has_bytes && dir.offset_in(&self.checkpointed_offsets) > Some(base) {
                 (dir.has_lost_messages, self.is_copy_without_segments) = (has_segments, !has_segments);
             }
         }
@@ -310,7 +311,7 @@ impl LogDir {
 
     /// Its `meta.properties`, if present and valid.
     pub(crate) fn properties(&self) -> Option<&MetaProperties> {
-        self.identity.as_ref().ok()?.as_ref()
+        self.meta_properties.as_ref().ok()?.as_ref()
     }
 }
 

@@ -4,7 +4,7 @@ use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::NodeId;
 use crate::base::problem::Severity;
 use crate::evidence::{Node, collect};
-use crate::log::{BUNDLE_MANIFEST, LogOptions, SUPPLIED_CONFIG_FILE, ServerProperties, discover, may_be_log_file};
+use crate::log::{BUNDLE_MANIFEST, BUNDLED_CONFIG_FILE, LogOptions, ServerProperties, discover, may_be_log_file};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Component, Path, PathBuf};
@@ -105,8 +105,8 @@ impl BundleContents {
             return self.ignored.extend(errors.filter(|error| !error.is_not_found() && !node.log_dirs.is_empty()));
         };
         self.nodes_with_config_count += 1;
-        let bundled_path = match node.config_dir().filter(|_| given_configs.contains(config)) {
-            Some(dir) => dir.join(SUPPLIED_CONFIG_FILE),
+        let bundled_path = match node.supplied_config_dir().filter(|_| given_configs.contains(config)) {
+            Some(dir) => dir.join(BUNDLED_CONFIG_FILE),
             None => config.path.to_path_buf(),
         };
         self.parts.insert((PartKind::Config, normalize_path(&bundled_path)), config.path.to_path_buf());

@@ -15,7 +15,7 @@ pub(super) const LEFT_OUT_PLACEHOLDER: &[u8] = b"(left out of the bundle)";
 
 /// Keeps what is parsed of a file. Of anything else, such as an index, it only keeps whether it is all zeros, as after a
 /// lost write, or ends in zeros, as a preallocated index does.
-pub(super) fn mask_small_file(path: &Path, bytes: &[u8]) -> Vec<u8> {
+pub(super) fn mask_side_file(path: &Path, bytes: &[u8]) -> Vec<u8> {
     const INDEX_ENTRY_BYTES: usize = 8;
     let blank = || {
         let zeros = bytes.iter().rev().take_while(|byte| **byte == 0).count();
@@ -61,7 +61,7 @@ pub(super) fn mask_server_properties<'a>(properties: impl Iterator<Item = (&'a s
     };
     let lines = properties.filter_map(|(key, value)| {
         let kind = configs::definition(ConfigResourceType::BROKER, key).map(|config| config.kind);
-        let remark = find_remark(key, kind, value);
+        let remark = find_comment_start(key, kind, value);
         // What looks like the start of a remark may be in the middle of a password.
         let word_end = remark.and_then(|start| {
             value.match_indices(char::is_whitespace).map(|(index, space)| index + space.len()).find(|end| *end >= start)
@@ -79,7 +79,7 @@ pub(super) fn mask_server_properties<'a>(properties: impl Iterator<Item = (&'a s
 }
 
 /// Where something begins that cannot belong to a value: a remark, or a line that a stray backslash has joined to it.
-fn find_remark(key: &str, kind: Option<Type>, value: &str) -> Option<usize> {
+fn find_comment_start(key: &str, kind: Option<Type>, value: &str) -> Option<usize> {
     let is_word_char = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
     let may_have_spaces = [".dir", ".dirs", ".location", ".rules", "super.users"].iter().any(|end| key.ends_with(end));
     let value = value.trim_end();

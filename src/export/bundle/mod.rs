@@ -17,8 +17,8 @@ use crate::evidence::log_dirs::{LogDir, TopicIdFile, UNFINISHED_REPAIR_MARKER};
 use crate::image::Progress;
 use crate::kafka::secrets::MASK_BYTE;
 use crate::log::{
-    BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, BatchEntry, FileContent, FileKind, LOG_DIR_FILES, LogOptions,
-    MASKED_MARKER_FILE, SUPPLIED_CONFIG_FILE, ScannedFile, ServerProperties, file_name, may_be_log_file,
+    BUNDLED_CONFIG_FILE, BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, BatchEntry, FileContent, FileKind,
+    LOG_DIR_FILES, LogOptions, MASKED_MARKER_FILE, ScannedFile, ServerProperties, file_name, may_be_log_file,
     parse_log_file_offset, scan_file,
 };
 use crate::record::schema::Schemas;
@@ -85,11 +85,11 @@ pub fn write_bundle(
     }
     let mut archive = ArchiveWriter::new(out, &options.name, options.time, !options.reveal);
     archive.add_top_dir()?;
-    let mut packer = Packer { archive, options, progress, files: Storage::Disk, summary: BundleSummary::default() };
+    let mut packer = Packer { archive, options, progress, storage: Storage::Disk, summary: BundleSummary::default() };
     let base = contents.common_ancestor();
     for ((part, bundled_path), path) in &contents.parts {
         let name = bundled_path.strip_prefix(&base).unwrap_or(bundled_path);
-        packer.files = options.log.open_storage(path)?;
+        packer.storage = options.log.open_storage(path)?;
         match part {
             PartKind::MetadataDir => packer.pack_metadata_dir(path, name)?,
             PartKind::LogDir => packer.pack_log_dir(path, name)?,
@@ -119,7 +119,7 @@ struct Packer<'a> {
     options: &'a BundleOptions,
     progress: &'a dyn Progress,
     /// Where the current part is.
-    files: Storage,
+    storage: Storage,
     summary: BundleSummary,
 }
 
@@ -135,13 +135,13 @@ impl Packer<'_> {
 
     fn pack_metadata_dir(&mut self, dir: &Path, name: &Path) -> PackResult {
         let loaded = self.load_dir(dir)?;
-        self.archive.add_dir(name, self.files.permissions(dir))?;
+        self.archive.add_dir(name, self.storage.permissions(dir))?;
         self.mark_as_masked(name)?;
         let sizes = loaded.iter().map(|(_, file)| if let Ok(LoadedFile::Log(_, file)) = file { file.size } else { 0 });
         self.progress.set_total(sizes.sum::<u64>() as usize);
         for (path, file) in loaded {
             let name = name.join(path.file_name().unwrap_or_default());
-            if self.files.is_non_regular(&path) {
+            if self.storage.is_non_regular(&path) {
                 self.archive.add_dir(&name, None)?;
             } else {
                 self.pack_file(&path, &name, file)?;
@@ -154,12 +154,12 @@ impl Packer<'_> {
     /// and the epochs last, so they are never behind the log.
     fn load_dir(&self, dir: &Path) -> Result<Vec<(PathBuf, Result<LoadedFile>)>> {
         for _ in 0..MAX_LISTING_ATTEMPTS {
-            let mut paths = self.files.list(dir).map_err(|error| Error::io(error, dir))?;
-            paths.retain(|path| !path.ends_with(SUPPLIED_CONFIG_FILE) && !path.ends_with("server.properties"));
+            let mut paths = self.storage.list(dir).map_err(|error| Error::io(error, dir))?;
+            paths.retain(|path| !path.ends_with(BUNDLED_CONFIG_FILE) && !path.ends_with("server.properties"));
             paths.sort();
             let loaded: Vec<_> = paths.into_iter().map(|path| (path.clone(), self.load(&path))).collect();
             let has_vanished = |(path, file): &(PathBuf, Result<LoadedFile>)| {
-                file.as_ref().is_err_and(Error::is_not_found) && !self.files.is_link(path)
+                file.as_ref().is_err_and(Error::is_not_found) && !self.storage.is_link(path)
             };
             if !loaded.iter().any(has_vanished) {
                 return Ok(loaded);
@@ -173,13 +173,13 @@ impl Packer<'_> {
         let name = file_name(path);
         let is_index = parse_log_file_offset(name.trim_end_matches(".deleted")).is_some();
         let is_known = is_index || LOG_DIR_FILES.contains(&&*name) || SIDE_FILES.contains(&&*name);
-        if self.files.is_non_regular(path) {
+        if self.storage.is_non_regular(path) {
             return Err(Error::io(io::Error::other("not a regular file"), path));
         } else if may_be_log_file(path) {
             return self.load_log(path);
         } else if !is_known {
             // It could hold anything, even messages.
-            return Ok(LoadedFile::Other(if self.files.size(path) == Some(0) {
+            return Ok(LoadedFile::Other(if self.storage.size(path) == Some(0) {
                 Vec::new()
             } else {
                 LEFT_OUT_PLACEHOLDER.into()
@@ -187,18 +187,18 @@ impl Packer<'_> {
         }
         // Never mapped: Kafka shrinks an index when it rolls the segment.
         let source = SourceBuffers::default();
-        Ok(LoadedFile::Other(source.bytes(self.files.open(&source, path, false, &mut Defects::default())?).to_vec()))
+        Ok(LoadedFile::Other(source.bytes(self.storage.load(&source, path, false, &mut Defects::default())?).to_vec()))
     }
 
     fn load_log(&self, path: &Path) -> Result<LoadedFile> {
-        let (content, file) = scan_file(&self.files, path, &self.options.log)?;
+        let (content, file) = scan_file(&self.storage, path, &self.options.log)?;
         Ok(LoadedFile::Log(content, Box::new(file)))
     }
 
     fn pack_file(&mut self, path: &Path, name: &Path, loaded: Result<LoadedFile>) -> PackResult {
-        let permissions = self.files.permissions(path);
+        let permissions = self.storage.permissions(path);
         // A link may lead to a file that only our user may read, so it must prove to be metadata.
-        let reveal = self.options.reveal && !self.files.is_link(path);
+        let reveal = self.options.reveal && !self.storage.is_link(path);
         let bytes = match loaded {
             Err(error) if error.as_permission_denied().is_some() => return Err(error.into()),
             Err(error) => {
@@ -206,7 +206,7 @@ impl Packer<'_> {
                 return Ok(self.archive.add_unreadable(name)?);
             }
             Ok(LoadedFile::Other(bytes)) if reveal => bytes,
-            Ok(LoadedFile::Other(bytes)) => mask_side_files::mask_small_file(path, &bytes),
+            Ok(LoadedFile::Other(bytes)) => mask_side_files::mask_side_file(path, &bytes),
             Ok(LoadedFile::Log(FileContent::DataTopicLog, _)) => return Ok(()),
             Ok(LoadedFile::Log(content, file)) => {
                 self.advance(file.size as usize)?;
@@ -238,29 +238,29 @@ impl Packer<'_> {
     }
 
     fn pack_config(&mut self, path: &Path, name: &Path) -> PackResult {
-        let config = ServerProperties::load(&self.files, path)?;
-        let bytes = if self.options.reveal && (config.node_id().is_some() || !self.files.is_link(path)) {
-            self.files.head(path, u64::MAX).map_err(|error| Error::io(error, path))?.0
+        let config = ServerProperties::load(&self.storage, path)?;
+        let bytes = if self.options.reveal && (config.node_id().is_some() || !self.storage.is_link(path)) {
+            self.storage.head(path, u64::MAX).map_err(|error| Error::io(error, path))?.0
         } else {
             mask_side_files::mask_server_properties(config.keys().filter_map(|key| Some((key, config.get(key)?))))
         };
-        Ok(self.archive.add_file(name, self.files.permissions(path), &bytes)?)
+        Ok(self.archive.add_file(name, self.storage.permissions(path), &bytes)?)
     }
 
     /// Packs the files that Kafka keeps directly in a log directory.
     fn pack_top_level_files(&mut self, dir: &Path, name: &Path) -> PackResult {
-        if self.files.is_file(&dir.join("bootstrap.checkpoint")) {
+        if self.storage.is_file(&dir.join("bootstrap.checkpoint")) {
             self.mark_as_masked(name)?;
         }
         // Only its presence matters.
-        if self.files.is_file(&dir.join(".lock")) {
-            self.archive.add_file(&name.join(".lock"), self.files.permissions(&dir.join(".lock")), &[])?;
+        if self.storage.is_file(&dir.join(".lock")) {
+            self.archive.add_file(&name.join(".lock"), self.storage.permissions(&dir.join(".lock")), &[])?;
         }
         for file in LOG_DIR_FILES {
             match self.load(&dir.join(file)) {
                 Err(error) if error.is_not_found() => {}
                 // A diagnosis does not follow these links.
-                _ if file.ends_with("-checkpoint") && self.files.is_link(&dir.join(file)) => {}
+                _ if file.ends_with("-checkpoint") && self.storage.is_link(&dir.join(file)) => {}
                 loaded => self.pack_file(&dir.join(file), &name.join(file), loaded)?,
             }
         }
@@ -268,19 +268,19 @@ impl Packer<'_> {
     }
 
     fn pack_log_dir(&mut self, path: &Path, name: &Path) -> PackResult {
-        self.archive.add_dir(name, self.files.permissions(path))?;
+        self.archive.add_dir(name, self.storage.permissions(path))?;
         // The offset checkpoints come first, so that they are not ahead of the partitions.
         self.pack_top_level_files(path, name)?;
         let dir = LogDir::read(path, &self.options.log)?;
         for other in dir.unexpected_dirs.iter().map(|other| Path::new(&**other)) {
-            self.archive.add_dir(&name.join(other), self.files.permissions(&path.join(other)))?;
+            self.archive.add_dir(&name.join(other), self.storage.permissions(&path.join(other)))?;
         }
         self.pack_partitions(&dir, name)?;
         // Of what `apply` left, a diagnosis needs to know whether it finished, and what it set aside.
         for (_, backup) in &dir.recovery_backups {
             let name = name.join(backup.file_name().unwrap_or_default());
-            self.archive.add_dir(&name, self.files.permissions(backup))?;
-            if self.files.is_file(&backup.join(UNFINISHED_REPAIR_MARKER)) {
+            self.archive.add_dir(&name, self.storage.permissions(backup))?;
+            if self.storage.is_file(&backup.join(UNFINISHED_REPAIR_MARKER)) {
                 self.archive.add_file(&name.join(UNFINISHED_REPAIR_MARKER), None, &[])?;
             }
             if let Ok(old) = LogDir::read(&backup.join("old"), &self.options.log) {
@@ -298,7 +298,7 @@ impl Packer<'_> {
             for (partition, log) in chunk.iter().zip(logs) {
                 if let Err(reason) = &log {
                     let path = dir.path.join(&*partition.name);
-                    let is_on_disk = partition.bundled_log.is_none();
+                    let is_on_disk = partition.bundled_summary.is_none();
                     // A running broker has renamed or deleted it.
                     if is_on_disk
                         && dir.storage.is_missing(&path)
@@ -309,7 +309,7 @@ impl Packer<'_> {
                     self.summary.warnings.push(Error::io(io::Error::other(reason.clone()), &path));
                 }
                 let mut partition = partition.clone();
-                partition.bundled_log = Some(Box::new(log));
+                partition.bundled_summary = Some(Box::new(log));
                 // The reason may quote the file.
                 if let TopicIdFile::Malformed(reason) = &mut partition.topic_id
                     && !self.options.reveal

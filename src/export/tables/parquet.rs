@@ -102,11 +102,11 @@ fn format_column_schema(&Column(name, kind): &Column) -> String {
         T::Real => format!("optional double {name};"),
         T::Bool => format!("optional boolean {name};"),
         T::Time => format!("optional int64 {name} (TIMESTAMP(MILLIS,true));"),
-        T::Text | T::Id => format!("optional binary {name} (STRING);"),
+        T::Text | T::Uuid => format!("optional binary {name} (STRING);"),
         T::Fields => format!("optional binary {name} (JSON);"),
         T::LevelRange => format!("optional group {name} {{ {RANGE} }}"),
         T::Numbers => list("required int64 element;"),
-        T::Texts | T::Ids => list("required binary element (STRING);"),
+        T::Texts | T::Uuids => list("required binary element (STRING);"),
         T::Endpoints => map(ENDPOINT),
         T::FeatureRanges => map(RANGE),
     }
@@ -121,7 +121,8 @@ fn encode_group(
     properties: &WriterPropertiesPtr,
 ) -> Result<Vec<(Bytes, ColumnCloseResult)>> {
     let mut pages: Vec<_> = schema.columns().iter().map(|_| TrackedWrite::new(Vec::new())).collect();
-    let new_column = |&Column(_, kind)| ColumnBuffer { kind, reveal, leaves: Vec::new(), ids: HashMap::default() };
+    let new_column =
+        |&Column(_, kind)| ColumnBuffer { kind, reveal, leaves: Vec::new(), id_text_cache: HashMap::default() };
     let mut batch = RowBatch { columns: table.columns.iter().map(new_column).collect(), rows: 0..0, next_column: 0 };
     let mut writers = Vec::new();
     for (index, (leaf, out)) in schema.columns().iter().zip(&mut pages).enumerate() {
@@ -163,8 +164,8 @@ impl CellWriter for RowBatch {
         for (field, column) in row.fields.iter().zip(&mut self.columns) {
             match column.leaves.as_mut_slice() {
                 _ if column.kind == T::Fields => column.write(&|sink| row.write(field, sink)),
-                [leaf] if row.is_same_as_previous(field) && !leaf.is_repeated => leaf.repeats += 1,
-                [leaf] if leaf.repeats > 0 => {
+                [leaf] if row.is_same_as_previous(field) && !leaf.is_repeated => leaf.pending_repeats += 1,
+                [leaf] if leaf.pending_repeats > 0 => {
                     leaf.expand_repeats();
                     column.write(&|sink| row.write(field, sink));
                 }
@@ -185,7 +186,7 @@ struct LeafBuffer {
     /// How many values there are, with the nulls.
     len: usize,
     /// How often the last value is yet to be repeated.
-    repeats: usize,
+    pending_repeats: usize,
     /// Up to the last null or empty collection.
     def_levels: Vec<i16>,
     rep_levels: Vec<i16>,
@@ -237,7 +238,7 @@ impl LeafBuffer {
         fn repeat_last<V: Copy>(values: &mut Vec<V>, count: usize) {
             values.extend(values.last().map(|last| std::iter::repeat_n(*last, count)).into_iter().flatten());
         }
-        let count = std::mem::take(&mut self.repeats);
+        let count = std::mem::take(&mut self.pending_repeats);
         if self.def_levels.len() == self.len {
             repeat_last(&mut self.def_levels, count);
         } else if let Some(text) = self.texts[..self.text_count].last().filter(|_| count > 0).cloned() {
@@ -277,7 +278,7 @@ struct ColumnBuffer {
     reveal: bool,
     leaves: Vec<LeafBuffer>,
     /// Saves formatting each id again.
-    ids: HashMap<Uuid, ByteArray, foldhash::fast::RandomState>,
+    id_text_cache: HashMap<Uuid, ByteArray, foldhash::fast::RandomState>,
 }
 
 impl ColumnBuffer {
@@ -296,7 +297,7 @@ impl ValueSink for ColumnBuffer {
         match (value, self.leaves.as_mut_slice()) {
             (Value::Null | Value::AtOrBefore(_), _) => self.null(),
             (Value::Uuid(id) | Value::Directory(id), [leaf]) => {
-                let text = self.ids.entry(*id).or_insert_with(|| id.to_string().into_bytes().into());
+                let text = self.id_text_cache.entry(*id).or_insert_with(|| id.to_string().into_bytes().into());
                 leaf.push_shared_text(text.clone());
             }
             // The old and new value of an event can have any type.
@@ -305,7 +306,7 @@ impl ValueSink for ColumnBuffer {
             (Value::Real(number), [leaf]) => leaf.mark_present().reals.push(*number),
             (Value::Time(time), _) if time.0 >= 0 => self.int(time.0.min(MAX_TIMESTAMP_MS)),
             (Value::Int(_) | Value::Count(_) | Value::Size(_), _) => self.int(value.as_i64().unwrap_or(i64::MAX)),
-            (Value::Range(min, max), [.., min_leaf, max_leaf]) => {
+            (Value::LevelRange(min, max), [.., min_leaf, max_leaf]) => {
                 min_leaf.mark_present().ints.push((*min).into());
                 max_leaf.mark_present().ints.push((*max).into());
             }

@@ -121,7 +121,7 @@ impl LogActivity {
         let valid_batches = || {
             log.batches().filter(|batch| {
                 let base = batch.header.base_offset;
-                !batch.in_snapshot() && batch.may_be_applied() && log.includes_offset(base)
+                !batch.in_snapshot() && batch.may_be_applied() && log.is_within_cutoff(base)
             })
         };
         let span = span(valid_batches());
@@ -259,7 +259,7 @@ fn snapshots(log: &Log) -> Vec<SnapshotInfo> {
         let kind = FileKind::from_name(&name).filter(|_| name.ends_with(".checkpoint"))?;
         let FileKind::Snapshot { snapshot_end: end, epoch } = kind else { return None };
         let time = log.batch_at_offset(end.plus(-1)).map(|batch| batch.header.max_timestamp);
-        let is_listed = !kind.is_bootstrap() && log.includes_offset(end.plus(-1));
+        let is_listed = !kind.is_bootstrap() && log.is_within_cutoff(end.plus(-1));
         is_listed.then(|| SnapshotInfo { end, epoch, bytes: log.storage().size(path).unwrap_or(0), time })
     };
     let mut all: Vec<_> = used.into_iter().chain(others).filter_map(snapshot).collect();

@@ -43,13 +43,13 @@ pub struct Shutdown {
     /// The brokers that left, by id.
     pub departures: BTreeMap<i32, BrokerDeparture>,
     /// Milliseconds that the log continued after the last one had left.
-    pub trailing_ms: i64,
+    pub ms_to_log_end: i64,
     /// Whether partition leaders were elected later, which shows that a controller and some brokers kept running.
     pub has_later_partition_elections: bool,
     /// The election with which the controllers came back after the last broker had left.
     pub controller_restart: Option<(Offset, Timestamp)>,
-    /// Like `trailing_ms`, but including the records past the requested moment.
-    full_trailing_ms: i64,
+    /// Like `ms_to_log_end`, but including the records past the requested moment.
+    ms_to_uncut_end: i64,
 }
 
 /// How a cluster was stopped.
@@ -88,7 +88,7 @@ enum BrokerEvent {
     UnregisteredAfterLeaving,
     Unfenced,
     /// A partition got a leader.
-    LeaderElected,
+    PartitionElection,
 }
 
 /// An event and its position in the log.
@@ -99,7 +99,7 @@ struct PositionedEvent {
     offset: Offset,
     time: Timestamp,
     /// Milliseconds that the log continued after it, excluding time without an active controller.
-    trailing_ms: i64,
+    ms_to_log_end: i64,
 }
 
 impl Shutdown {
@@ -113,7 +113,7 @@ impl Shutdown {
         let [mut last_controlled, mut last_killed, mut first_registered] = [None::<&PositionedEvent>; 3];
         for entry in &recent_events {
             let precedes = |other: Option<&PositionedEvent>| other.is_some_and(|it| it.batch_index > entry.batch_index);
-            let ms_until_last_kill = last_killed.map(|last| entry.trailing_ms - last.trailing_ms);
+            let ms_until_last_kill = last_killed.map(|last| entry.ms_to_log_end - last.ms_to_log_end);
             let id = match entry.event {
                 E::Fenced(_) if precedes(last_controlled) || ms_until_last_kill > Some(MAX_FENCING_SPREAD_MS) => break,
                 // After a cold start, the first broker may register just before the old sessions of the others expire.
@@ -128,7 +128,7 @@ impl Shutdown {
                     break;
                 }
                 E::ShutdownStarted(id) | E::Fenced(id) | E::Stopped(id) | E::Registered(id) => id,
-                E::Unregistered(_) | E::UnregisteredAfterLeaving | E::Unfenced | E::LeaderElected => continue,
+                E::Unregistered(_) | E::UnregisteredAfterLeaving | E::Unfenced | E::PartitionElection => continue,
             };
             let run = run.get_or_insert_with(|| Self {
                 first_batch_index: entry.batch_index,
@@ -136,11 +136,11 @@ impl Shutdown {
                 last_event_offset: entry.offset,
                 last_event_time: entry.time,
                 departures: BTreeMap::new(),
-                trailing_ms: entry.trailing_ms,
+                ms_to_log_end: entry.ms_to_log_end,
                 has_later_partition_elections: partition_election_time
                     .is_some_and(|time| time.millis_since(entry.time) > MAX_FAILOVER_MS),
                 controller_restart,
-                full_trailing_ms: entry.trailing_ms.saturating_add(millis_after_cutoff(log)),
+                ms_to_uncut_end: entry.ms_to_log_end.saturating_add(millis_after_cutoff(log)),
             });
             run.first_batch_index = match entry.event {
                 E::Fenced(_) => first_fencing_batch(log, entry.batch_index),
@@ -193,7 +193,7 @@ impl Shutdown {
         }
         // A registration or election implies an active controller.
         let has_kept_running = self.has_later_partition_elections || self.has_reregistered_broker();
-        if has_kept_running || self.full_trailing_ms > Self::MAX_NODE_STOP_MS || self.has_crashed_broker(before) {
+        if has_kept_running || self.ms_to_uncut_end > Self::MAX_NODE_STOP_MS || self.has_crashed_broker(before) {
             return false;
         }
         // The last nodes cannot record their own stop, so only their files show whether they ran on.
@@ -210,7 +210,7 @@ impl Shutdown {
     /// Whether the shutdown was controlled, or no broker crashed and the log ends soon after. `image` is the state
     /// before it or, if that is unknown, after it.
     pub(crate) fn is_orderly(&self, image: &Image) -> bool {
-        self.is_controlled() || self.full_trailing_ms <= MAX_DEPARTURE_GAP_MS && !self.has_crashed_broker(image)
+        self.is_controlled() || self.ms_to_uncut_end <= MAX_DEPARTURE_GAP_MS && !self.has_crashed_broker(image)
     }
 
     /// Whether a broker was fenced while it led partitions. After a cold start that is how the old sessions end.
@@ -250,7 +250,7 @@ impl Shutdown {
 
     /// Whether the controllers kept running long after the last broker left.
     pub(crate) fn controllers_kept_running(&self) -> bool {
-        self.trailing_ms > MAX_DEPARTURE_GAP_MS
+        self.ms_to_log_end > MAX_DEPARTURE_GAP_MS
     }
 
     /// Whether it began before the end of the snapshot, so that replay never passes through the state before it.
@@ -285,7 +285,7 @@ fn read_log_tail(log: &Log) -> LogTail {
     let mut next_batch: Option<Batch<'_>> = None;
     let (mut elapsed_ms, mut last_event_ms, mut has_seen_no_op) = (0i64, None::<i64>, false);
     let batches = (0..log.batch_count()).rev().take(MAX_SCANNED_BATCHES).filter_map(|index| log.batch(index));
-    let batches = batches.filter(|batch| batch.may_be_applied() && log.includes_offset(batch.header.base_offset));
+    let batches = batches.filter(|batch| batch.may_be_applied() && log.is_within_cutoff(batch.header.base_offset));
     'log: for batch in batches.take_while(|batch| !batch.in_snapshot()) {
         let (batch_index, time) = (batch.index, batch.header.max_timestamp);
         if let Some(later) = next_batch {
@@ -305,14 +305,14 @@ fn read_log_tail(log: &Log) -> LogTail {
         for (offset, event) in broker_events(&batch, &mut has_seen_no_op, needs_election).into_iter().rev() {
             match event {
                 E::Unfenced => break 'log,
-                E::LeaderElected => {
+                E::PartitionElection => {
                     partition_election_time.get_or_insert(time);
                     continue;
                 }
                 E::Unregistered(_) => {}
                 _ => last_event_ms = Some(elapsed_ms),
             }
-            recent_events.push(PositionedEvent { event, batch_index, offset, time, trailing_ms: elapsed_ms });
+            recent_events.push(PositionedEvent { event, batch_index, offset, time, ms_to_log_end: elapsed_ms });
         }
     }
     // What a fencing or an unregistration means depends on earlier events.
@@ -403,7 +403,7 @@ fn broker_events(batch: &Batch<'_>, has_seen_no_op: &mut bool, include_elections
         return events;
     }
     let records = batch.records().map_while(Result::ok);
-    for record in records.take_while(|record| batch.log.includes_offset(record.offset)) {
+    for record in records.take_while(|record| batch.log.is_within_cutoff(record.offset)) {
         let Ok(frame) = Frame::parse(record.value.unwrap_or_default()) else { continue };
         *has_seen_no_op |= frame.api_key == NoOpRecord::API_KEY;
         let is_wanted = include_elections && frame.api_key == PartitionChangeRecord::API_KEY;
@@ -426,7 +426,7 @@ fn broker_events(batch: &Batch<'_>, has_seen_no_op: &mut bool, include_elections
                     _ => {}
                 }
             }
-            Some(MetadataRecord::PartitionChange(r)) if r.leader.value() >= 0 => add(E::LeaderElected),
+            Some(MetadataRecord::PartitionChange(r)) if r.leader.value() >= 0 => add(E::PartitionElection),
             _ => {}
         }
     }

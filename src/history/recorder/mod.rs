@@ -42,7 +42,7 @@ impl ClusterHistory {
 #[derive(Debug)]
 pub(crate) struct HistoryRecorder {
     /// An empty image, through which records are read.
-    image: Image,
+    empty_image: Image,
     options: HistoryOptions,
     events: Vec<ClusterEvent>,
     /// How many events [`Self::take_new_events`] has returned.
@@ -70,7 +70,7 @@ impl HistoryRecorder {
         let first = first.map(|batch| batch.header.max_timestamp);
         let time = first.or_else(|| log.snapshot()?.last_contained_time).unwrap_or(Timestamp(-1));
         Self {
-            image: Image::empty(Arc::clone(log)),
+            empty_image: Image::empty(Arc::clone(log)),
             options,
             events: Vec::new(),
             emitted_event_count: 0,
@@ -88,12 +88,12 @@ impl HistoryRecorder {
 
     /// Continues with the same log after it has grown.
     pub(crate) fn extend_log(&mut self, log: &Arc<Log>) {
-        self.image = Image::empty(Arc::clone(log));
+        self.empty_image = Image::empty(Arc::clone(log));
     }
 
     /// Returns the events since the last call. What has not ended yet has no duration.
     pub(crate) fn take_new_events(&mut self) -> Vec<ClusterEvent> {
-        self.attribute_transitions();
+        self.flush_transitions();
         let new = self.events[self.emitted_event_count..].to_vec();
         self.emitted_event_count = self.events.len();
         self.select_and_fold(new)
@@ -101,7 +101,7 @@ impl HistoryRecorder {
 
     /// Ends everything that is still going on at the last record, and returns the history.
     pub(crate) fn finish(mut self) -> ClusterHistory {
-        self.attribute_transitions();
+        self.flush_transitions();
         let end = self.current_batch_end.unwrap_or(self.history_start);
         self.emit_missing_offsets(LogPoint { offset: Offset(i64::MAX), ..end });
         for interval in self.intervals.iter_mut().filter(|interval| interval.is_ongoing) {
@@ -146,7 +146,7 @@ impl HistoryRecorder {
     }
 
     fn log(&self) -> &Log {
-        self.image.log()
+        self.empty_image.log()
     }
 
     fn selects(&self, id: Id) -> bool {
@@ -220,7 +220,7 @@ impl HistoryRecorder {
         if self.is_initial_state {
             return;
         }
-        self.attribute_transitions();
+        self.flush_transitions();
         for event in self.object_events(record_ref, change, false) {
             let topic = event.object_update().and_then(|update| match &update.id {
                 Id::Config(resource, _) if resource.kind == ConfigResourceType::TOPIC.0 => Some(&resource.name),
@@ -242,7 +242,7 @@ impl HistoryRecorder {
     /// a broker or a topic.
     fn object_events(&self, record_ref: RecordRef, change: &Change, wants_side_effects: bool) -> Vec<ClusterEvent> {
         let mut events = Vec::new();
-        for_each_difference_in(change, &self.image, &mut |difference, is_side_effect| {
+        for_each_difference_in(change, &self.empty_image, &mut |difference, is_side_effect| {
             // Voters that come and go are controller events.
             let has_own_event_kind = difference.kind() == Kind::Voter && difference.action != Action::Changed;
             if is_side_effect == wants_side_effects && !has_own_event_kind && self.selects_difference(&difference) {
@@ -256,7 +256,7 @@ impl HistoryRecorder {
     fn selects_difference(&self, difference: &Difference) -> bool {
         // The record that defines an ACL or a token names its principal.
         let record = difference.after_record.or(difference.before_record);
-        let record = record.and_then(|record| self.image.records().read(record));
+        let record = record.and_then(|record| self.empty_image.records().read(record));
         let subject = record.map(|record| TopicNames::default().record_subject(&record)).unwrap_or_default();
         let (kind, id) = (Some(difference.kind()), Some(difference.id.clone()));
         self.options.selection.selects(&RecordSubject { kind, id, ..subject })
@@ -272,7 +272,7 @@ impl HistoryRecorder {
             Id::Config(_, key) | Id::StaticConfig(_, key) if is_side_effect => {
                 describe_setting(key, before.as_ref(), after.as_ref())
             }
-            _ => describe_change(&difference, &self.image, reveal),
+            _ => describe_change(&difference, &self.empty_image, reveal),
         };
         ObjectUpdate { id: difference.id, action: difference.action, description, before, after }
     }
@@ -287,7 +287,7 @@ impl Observer for HistoryRecorder {
         EventFilter::SkipNewPartitions
     }
 
-    fn batch(&mut self, batch: &Batch<'_>) {
+    fn on_batch(&mut self, batch: &Batch<'_>) {
         if batch.in_snapshot() || !batch.is_applied() {
             return;
         }
@@ -302,16 +302,16 @@ impl Observer for HistoryRecorder {
         self.has_seen_no_op = self.has_seen_no_op || is_no_op_batch(batch);
         self.previous_batch_end = self.current_batch_end.replace(now);
         if self.partitions.has_expired_transitions(now) {
-            self.attribute_transitions();
+            self.flush_transitions();
         }
     }
 
-    fn new_partitions(&mut self, topic: Uuid, partitions: &[Partition]) {
+    fn on_new_partitions(&mut self, topic: Uuid, partitions: &[Partition]) {
         self.partitions_created(topic, partitions);
     }
 
     #[deny(clippy::wildcard_enum_match_arm, reason = "every kind of change must be handled")]
-    fn change(&mut self, record_ref: RecordRef, change: &Change) {
+    fn on_change(&mut self, record_ref: RecordRef, change: &Change) {
         match change {
             Change::Partition { topic, before: Some(before), after } => self.partition_changed(*topic, before, after),
             Change::Partition { topic, after, .. } => self.partitions_created(*topic, std::slice::from_ref(after)),

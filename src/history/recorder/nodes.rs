@@ -84,7 +84,8 @@ impl HistoryRecorder {
             _ if has_started && old_state == Some(BrokerPhase::Up) => Some(BrokerChange::StartedUncleanly),
             _ if has_started => Some(BrokerChange::Started),
             (Some(before), Some(after), _) if state == old_state => {
-                let directories = |broker| self.image.records().broker_view(broker).map(|view| view.log_dirs.len());
+                let directories =
+                    |broker| self.empty_image.records().broker_view(broker).map(|view| view.log_dirs.len());
                 (!has_registered && directories(after) < directories(before)).then_some(BrokerChange::DirectoryFailed)
             }
             (.., Some(BrokerPhase::Up)) => Some(if has_been_up { BrokerChange::UpAgain } else { BrokerChange::Up }),
@@ -98,7 +99,7 @@ impl HistoryRecorder {
                 sides.and_then(|(old, new)| self.release_change(Id::Broker(id), [old, new].map(ObjectData::Broker)));
             let index = self.push_event(ClusterEventKind::Broker(id, change), record, self.selects(Id::Broker(id)));
             self.events[index].release = release;
-            self.attribute_transitions();
+            self.flush_transitions();
             index
         });
         if state != old_state {
@@ -129,7 +130,7 @@ impl HistoryRecorder {
     }
 
     pub(super) fn static_configs_changed(&mut self, before: &Broker, after: &Broker, change: &Change) {
-        let records = self.image.records();
+        let records = self.empty_image.records();
         let reports = |broker: &Broker| records.broker_record(broker.registration)?.static_configs.present();
         // When a broker begins or stops to report its configs, they have not changed.
         let both_report_configs = reports(before).and(reports(after)).is_some();
@@ -156,8 +157,9 @@ impl HistoryRecorder {
 
     /// How a registration shows that the controller is decommissioned, if it does.
     fn decommission_change(&self, controller: &Controller) -> Option<ControllerChange> {
-        let ranges =
-            FeatureRangeForm::from_registration(&self.image.records().controller_record(controller.registration)?);
+        let ranges = FeatureRangeForm::from_registration(
+            &self.empty_image.records().controller_record(controller.registration)?,
+        );
         let unmarked = (ranges == FeatureRangeForm::Permissive).then_some(ControllerChange::DecommissionedUnmarked);
         if controller.decommission.is_some() { Some(ControllerChange::Decommissioned(ranges)) } else { unmarked }
     }
@@ -186,7 +188,7 @@ impl HistoryRecorder {
             (Some(old), Some(new), _) if old.incarnation == new.incarnation && release.is_none() => return,
             _ => ControllerChange::Restarted,
         };
-        self.attribute_transitions();
+        self.flush_transitions();
         let index = self.push_event(ClusterEventKind::Controller(id, change), record, self.selects(Id::Controller(id)));
         self.events[index].release = release;
     }
@@ -216,7 +218,7 @@ impl HistoryRecorder {
     }
 
     pub(super) fn leader_changed(&mut self, new: &EpochLeader) {
-        self.attribute_transitions();
+        self.flush_transitions();
         let (leader, epoch, start) = (new.leader, new.epoch, self.point(new.record));
         let silent_since =
             self.previous_batch_end.filter(|last| self.has_seen_no_op && start.millis_since(*last) >= MIN_NO_LEADER_MS);

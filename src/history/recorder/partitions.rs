@@ -51,7 +51,7 @@ struct PartitionTransition {
     is_unclean: bool,
     has_isr_shrunk: bool,
     /// `None` unless a reassignment began or ended.
-    new_is_reassigning: Option<bool>,
+    reassignment_began: Option<bool>,
 }
 
 /// Which of the fields of a partition are selected.
@@ -134,14 +134,14 @@ impl HistoryRecorder {
     pub(super) fn topic_created(&mut self, record: RecordRef, topic: &Topic) {
         self.partitions.topic_names.insert(topic.id(), topic.name().clone());
         if !self.is_initial_state {
-            self.attribute_transitions();
+            self.flush_transitions();
             let kind = self.topic_event_kind(TopicChange::Created, topic.id(), 0);
             self.push_event(kind, record, self.selects_with_topic_name(Id::Topic(topic.id())));
         }
     }
 
     pub(super) fn topic_deleted(&mut self, record: RecordRef, topic: &Topic, change: &Change) {
-        self.attribute_transitions();
+        self.flush_transitions();
         let (id, point) = (topic.id(), self.point(record));
         let mut is_selected = self.selects_with_topic_name(Id::Topic(id));
         for partition in topic.partitions() {
@@ -174,7 +174,7 @@ impl HistoryRecorder {
 
     /// Counts new partitions under the creation of their topic, or as an event of their own. Returns the event.
     fn record_new_partitions(&mut self, id: Uuid, partitions: &[Partition]) -> Option<usize> {
-        self.attribute_transitions();
+        self.flush_transitions();
         let (first, last) = (partitions.first()?.creation_record(), self.point(partitions.last()?.creation_record()));
         let continues = self.last_event().is_some_and(|event| {
             matches!(event.kind, ClusterEventKind::Topic { change, id: topic, partitions, .. }
@@ -206,19 +206,19 @@ impl HistoryRecorder {
             new_leader: after.leader(),
             is_unclean: selected.leader && after.is_recovering() && !before.is_recovering(),
             has_isr_shrunk: selected.isr && keeps_replicas && after.isr_count() < before.isr_count(),
-            new_is_reassigning: (selected.replicas && !keeps_replicas).then_some(after.is_reassigning()),
+            reassignment_began: (selected.replicas && !keeps_replicas).then_some(after.is_reassigning()),
         };
         if selected.isr {
             self.track_out_of_sync(before.is_under_replicated(), after.is_under_replicated(), change.record);
         }
-        if change.old_leader != change.new_leader || change.has_isr_shrunk || change.new_is_reassigning.is_some() {
+        if change.old_leader != change.new_leader || change.has_isr_shrunk || change.reassignment_began.is_some() {
             self.partitions.transitions.push(change);
             self.partitions.pending_since = self.partitions.pending_since.or(self.current_batch_end);
         }
     }
 
     /// Adds each waiting transition to the recent broker event that explains it, or else to an event without a cause.
-    pub(super) fn attribute_transitions(&mut self) {
+    pub(super) fn flush_transitions(&mut self) {
         let since = self.partitions.pending_since.take().unwrap_or(self.history_start);
         let Some(first) = self.partitions.transitions.first().map(|first| self.point(first.record)) else { return };
         let recent = self.events.iter().enumerate().skip(self.emitted_event_count).rev().take(MAX_CANDIDATE_CAUSES);
@@ -263,8 +263,8 @@ impl HistoryRecorder {
             }
             effects.unclean_elections += u64::from(change.is_unclean);
             effects.out_of_sync += u64::from(change.has_isr_shrunk && !has_cause);
-            effects.reassignments_begun += u64::from(change.new_is_reassigning == Some(true));
-            effects.reassignments_ended += u64::from(change.new_is_reassigning == Some(false));
+            effects.reassignments_begun += u64::from(change.reassignment_began == Some(true));
+            effects.reassignments_ended += u64::from(change.reassignment_began == Some(false));
         }
         for change in transitions {
             match (change.old_leader.0 >= 0, change.new_leader.0 >= 0) {

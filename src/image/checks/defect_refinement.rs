@@ -389,7 +389,7 @@ fn raw_record_at<'a>(log: &'a Log, location: &Location) -> Option<Record<'a>> {
     let file = log.file(path)?;
     let direct = RecordRef::new(file.buffer, location.position?).and_then(|r| log.record(r));
     // The records of a compressed batch are in a buffer of their own.
-    let record = direct.or_else(|| log.locate(location)?.1)?;
+    let record = direct.or_else(|| log.find_at_location(location)?.1)?;
     let in_log = matches!(file.kind, FileKind::Segment { .. });
     (!in_log || Some(record.offset) == location.offset).then_some(record)
 }

@@ -90,9 +90,10 @@ fn check_shared_directories(log: &Log, image: &Image, defects: &mut Defects) {
             }
             let message =
                 format!("broker {} registers log directory {directory}, which belongs to broker {owner}", broker.id);
-            let mut defect = Defect::new(Code::SharedDirectory, record_location(log, broker.log_dirs_record), message)
-                .conflicts_with(record_location(log, record), format!("broker {owner} with the same directory"))
-                .kafka_behavior("a controller stops at this record; brokers apply it");
+            let mut defect =
+                Defect::new(Code::SharedDirectoryId, record_location(log, broker.log_dirs_record), message)
+                    .conflicts_with(record_location(log, record), format!("broker {owner} with the same directory"))
+                    .kafka_behavior("a controller stops at this record; brokers apply it");
             defect.loads_if_record_skipped = Some(true);
             defects.push(defect);
         }

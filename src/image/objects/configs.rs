@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 /// What a config belongs to. An empty name is the default of the type.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Resource {
+pub struct ConfigResource {
     /// `ConfigResource.Type` code: 2 topic, 4 broker, 8 broker logger, 16 client metrics, 32 group.
     pub kind: i8,
     /// Its name: a topic, a node id, a group, ...
@@ -23,12 +23,12 @@ pub struct Resource {
 pub(crate) type ResourceConfigs = BTreeMap<Arc<str>, RecordRef>;
 
 /// Dynamic configs by resource and key.
-pub(crate) type Configs = KeyValuesByOwner<Resource, RecordRef>;
+pub(crate) type Configs = KeyValuesByOwner<ConfigResource, RecordRef>;
 
 impl Configs {
     // Kafka: ConfigurationDelta.replay: null deletes, an empty string is a value.
     pub(crate) fn set(&mut self, handle: RecordRef, record: &ConfigRecord<'_>) -> Change {
-        let resource = Resource { kind: record.resource_type, name: record.resource_name.to_str().into() };
+        let resource = ConfigResource { kind: record.resource_type, name: record.resource_name.to_str().into() };
         let key: Arc<str> = record.name.to_str().into();
         let after = record.value.is_some().then_some(handle);
         let before = self.replace(&resource, &key, after);
@@ -41,7 +41,7 @@ impl Configs {
     // Kafka: ConfigurationControlManager.deleteTopicConfigs; the image loaders of brokers do so only for
     // configs that an earlier flush knew (ConfigurationsDelta.replay(RemoveTopicRecord)).
     pub(crate) fn remove_topic(&mut self, name: &Arc<str>) -> Option<Arc<ResourceConfigs>> {
-        self.0.remove(&Resource { kind: 2, name: name.clone() })
+        self.0.remove(&ConfigResource { kind: 2, name: name.clone() })
     }
 }
 

@@ -53,7 +53,7 @@ struct FieldOrigins {
 }
 
 impl FieldOrigins {
-    fn all(record: RecordRef) -> Self {
+    fn all_set_by(record: RecordRef) -> Self {
         Self {
             created: record,
             last: record,
@@ -356,7 +356,7 @@ impl Partition {
         match self.packed_origins {
             PackedOrigins::Compact { created, isr, leader } => {
                 let last = if self.flags & ISR_CHANGED_LAST == 0 { leader } else { isr };
-                FieldOrigins { last, isr, leader, ..FieldOrigins::all(created) }
+                FieldOrigins { last, isr, leader, ..FieldOrigins::all_set_by(created) }
             }
             PackedOrigins::Full(ref origins) => **origins,
         }

@@ -55,10 +55,10 @@ impl Topic {
 
     /// A partition by its number.
     pub fn partition(&self, id: i32) -> Option<&Partition> {
-        self.index(id).ok().map(|index| &self.partitions[index])
+        self.find_index(id).ok().map(|index| &self.partitions[index])
     }
 
-    fn index(&self, id: i32) -> Result<usize, usize> {
+    fn find_index(&self, id: i32) -> Result<usize, usize> {
         // In a well-formed topic, a partition's id equals its index.
         match self.partitions.get(id as usize) {
             Some(partition) if partition.id() == id => Ok(id as usize),
@@ -362,7 +362,7 @@ impl Topics {
         self.set_last_appended_topic(Some((id, slot)));
         let topic = self.topics.get_mut(slot).ok_or_else(unknown)?;
         let topic = Arc::make_mut(topic);
-        let before = match topic.index(partition.id()) {
+        let before = match topic.find_index(partition.id()) {
             Ok(found) => Some(std::mem::replace(&mut topic.partitions[found], partition.clone())),
             Err(index) => {
                 topic.partitions.insert(index, partition.clone());
@@ -392,7 +392,7 @@ impl Topics {
     /// Creates the `n`th queue entry for [`Self::apply_deferred_changes`] from a decodable change. No topic may be created
     /// or removed until it is applied.
     #[inline]
-    pub(crate) fn defer_change(&self, n: usize, topic: Uuid, partition: i32, handle: RecordRef) -> DeferredChange {
+    pub(crate) fn deferred_change(&self, n: usize, topic: Uuid, partition: i32, handle: RecordRef) -> DeferredChange {
         DeferredChange {
             topic: self.by_id.get(&topic).copied().unwrap_or(Slot::MAX),
             partition,
@@ -547,7 +547,7 @@ fn partition_to_change<'t>(
         return Err(unknown_topic_conflict(handle, &format!("a change of partition {id}"), record.topic_id));
     };
     let count = topic.partitions.len();
-    topic.index(id).ok().and_then(|index| topic.partitions.get_mut(index)).ok_or_else(|| {
+    topic.find_index(id).ok().and_then(|index| topic.partitions.get_mut(index)).ok_or_else(|| {
         let message = format!("change of partition {id} of topic {}, which has no such partition", Quoted(&topic.name));
         Conflict::new(Code::UnknownPartition, handle, message)
             .conflicts_with(topic.record, format!("the topic, with {}", counted(count, "partition", "partitions")))

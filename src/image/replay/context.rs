@@ -27,7 +27,7 @@ pub(crate) struct ReplayResult {
     pub(crate) log_tally: Tally,
     pub(crate) unapplied: UnappliedRecords,
     /// The first offset in the files, if earlier records are missing.
-    history_start: Option<Offset>,
+    missing_before: Option<Offset>,
     /// The level of metadata.version last read, in a transaction or not.
     pub(super) metadata_version: Option<i16>,
     /// Whether a record that may set that level was not understood.
@@ -46,7 +46,7 @@ impl ReplayResult {
             snapshot_tally: Tally::default(),
             log_tally: Tally::default(),
             unapplied: UnappliedRecords::default(),
-            history_start: history_start(log),
+            missing_before: missing_before(log),
             metadata_version: None,
             may_have_missed_level: damage_may_hide_metadata_version(log),
             reported_too_new_versions: BTreeSet::new(),
@@ -56,17 +56,17 @@ impl ReplayResult {
 
     /// Whether every record that could set metadata.version has been read.
     pub(super) fn is_level_certain(&self) -> bool {
-        self.history_start.is_none() && !self.may_have_missed_level
+        self.missing_before.is_none() && !self.may_have_missed_level
     }
 }
 
 impl ReplayContext<'_> {
     /// Reports a record that cannot be applied, or is applied with a warning.
     pub(crate) fn report_conflict(&mut self, conflict: Conflict) {
-        let history_start = self.result.history_start.filter(|_| conflict.may_be_due_to_missing_history());
+        let missing_before = self.result.missing_before.filter(|_| conflict.may_be_due_to_missing_history());
         let (handle, applied) = (conflict.record(), conflict.is_applied());
         let mut defect = conflict.into_defect(self.log);
-        if let Some(start) = history_start {
+        if let Some(start) = missing_before {
             if self.log.dir().is_none() {
                 // The node itself has the files that are missing here.
                 (defect.kafka_behavior, defect.loads_if_record_skipped) = (None, None);
@@ -74,7 +74,7 @@ impl ReplayContext<'_> {
             defect.severity = defect.severity.min(Severity::Warning);
             defect.summary.push_str(&format!("; it may be older than offset {start}, and that history is missing"));
         }
-        self.observer.conflict(handle, &defect, applied);
+        self.observer.on_conflict(handle, &defect, applied);
         self.result.defects.push(defect);
     }
 }
@@ -87,7 +87,7 @@ fn damage_may_hide_metadata_version(log: &Log) -> bool {
 }
 
 /// The first offset in the files, if earlier records are missing.
-fn history_start(log: &Log) -> Option<Offset> {
+fn missing_before(log: &Log) -> Option<Offset> {
     let missing = |defect: &&Defect| matches!(defect.code, Code::LoneSegment | Code::NoBaseSnapshot);
     log.defects().stored().iter().find(missing)?.location.offset
 }

@@ -17,10 +17,10 @@ pub trait Observer {
     }
 
     /// A batch begins. A batch that is excluded from the state produces no record events.
-    fn batch(&mut self, _batch: &Batch<'_>) {}
+    fn on_batch(&mut self, _batch: &Batch<'_>) {}
 
     /// A record was read, whether or not it takes effect. Only `EventFilter::All` guarantees a call for every record.
-    fn record(&mut self) {}
+    fn on_record(&mut self) {}
 
     /// Whether to apply a partition's records. Skipping partitions keeps the image small, but makes defects about them
     /// meaningless. Records in a transaction are never skipped.
@@ -29,19 +29,19 @@ pub trait Observer {
     }
 
     /// A record took effect.
-    fn change(&mut self, _handle: RecordRef, _change: &Change) {}
+    fn on_change(&mut self, _handle: RecordRef, _change: &Change) {}
 
     /// A topic got its first partitions at once. With `EventFilter::All` they come as changes instead.
-    fn new_partitions(&mut self, _topic: Uuid, _partitions: &[Partition]) {}
+    fn on_new_partitions(&mut self, _topic: Uuid, _partitions: &[Partition]) {}
 
     /// A record caused a conflict. If `applied` is set, it took effect anyway.
-    fn conflict(&mut self, _handle: RecordRef, _defect: &Defect, _applied: bool) {}
+    fn on_conflict(&mut self, _handle: RecordRef, _defect: &Defect, _applied: bool) {}
 
     /// A record was not understood, and so has no effect.
-    fn undecodable(&mut self, _handle: RecordRef, _defect: &Defect) {}
+    fn on_undecodable(&mut self, _handle: RecordRef, _defect: &Defect) {}
 
     /// A transaction was aborted, so its records are never applied.
-    fn aborted(&mut self, _transaction: &Transaction, _records: &[RecordRef]) {}
+    fn on_abort(&mut self, _transaction: &Transaction, _records: &[RecordRef]) {}
 }
 
 /// The events that an observer wants.
@@ -67,9 +67,9 @@ impl Observer for NoObserver {
 }
 
 /// Ignores all events, but disables bulk application so that each change can be filtered.
-pub(crate) struct SequentialObserver;
+pub(crate) struct SequentialNoObserver;
 
-impl Observer for SequentialObserver {
+impl Observer for SequentialNoObserver {
     fn event_filter(&self) -> EventFilter {
         EventFilter::SkipNewPartitions
     }
@@ -79,7 +79,7 @@ impl Observer for SequentialObserver {
 pub(crate) struct ChangeCallback<'f>(pub(crate) &'f mut dyn FnMut(RecordRef, &Change));
 
 impl Observer for ChangeCallback<'_> {
-    fn change(&mut self, handle: RecordRef, change: &Change) {
+    fn on_change(&mut self, handle: RecordRef, change: &Change) {
         (self.0)(handle, change);
     }
 }

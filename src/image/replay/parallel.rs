@@ -129,7 +129,7 @@ pub(crate) fn read_sequential<'a>(
     consume: &mut impl FnMut(ReplayItem<'a>),
 ) {
     for batch in batches.filter_map(|index| log.batch(index)) {
-        if batch.in_snapshot() || log.includes_offset(batch.header.base_offset) {
+        if batch.in_snapshot() || log.is_within_cutoff(batch.header.base_offset) {
             read_batch(log, batch, defers_changes, consume);
         }
     }
@@ -151,7 +151,7 @@ fn read_batch<'a>(log: &'a Log, batch: Batch<'a>, defers_changes: bool, consume:
         }
         match records.next() {
             None => return,
-            Some(Ok(record)) if !batch.in_snapshot() && !log.includes_offset(record.offset) => {}
+            Some(Ok(record)) if !batch.in_snapshot() && !log.is_within_cutoff(record.offset) => {}
             Some(Ok(record)) => consume(ReplayItem::Record(record)),
             // The truncated batch has already been reported.
             Some(Err(_)) if batch.is_truncated() => {}
@@ -169,7 +169,7 @@ impl RecordRun {
         expected_partitions: &mut usize,
     ) -> Option<Self> {
         let (log, in_snapshot) = (batch.log, batch.in_snapshot());
-        let applies = |offset| in_snapshot || (offset >= log.first_applied_offset() && log.includes_offset(offset));
+        let applies = |offset| in_snapshot || (offset >= log.first_applied_offset() && log.is_within_cutoff(offset));
         let first = records.peek_fast().filter(|first| !batch.header.is_control() && applies(first.offset))?;
         let Frame { api_key, version, .. } = Frame::parse(first.value?).ok()?;
         if !log.has_only_built_in_schemas() && !log.schemas().uses_builtin_layout(api_key, version) {

@@ -38,7 +38,7 @@ impl<'a> ReplayContext<'a> {
 
     /// Counts a record. `kind` is `None` if its type is unreadable.
     fn count_record(&mut self, batch: &Batch<'_>, control: bool, kind: Option<i16>, bytes: u64) {
-        self.observer.record();
+        self.observer.on_record();
         match kind {
             Some(kind) => self.tally(batch).add(control, kind, TypeTally { records: 1, bytes }),
             None => self.tally(batch).unknown_type.add(bytes),
@@ -48,7 +48,7 @@ impl<'a> ReplayContext<'a> {
     fn read_item(&mut self, item: ReplayItem<'a>, replay: &mut Replay) {
         if let ReplayItem::Batch(batch) = item {
             self.tally(&batch).batches += 1;
-            self.observer.batch(&batch);
+            self.observer.on_batch(&batch);
             replay.begin_batch();
             if let Some(defect) = batch.check_not_empty() {
                 self.report(defect, replay);
@@ -80,18 +80,18 @@ impl<'a> ReplayContext<'a> {
         let RecordRun { version, first_record: first, last_offset: last, tally, records } = run;
         match records {
             RunRecords::Changes(changes) => {
-                self.check_version(first, PartitionChangeRecord::API_KEY, version, replay);
+                self.check_record_version(first, PartitionChangeRecord::API_KEY, version, replay);
                 self.tally(batch).add(false, PartitionChangeRecord::API_KEY, tally);
                 replay.defer_changes(changes, self);
             }
             RunRecords::Partitions(topic, mut partitions, counts) => {
-                self.check_version(first, PartitionRecord::API_KEY, version, replay);
+                self.check_record_version(first, PartitionRecord::API_KEY, version, replay);
                 self.tally(batch).add(false, PartitionRecord::API_KEY, tally);
                 if self.observer.event_filter() != EventFilter::All {
-                    partitions = replay.new_partitions(topic, partitions, counts, self);
+                    partitions = replay.add_partitions_bulk(topic, partitions, counts, self);
                 }
                 for partition in partitions {
-                    self.observer.record();
+                    self.observer.on_record();
                     if self.accepts_partition(topic, partition.id(), replay) {
                         replay.apply_partition(batch.in_snapshot(), topic, partition, self);
                     }
@@ -167,7 +167,7 @@ impl<'a> ReplayContext<'a> {
                     self.result.metadata_version = Some(level.feature_level);
                 }
                 if let Some(frame) = frame {
-                    self.check_version(handle, frame.api_key, frame.version, replay);
+                    self.check_record_version(handle, frame.api_key, frame.version, replay);
                 }
                 let is_accepted = match &parsed.record {
                     MetadataRecord::Partition(r) => self.accepts_partition(r.topic_id, r.partition_id, replay),
@@ -181,7 +181,7 @@ impl<'a> ReplayContext<'a> {
                 } else {
                     replay.apply_log_record(handle, &parsed.record, self);
                 }
-                if let (DecodedRecord::Typed(_), MetadataRecord::AccessControl(_)) = (&decoded, &parsed.record) {
+                if let (DecodedRecord::Builtin(_), MetadataRecord::AccessControl(_)) = (&decoded, &parsed.record) {
                     self.report(retired_type_defect(self.record_location(record)), replay);
                 }
             }
@@ -193,7 +193,7 @@ impl<'a> ReplayContext<'a> {
         if let Some(mut defect) = decoded.defect(|| self.record_location(record)) {
             if decoded.is_unapplied() {
                 defect = defect.lost(lost_record(record, in_snapshot));
-                self.observer.undecodable(handle, &defect);
+                self.observer.on_undecodable(handle, &defect);
             }
             self.report(defect, replay);
         }
@@ -203,7 +203,7 @@ impl<'a> ReplayContext<'a> {
     }
 
     /// Reports a record version that the level does not write, once for each type, version and level.
-    fn check_version(&mut self, handle: RecordRef, api_key: i16, version: i16, replay: &mut Replay) {
+    fn check_record_version(&mut self, handle: RecordRef, api_key: i16, version: i16, replay: &mut Replay) {
         if levels::is_draft_record(api_key, version)
             && version <= highest_version(api_key)
             && self.result.reported_too_new_versions.insert((api_key, version, i16::MAX))
@@ -234,7 +234,7 @@ impl<'a> ReplayContext<'a> {
             "{name} of version {version} at metadata.version {current}; \
              levels below {first_level} ({first_name}) do not write it"
         );
-        let defect = Defect::new(Code::VersionAheadOfLevel, record_location(self.log, handle), message)
+        let defect = Defect::new(Code::PrematureRecordVersion, record_location(self.log, handle), message)
             .expected_found(format!("metadata.version {} or later", first.level), level.to_string())
             .kafka_behavior("a release that only knows the finalized level cannot read the record");
         self.report(if version == 0 { defect.severity(Severity::Info) } else { defect }, replay);

@@ -1,7 +1,7 @@
 //! The result of one pass over a log: the image, record counts and defects.
 
 use super::context::{ReplayContext, ReplayResult};
-use super::observer::{ChangeCallback, EventFilter, NoObserver, Observer, SequentialObserver};
+use super::observer::{ChangeCallback, EventFilter, NoObserver, Observer, SequentialNoObserver};
 use super::tally::Tally;
 use super::transactions::Replay;
 use super::unapplied::UnappliedRecords;
@@ -195,7 +195,7 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
         let log = Arc::clone(self.replay.image().log());
         let mut result = self.result.clone();
         result.filter = filter;
-        let mut pass = PausedPass { result, replay: self.replay.clone() }.resume(&log, SequentialObserver);
+        let mut pass = PausedPass { result, replay: self.replay.clone() }.resume(&log, SequentialNoObserver);
         pass.read_batches(from_batch..log.batch_count());
         pass.finish()
     }

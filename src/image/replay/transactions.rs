@@ -131,7 +131,7 @@ impl Replay {
                     let reason = abort.reason.value().map(|text| text.to_str().into_owned());
                     let end = TransactionEnd::Aborted { record: handle, reason };
                     let transaction = open.to_transaction(end);
-                    context.observer.aborted(&transaction, &open.pending_records);
+                    context.observer.on_abort(&transaction, &open.pending_records);
                     self.closed_transactions.push(transaction);
                 }
                 None => context.report_conflict(unopened_transaction_conflict(handle, "is aborted")),
@@ -157,7 +157,7 @@ impl Replay {
             return open.pending_records.extend(changes.into_iter().map(|(.., handle)| handle));
         }
         for (topic, partition, handle) in changes {
-            self.deferred.push(self.image.topics.defer_change(self.deferred.len(), topic, partition, handle));
+            self.deferred.push(self.image.topics.deferred_change(self.deferred.len(), topic, partition, handle));
         }
         if self.deferred.len() >= MAX_DEFERRED {
             self.flush_deferred(context);
@@ -173,7 +173,7 @@ impl Replay {
         let Image { log, topics, .. } = &mut self.image;
         for notable in topics.apply_deferred_changes(&mut self.deferred, RecordResolver::from_log(log)) {
             match notable {
-                Ok((handle, change)) => context.observer.change(handle, &change),
+                Ok((handle, change)) => context.observer.on_change(handle, &change),
                 Err(conflict) => context.report_conflict(conflict),
             }
         }
@@ -181,7 +181,7 @@ impl Replay {
     }
 
     /// Adds partitions in bulk to a topic that has none yet. Returns those that must be applied one by one.
-    pub(crate) fn new_partitions(
+    pub(crate) fn add_partitions_bulk(
         &mut self,
         topic: Uuid,
         partitions: Vec<Partition>,
@@ -194,7 +194,7 @@ impl Replay {
         }
         self.image
             .topics
-            .fill_empty_topic(topic, partitions, counts, |filled| context.observer.new_partitions(topic, filled))
+            .fill_empty_topic(topic, partitions, counts, |filled| context.observer.on_new_partitions(topic, filled))
     }
 
     /// Processes one decoded and validated partition, from the log or from a snapshot (which has no transactions).
@@ -214,7 +214,7 @@ impl Replay {
         }
         self.flush_deferred(context);
         match self.image.topics.set_partition(topic, partition) {
-            Ok(change) => context.observer.change(handle, &change),
+            Ok(change) => context.observer.on_change(handle, &change),
             Err(conflict) => context.report_conflict(conflict),
         }
     }
@@ -278,7 +278,7 @@ impl Replay {
             | ControlRecord::SnapshotFooter(_)
             | ControlRecord::Unknown { .. } => return,
         };
-        context.observer.change(handle, &change);
+        context.observer.on_change(handle, &change);
     }
 
     fn apply(&mut self, handle: RecordRef, record: &MetadataRecord<'_>, context: &mut ReplayContext<'_>) {
@@ -298,7 +298,7 @@ impl Replay {
         }
         match self.image.apply(handle, record) {
             Ok((change, conflict)) => {
-                context.observer.change(handle, &change);
+                context.observer.on_change(handle, &change);
                 if let Some(conflict) = conflict {
                     self.flush_deferred(context);
                     context.report_conflict(conflict);

@@ -29,7 +29,7 @@ impl UnappliedRecords {
                 ParseError::UnknownType(frame) => describe_retired_type(frame.api_key).is_none(),
                 ParseError::Frame(_) | ParseError::MalformedBody(..) | ParseError::TrailingBytes(..) => false,
             },
-            DecodedRecord::Typed(_)
+            DecodedRecord::Builtin(_)
             | DecodedRecord::SuppliedSchema(..)
             | DecodedRecord::AssumedCompatible(..)
             | DecodedRecord::TrailingBytes(_) => false,

@@ -165,11 +165,11 @@ struct ChangeCollector {
 }
 
 impl Observer for ChangeCollector {
-    fn record(&mut self) {
+    fn on_record(&mut self) {
         self.records_seen += 1;
     }
 
-    fn change(&mut self, handle: RecordRef, change: &Change) {
+    fn on_change(&mut self, handle: RecordRef, change: &Change) {
         if self.records_seen <= self.records_to_skip || matches!(change, Change::None) {
             return;
         }

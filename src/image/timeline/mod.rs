@@ -9,7 +9,7 @@ use super::{Change, Progress, State};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::Rfc3339;
-use crate::log::{self, BaseSnapshot, Divergence, Follower, Log, LogOptions, Moment, OffsetRange};
+use crate::log::{self, BaseSnapshot, Divergence, Log, LogFollower, LogOptions, Moment, OffsetRange};
 use crate::source::RecordRef;
 use cache::ReplayCache;
 use std::path::{Path, PathBuf};
@@ -27,7 +27,7 @@ pub struct Timeline {
     /// The open parts of the log, each starting at a different snapshot, in the order they were opened.
     caches: Vec<ReplayCache>,
     available_ranges: OnceLock<Vec<OffsetRange>>,
-    follower: Option<Follower>,
+    follower: Option<LogFollower>,
     /// The last moment that [`poll`](Self::poll) reported.
     last_polled_offset: Option<Offset>,
     /// A truncation that is not reported yet, because the read after it was cancelled.
@@ -68,7 +68,7 @@ impl Timeline {
     /// Opens a log, and reads its state at the end, or at the moment that the options name.
     ///
     /// # Errors
-    /// Fails like [`Log::open`], or if a log to be followed cannot grow; see [`Follower::new`].
+    /// Fails like [`Log::open`], or if a log to be followed cannot grow; see [`LogFollower::new`].
     pub fn open(path: &Path, options: LogOptions, progress: &dyn Progress) -> Result<(Self, TimelinePoint)> {
         let at = options.at;
         let options = LogOptions { at: None, ..options };
@@ -83,7 +83,7 @@ impl Timeline {
         };
         let log = timeline.open_at(at)?;
         if timeline.options.follow {
-            timeline.follower = Some(Follower::new(&log, &timeline.options)?);
+            timeline.follower = Some(LogFollower::new(&log, &timeline.options)?);
         }
         let requested = log.cutoff_offset();
         timeline.add_cache(log, requested);
@@ -263,7 +263,7 @@ impl Timeline {
     /// `progress` cancels.
     ///
     /// # Errors
-    /// Those of [`Follower::poll`].
+    /// Those of [`LogFollower::poll`].
     pub fn poll(&mut self, progress: &dyn Progress) -> Result<Option<(TimelinePoint, Option<Divergence>)>> {
         let (Some(follower), Some(cache)) = (&mut self.follower, self.caches.first_mut()) else {
             return Ok(None);

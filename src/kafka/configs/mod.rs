@@ -83,9 +83,11 @@ pub struct Config {
     #[serde(default)]
     pub required: bool,
     /// The first sampled release that has it, such as `3.3.2`.
-    pub first: &'static str,
+    #[serde(rename = "first")]
+    pub first_release: &'static str,
     /// The last sampled release that has it, such as `3.9.2`.
-    pub last: &'static str,
+    #[serde(rename = "last")]
+    pub last_release: &'static str,
     /// For a topic config, the broker configs that give its default, highest precedence first.
     #[serde(default)]
     pub broker_synonyms: Vec<&'static str>,
@@ -116,7 +118,7 @@ impl Config {
     pub(crate) fn exists_in_release(&self, release: Release) -> bool {
         let within =
             |first: Release, last: Release| first <= release && (release <= last || self.is_in_latest_release());
-        matches!((self.first.parse(), self.last.parse()), (Ok(a), Ok(b)) if within(a, b))
+        matches!((self.first_release.parse(), self.last_release.parse()), (Ok(a), Ok(b)) if within(a, b))
     }
 
     /// Whether a release is known to have dropped this config.
@@ -124,7 +126,7 @@ impl Config {
         // Between two sampled releases, it is unknown which one dropped it.
         let sampled = SAMPLED_RELEASES.iter().rfind(|sampled| **sampled <= release);
         !self.is_in_latest_release()
-            && sampled.is_some_and(|sampled| self.last.parse().is_ok_and(|last: Release| last < *sampled))
+            && sampled.is_some_and(|sampled| self.last_release.parse().is_ok_and(|last: Release| last < *sampled))
     }
 
     /// The default as a user would set it: [`Self::default`] without the brackets around lists.
@@ -161,7 +163,7 @@ impl Config {
 
     /// Whether the newest sampled release has this config.
     pub fn is_in_latest_release(&self) -> bool {
-        self.last >= LATEST_RELEASE
+        self.last_release >= LATEST_RELEASE
     }
 }
 
@@ -328,7 +330,7 @@ mod tests {
         for pair in all().windows(2) {
             assert_ne!((pair[0].scope, pair[0].name), (pair[1].scope, pair[1].name));
         }
-        assert!(all().iter().all(|c| c.exists_in_release(c.first.parse().unwrap())));
+        assert!(all().iter().all(|c| c.exists_in_release(c.first_release.parse().unwrap())));
         let removed = config(Scope::Topic, "message.format.version").unwrap();
         assert!(removed.exists_in_release(Release::new(3, 9)) && !removed.exists_in_release(Release::new(4, 0)));
         let new = config(Scope::Broker, "mirror.num.replica.fetchers").unwrap();

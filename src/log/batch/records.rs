@@ -85,7 +85,7 @@ pub enum RecordErrorKind {
     /// A record length that cannot be read, is negative, or goes beyond the batch.
     BadLength(CursorError),
     /// A record whose fields cannot be parsed within its length.
-    BadFrame(CursorError),
+    BadFields(CursorError),
     /// Bytes inside a record's length that belong to no field.
     BytesAfterFields(u64),
     /// Fewer records than the header declares.
@@ -106,7 +106,7 @@ impl fmt::Display for RecordError {
         let index = self.index;
         match self.kind {
             RecordErrorKind::BadLength(error) => write!(f, "length of record {index}: {error}"),
-            RecordErrorKind::BadFrame(error) => write!(f, "record {index}, byte {}: {error}", error.position),
+            RecordErrorKind::BadFields(error) => write!(f, "record {index}, byte {}: {error}", error.position),
             RecordErrorKind::BytesAfterFields(n) => {
                 let n = counted(n, "byte", "bytes");
                 write!(f, "record {index} has {n} beyond its last field")
@@ -250,7 +250,7 @@ impl RecordParser {
         // Keep positions relative to the whole buffer.
         let mut cursor = Cursor::at(bytes.get(..end).unwrap_or_default(), end.saturating_sub(body.len()));
         self.read_body(&mut cursor, start, length)
-            .map_err(|cause| error(RecordErrorKind::BadFrame(cause), Some(length)))
+            .map_err(|cause| error(RecordErrorKind::BadFields(cause), Some(length)))
             .and_then(|record| match cursor.remaining() {
                 0 => Ok((record, end)),
                 n => Err(error(RecordErrorKind::BytesAfterFields(n as u64), Some(length))),

@@ -86,7 +86,7 @@ impl ScannedFile {
                 Ok(found) => found,
                 Err(tail) => break tail,
             };
-            if !limits.charge_uncompressed_batch(|| measure_image_records(batch, buffer)) {
+            if !limits.charge_uncompressed_batch(|| weighted_count_and_bytes(batch, buffer)) {
                 file.report_over_budget(header.base_offset, rest.len() as u64);
                 break Tail::None;
             }
@@ -283,7 +283,7 @@ fn end_of_records(bytes: &[u8], buffer: BufferId) -> Option<Position> {
 
 /// The count and bytes of the uncompressed records that can add to the image. Five records about partitions count as
 /// one, since they have no name and need a fifth of the memory at most.
-fn measure_image_records(batch: &[u8], buffer: BufferId) -> (u64, u64) {
+fn weighted_count_and_bytes(batch: &[u8], buffer: BufferId) -> (u64, u64) {
     let records =
         uncompressed_records(batch, buffer).into_iter().flat_map(|(_, records)| records.map_while(Result::ok));
     let (fifths, bytes) = records.fold((0u64, 0u64), |(fifths, bytes), record| {

@@ -10,7 +10,7 @@ use crate::log::file::{
     METADATA_DIR, file_name, has_partition_dir_name, parse_log_file_offset, parse_snapshot_id, segment_name,
     snapshot_name,
 };
-use crate::log::kafka_startup::recovery::segment_end;
+use crate::log::kafka_startup::recovery::read_segment_end;
 use crate::source::Storage;
 use std::path::{Path, PathBuf};
 
@@ -76,7 +76,7 @@ pub(super) fn find_misnamed_continuation<'a>(
 ) -> Option<(&'a PathBuf, String)> {
     let ends = paths.iter().filter_map(|path| {
         let (base, correct_name) = identify_misnamed_segment(storage, path).filter(|(base, _)| *base <= end)?;
-        let next = segment_end(storage, path, base)?;
+        let next = read_segment_end(storage, path, base)?;
         (next > end).then_some((next, path, correct_name))
     });
     ends.max().map(|(_, path, correct_name)| (path, correct_name))
@@ -139,7 +139,7 @@ pub(crate) fn check_missing_meta_properties(storage: &Storage, dir: &Path) -> Op
     let found = LOG_DIR_MARKER_FILES.into_iter().find(|name| has(&log_dir, name)).or_else(partitions)?;
     let message = format!("the log directory has no meta.properties, but it has {found}");
     Some(
-        Defect::new(Code::NoIdentity, Location::file(log_dir.join("meta.properties")), message)
+        Defect::new(Code::NoMetaProperties, Location::file(log_dir.join("meta.properties")), message)
             .kafka_behavior("refuses to start"),
     )
 }

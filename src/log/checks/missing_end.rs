@@ -64,7 +64,7 @@ pub(crate) fn check_log_end(log: &Log, paths: &[PathBuf]) -> Option<Defect> {
         _ => return None,
     };
 
-    let mut defect = Defect::new(Code::MissingEnd, Location::file(file), message).kafka_behavior(kafka);
+    let mut defect = Defect::new(Code::MissingLogEnd, Location::file(file), message).kafka_behavior(kafka);
     defect.lost = former_end.map(|(former_end, _)| DataLoss::from_offsets(end..former_end));
     if defect.lost.is_none() && !is_log_missing {
         defect.severity = Severity::Warning;

@@ -20,7 +20,7 @@ impl Log {
             Code::NoFooter
             | Code::EmptySnapshot
             | Code::MisnamedFile
-            | Code::NoIdentity
+            | Code::NoMetaProperties
             | Code::BadSideFile
             | Code::SideFileMismatch => true,
             Code::TruncatedBatch => in_snapshot,

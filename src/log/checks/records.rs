@@ -39,13 +39,13 @@ impl Batch<'_> {
     /// Converts an error of [`Batch::records`] to a defect.
     pub(crate) fn record_error_defect(&self, error: &RecordError) -> Defect {
         use RecordErrorKind::{
-            BadFrame, BadLength, BytesAfterFields, BytesAfterRecords, NegativeCount, NotDecompressed, TooFewRecords,
+            BadFields, BadLength, BytesAfterFields, BytesAfterRecords, NegativeCount, NotDecompressed, TooFewRecords,
         };
         let unread = u64::try_from(i64::from(self.header.count) - i64::from(error.index)).ok();
         let (length, index) = (error.length.map(u64::from), error.index);
         let (code, index, records, bytes) = match error.kind {
             BadLength(_) => (Code::BadRecordFrame, index, unread, length),
-            BadFrame(_) | BytesAfterFields(_) => (Code::BadRecordFrame, index, Some(1), length),
+            BadFields(_) | BytesAfterFields(_) => (Code::BadRecordFrame, index, Some(1), length),
             TooFewRecords { .. } | NegativeCount(_) => (Code::RecordCountMismatch, index, unread, length),
             BytesAfterRecords(bytes) => (Code::RecordCountMismatch, 0, None, Some(bytes)),
             NotDecompressed => (Code::BadCompression, index, unread, length),

@@ -60,7 +60,7 @@ pub(crate) fn contains_metadata(storage: &Storage, dir: &Path) -> bool {
 
 /// What a search found. Each list is sorted, and has no two paths that lead to the same place.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct DiscoveredDirs {
+pub(crate) struct DiscoveredPaths {
     /// Directories with metadata segments or snapshots.
     pub metadata_dirs: Vec<PathBuf>,
     /// Metadata directories, by their name or their small files, that have neither.
@@ -79,8 +79,8 @@ pub(crate) struct DiscoveredDirs {
     pub unreadable_dirs: Vec<PathBuf>,
 }
 
-impl DiscoveredDirs {
-    fn lists(&mut self) -> [&mut Vec<PathBuf>; 8] {
+impl DiscoveredPaths {
+    fn lists_mut(&mut self) -> [&mut Vec<PathBuf>; 8] {
         [
             &mut self.metadata_dirs,
             &mut self.empty_metadata_dirs,
@@ -94,7 +94,7 @@ impl DiscoveredDirs {
     }
 
     pub(crate) fn append(&mut self, mut other: Self) {
-        self.lists().into_iter().zip(other.lists()).for_each(|(own, more)| own.append(more));
+        self.lists_mut().into_iter().zip(other.lists_mut()).for_each(|(own, more)| own.append(more));
     }
 
     /// Whether it has metadata or a log directory.
@@ -170,8 +170,8 @@ impl DiscoveredDirs {
 ///
 /// # Errors
 /// When `path` itself cannot be listed.
-pub(crate) fn discover(storage: &Storage, path: &Path) -> Result<DiscoveredDirs> {
-    let mut found = DiscoveredDirs::default();
+pub(crate) fn discover(storage: &Storage, path: &Path) -> Result<DiscoveredPaths> {
+    let mut found = DiscoveredPaths::default();
     let (mut direct, mut links) = (VecDeque::from([(path.to_owned(), 0u32)]), VecDeque::new());
     let mut seen = BTreeSet::new();
     while let Some((dir, depth)) = direct.pop_front().or_else(|| links.pop_front()) {
@@ -195,6 +195,6 @@ pub(crate) fn discover(storage: &Storage, path: &Path) -> Result<DiscoveredDirs>
             Err(_) => {}
         }
     }
-    found.lists().into_iter().for_each(|list| list.sort());
+    found.lists_mut().into_iter().for_each(|list| list.sort());
     Ok(found)
 }

@@ -11,7 +11,7 @@ use std::sync::Arc;
 pub(crate) const STATIC_VOTERS_KEY: &str = "controller.quorum.voters";
 
 /// What a bundle calls a node's `server.properties` if that was given, and not found beside its log directory.
-pub(crate) const SUPPLIED_CONFIG_FILE: &str = "given-server.properties";
+pub(crate) const BUNDLED_CONFIG_FILE: &str = "given-server.properties";
 
 /// Far larger than any real file.
 const MAX_FILE_SIZE: u64 = 16 << 20;

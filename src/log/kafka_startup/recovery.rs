@@ -107,7 +107,7 @@ impl SegmentSummary {
         /// Exceeds the maximum size of a metadata segment.
         const MAX_BATCH_BYTES: u64 = 2 << 30;
         let source = Arc::<SourceBuffers>::default();
-        let Ok(buffer) = storage.open(&source, path, true, &mut Defects::default()) else { return Self::default() };
+        let Ok(buffer) = storage.load(&source, path, true, &mut Defects::default()) else { return Self::default() };
         let limits = &mut DecompressionLimits::for_probe(MAX_BATCH_BYTES);
         let file = ScannedFile::scan(&source, buffer, path, limits, (Position(0), None));
         Self::from_entries(base, file.size, file.entries.iter())
@@ -233,7 +233,7 @@ impl RecoveredLog {
 }
 
 /// The offset after the last valid batch of a segment that is not part of the log.
-pub(crate) fn segment_end(storage: &Storage, path: &Path, base: Offset) -> Option<Offset> {
+pub(crate) fn read_segment_end(storage: &Storage, path: &Path, base: Offset) -> Option<Offset> {
     SegmentSummary::from_file(storage, path, base).next_offset
 }
 

@@ -18,7 +18,7 @@ pub(super) fn not_metadata_error(storage: &Storage, path: &Path, content: FileCo
 }
 
 /// The error for a directory whose segments and snapshots were all rejected.
-pub(super) fn no_usable_files(storage: &Storage, dir: &Path, rejected: &[IgnoredFile]) -> Error {
+pub(super) fn no_usable_files_error(storage: &Storage, dir: &Path, rejected: &[IgnoredFile]) -> Error {
     let Some(first) = rejected.first() else {
         return Error::new(ErrorKind::NoMetadata, Location::file(dir));
     };
@@ -35,7 +35,12 @@ pub(super) fn no_usable_files(storage: &Storage, dir: &Path, rejected: &[Ignored
 }
 
 /// The error for an archive that has these files, no metadata directory, and not exactly one metadata file.
-pub(super) fn no_metadata_dir(archive: &Archive, path: &Path, files: &[PathBuf], metadata_files: &[&PathBuf]) -> Error {
+pub(super) fn no_metadata_dir_error(
+    archive: &Archive,
+    path: &Path,
+    files: &[PathBuf],
+    metadata_files: &[&PathBuf],
+) -> Error {
     const MAX_LISTED: usize = 5;
     const ARCHIVE_SUFFIXES: [&str; 6] = [".tar", ".gz", ".tgz", ".zip", ".xz", ".zst"];
     let list = |paths: &[&PathBuf]| {

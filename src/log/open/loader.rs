@@ -75,7 +75,7 @@ impl LogLoader {
         let buffer = if is_growing {
             open_growing(&log.source, path)?
         } else {
-            log.storage.open(&log.source, path, log.options.mmap, &mut log.defects)?
+            log.storage.load(&log.source, path, log.options.mmap, &mut log.defects)?
         };
         let mut file = ScannedFile::scan(&log.source, buffer, path, limits, (Position(0), None));
         let content = classify(&log.storage, &file);

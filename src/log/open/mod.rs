@@ -7,7 +7,7 @@ pub(super) mod loader;
 mod snapshot_selection;
 
 use super::checks::{file_names, missing_end};
-use super::directory::discovery::{DiscoveredDirs, discover};
+use super::directory::discovery::{DiscoveredPaths, discover};
 use super::directory::file_type::{FileContent, may_be_log_file, sniff_content};
 use super::directory::listing::DirListing;
 use super::directory::side_files::{MetaProperties, SideFiles};
@@ -65,7 +65,7 @@ fn open_in_storage(storage: &Storage, path: &Path, options: &LogOptions) -> Resu
     if DirListing::load(storage, path)?.has_log_files() {
         return open_dir(storage, path, path, options);
     }
-    let DiscoveredDirs { metadata_dirs, empty_metadata_dirs: emptied_dirs, mut log_dirs, unreadable_dirs, .. } =
+    let DiscoveredPaths { metadata_dirs, empty_metadata_dirs: emptied_dirs, mut log_dirs, unreadable_dirs, .. } =
         discover(storage, path)?;
     log_dirs.retain(|dir| {
         storage.is_file(&dir.join("bootstrap.checkpoint"))
@@ -95,7 +95,7 @@ fn open_single_archive_member(storage: &Storage, path: &Path, options: &LogOptio
     };
     match files.iter().filter(|file| files.len() == 1 || is_metadata(file)).collect::<Vec<_>>().as_slice() {
         [only] => open_file(storage, only, options),
-        found => Err(errors::no_metadata_dir(archive, path, &files, found)),
+        found => Err(errors::no_metadata_dir_error(archive, path, &files, found)),
     }
 }
 
@@ -143,7 +143,11 @@ fn try_open_dir(storage: &Storage, path: &Path, dir: &Path, options: &LogOptions
     deleted_files::prepend_deleted_files(&mut loader, &mut listing, &mut segments);
     let snapshot = snapshot_selection::select_snapshot(&mut loader, &listing.snapshots, &segments)?;
     if segments.is_empty() && snapshot.is_none() && listing.has_log_files() {
-        return Err(errors::no_usable_files(storage, dir, &loader.log.ignored_files[listing.ignored_files.len()..]));
+        return Err(errors::no_usable_files_error(
+            storage,
+            dir,
+            &loader.log.ignored_files[listing.ignored_files.len()..],
+        ));
     }
     let mut log = loader.finish(snapshot, segments)?;
     if let Some(defect) = missing_end::check_log_end(&log, &listing.paths) {

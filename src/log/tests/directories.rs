@@ -211,7 +211,7 @@ fn hint_names_nearby_metadata_dir() {
 
 #[test]
 fn only_siblings_named_like_partitions_make_meta_properties_required() {
-    for (sibling, expected) in [("orders-0", &[Code::NoIdentity][..]), ("orders-backup", &[])] {
+    for (sibling, expected) in [("orders-0", &[Code::NoMetaProperties][..]), ("orders-backup", &[])] {
         let log_dir = TestDir::new();
         for dir in [sibling, "__cluster_metadata-0"] {
             std::fs::create_dir(log_dir.path().join(dir)).unwrap();

@@ -2,8 +2,7 @@
 
 use crate::image::{Image, Partition, Topic};
 use crate::kafka::codes::ConfigResourceType;
-use crate::model::configs::topic_config;
-use crate::model::configs::{ConfigSource, EffectiveConfigs};
+use crate::model::configs::{ConfigSource, EffectiveConfigs, topic_config};
 use rayon::prelude::*;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;

@@ -1,7 +1,7 @@
 //! The configs of all brokers side by side: what differs between them, and where each value comes from.
 
 use crate::base::text::{join_and, named};
-use crate::image::{Image, Resource};
+use crate::image::{ConfigResource, Image};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Config};
 use crate::kafka::secrets::{REDACTED, is_secret_static_config};
@@ -83,7 +83,7 @@ pub(crate) struct KeyComparison {
     /// The values in force, the most common first.
     pub effective_groups: Vec<ValueGroup>,
     /// The brokers on which a dynamic config is in force, by its source.
-    pub dynamic_brokers: BTreeMap<ConfigSource, Vec<i32>>,
+    pub dynamic_overrides: BTreeMap<ConfigSource, Vec<i32>>,
     /// A key with the same meaning that takes precedence on all brokers: `log.retention.ms` for `log.retention.hours`.
     pub overriding_synonym: Option<&'static str>,
 }
@@ -122,7 +122,7 @@ impl<'a> BrokerConfigs<'a> {
         let mut keys: BTreeSet<_> =
             self.reported_configs(broker).into_iter().flat_map(BTreeMap::keys).cloned().collect();
         for name in [String::new(), broker.to_string()] {
-            let resource = Resource { kind: ConfigResourceType::BROKER.0, name: name.into() };
+            let resource = ConfigResource { kind: ConfigResourceType::BROKER.0, name: name.into() };
             keys.extend(self.image.configs().get(&resource).into_iter().flat_map(|configs| configs.keys()).cloned());
         }
         if self.properties_path(broker).is_some() {
@@ -238,7 +238,7 @@ impl<'a> BrokerConfigs<'a> {
             agreement,
             static_groups: statics,
             effective_groups: effective,
-            dynamic_brokers: overrides,
+            dynamic_overrides: overrides,
             overriding_synonym: overridden_by,
         }
     }
@@ -280,10 +280,10 @@ impl KeyComparison {
         if let Some(synonym) = self.overriding_synonym {
             return format!("overridden by {synonym}");
         }
-        let own = self.dynamic_brokers.get(&ConfigSource::Broker).map_or(&[][..], Vec::as_slice);
+        let own = self.dynamic_overrides.get(&ConfigSource::Broker).map_or(&[][..], Vec::as_slice);
         match (self.agreement, self.effective_groups.as_slice()) {
             (_, [all]) if !own.is_empty() => format!("{} everywhere: dynamic on {}", all.value, join_and(own)),
-            (_, [all]) if !self.dynamic_brokers.is_empty() => format!("{} everywhere: cluster default", all.value),
+            (_, [all]) if !self.dynamic_overrides.is_empty() => format!("{} everywhere: cluster default", all.value),
             (_, [all]) => format!("{} everywhere", all.value),
             (ConfigAgreement::PerNode, _) => "per node".to_owned(),
             (ConfigAgreement::Differs, groups) if !own.is_empty() => {

@@ -1,7 +1,7 @@
 //! Effective configs: resolves a key through all its sources, highest precedence first.
 
 use crate::base::text::named;
-use crate::image::{Image, Resource, StaticConfigs, Topic};
+use crate::image::{ConfigResource, Image, StaticConfigs, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Scope};
 use crate::kafka::secrets::is_masked_value;
@@ -135,7 +135,7 @@ impl<'a> EffectiveConfigs<'a> {
 
     pub(crate) fn dynamic_setting(&self, source: ConfigSource, name: &str, key: &str, factor: i64) -> Option<Setting> {
         let kind = if source == ConfigSource::Topic { ConfigResourceType::TOPIC } else { ConfigResourceType::BROKER };
-        let resource = Resource { kind: kind.0, name: name.into() };
+        let resource = ConfigResource { kind: kind.0, name: name.into() };
         let record = *self.image.configs().get(&resource)?.get(key)?;
         let value = self.image.config_value(record)?;
         Some(Setting::new(source, key, Some(scale(&value, factor)), Some(record)))
@@ -164,7 +164,7 @@ impl<'a> EffectiveConfigs<'a> {
 
 /// The value that a topic itself sets for a key.
 pub(crate) fn topic_config<'a>(image: &'a Image, topic: &Topic, key: &str) -> Option<Cow<'a, str>> {
-    let resource = Resource { kind: ConfigResourceType::TOPIC.0, name: topic.name().clone() };
+    let resource = ConfigResource { kind: ConfigResourceType::TOPIC.0, name: topic.name().clone() };
     image.config_value(*image.configs().get(&resource)?.get(key)?)
 }
 

@@ -1,6 +1,6 @@
 //! Topic configs whose values prevent brokers from starting.
 
-use crate::image::{Image, Resource};
+use crate::image::{ConfigResource, Image};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::topic_value_error;
 use crate::source::RecordRef;
@@ -11,7 +11,7 @@ use std::sync::Arc;
 #[derive(Clone, Debug)]
 pub(crate) struct InvalidTopicConfig<'a> {
     /// The topic.
-    pub resource: &'a Resource,
+    pub resource: &'a ConfigResource,
     pub key: &'a Arc<str>,
     /// The raw value.
     pub value: Cow<'a, str>,

@@ -1,7 +1,7 @@
 //! Fields of dynamic, static and effective configs, quotas and producer ids.
 
 use super::{Field, FieldType as T};
-use crate::image::{QuotaEntity, Resource};
+use crate::image::{ConfigResource, QuotaEntity};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Config};
 use crate::kafka::secrets;
@@ -42,10 +42,10 @@ const DIFFERS_FROM_DEFAULT: Field =
     });
 
 const FIRST_RELEASE: Field = Field::text("firstRelease", "first release since 3.3 that defines it")
-    .compute(|o, to| to.put(definition(o).map(|known| known.first)));
+    .compute(|o, to| to.put(definition(o).map(|known| known.first_release)));
 
 const LAST_RELEASE: Field = Field::text("lastRelease", "last release up to 4.4 that defines it")
-    .compute(|o, to| to.put(definition(o).map(|known| known.last)));
+    .compute(|o, to| to.put(definition(o).map(|known| known.last_release)));
 
 pub(super) static CONFIG: &[Field] = &[
     Field::text("type", "TOPIC, BROKER, BROKER_LOGGER, CLIENT_METRICS or GROUP")
@@ -172,7 +172,7 @@ pub(super) static PRODUCER_IDS: &[Field] =
 /// The value of a dynamic or static config, and whether it is a secret.
 fn value_with_secrecy<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, bool)> {
     let must_hide =
-        |secret: bool| secret || object.last_set_record().is_none_or(|record| !object.records().has_valid_crc(record));
+        |secret: bool| secret || object.origin_record().is_none_or(|record| !object.records().has_valid_crc(record));
     match object.id() {
         Id::Config(resource, key) => {
             let Some(MetadataRecord::Config(record)) = object.record() else { return None };
@@ -234,7 +234,7 @@ fn minority_groups(object: &Object<'_>, derived: &DerivedState<'_>) -> Vec<Value
     comparison(object, derived).iter().flat_map(|key| key.displayed_groups().iter().skip(1)).cloned().collect()
 }
 
-fn resource<'o>(object: &'o Object<'_>) -> Option<&'o Resource> {
+fn resource<'o>(object: &'o Object<'_>) -> Option<&'o ConfigResource> {
     extract!(object.id(), Id::Config(resource, _) => resource)
 }
 

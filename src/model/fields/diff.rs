@@ -20,7 +20,7 @@ pub struct FieldChange {
 
 impl FieldChange {
     /// Whether the field is empty on both sides.
-    pub(crate) fn is_empty(&self) -> bool {
+    pub(crate) fn has_no_values(&self) -> bool {
         [&self.before, &self.after].into_iter().flatten().all(Value::is_empty)
     }
 }
@@ -66,9 +66,8 @@ fn is_either_masked(old: &Option<Value>, new: &Option<Value>) -> bool {
 
 /// Whether one log sets a credential or a config a second time, which shows a change without the values.
 fn is_overwritten(kind: Kind, before: Option<&Object<'_>>, after: Option<&Object<'_>>) -> bool {
-    let is_set_again = |(a, b): (&Object<'_>, &Object<'_>)| {
-        std::ptr::eq(a.log(), b.log()) && a.last_set_record() != b.last_set_record()
-    };
+    let is_set_again =
+        |(a, b): (&Object<'_>, &Object<'_>)| std::ptr::eq(a.log(), b.log()) && a.origin_record() != b.origin_record();
     matches!(kind, Kind::Scram | Kind::Config) && before.zip(after).is_some_and(is_set_again)
 }
 

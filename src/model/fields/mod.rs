@@ -45,13 +45,13 @@ named! {
         /// A point in time, in milliseconds.
         Time = "time",
         /// A 16-byte id.
-        Id = "id",
+        Uuid = "id",
         /// A list of integers, such as broker ids.
         Numbers = "numbers",
         /// A list of strings.
         Texts = "texts",
         /// A list of 16-byte ids.
-        Ids = "ids",
+        Uuids = "ids",
         /// Addresses by listener name.
         Endpoints = "endpoints",
         /// A range of supported levels.
@@ -69,7 +69,7 @@ impl FieldType {
         match self {
             Self::Numbers => Some(Self::Number),
             Self::Texts | Self::Endpoints | Self::FeatureRanges => Some(Self::Text),
-            Self::Ids => Some(Self::Id),
+            Self::Uuids => Some(Self::Uuid),
             _ => None,
         }
     }
@@ -212,11 +212,11 @@ impl Field {
         Self { getter: Getter::Directories, ..self }
     }
 
-    const fn defect(self, get: fn(&Defect, &mut dyn ValueSink)) -> Self {
+    const fn read_defect(self, get: fn(&Defect, &mut dyn ValueSink)) -> Self {
         Self { getter: Getter::Defect(get), ..self }
     }
 
-    const fn problem(self, get: fn(&Problem, &mut dyn ValueSink)) -> Self {
+    const fn read_problem(self, get: fn(&Problem, &mut dyn ValueSink)) -> Self {
         Self { getter: Getter::Problem(get), ..self }
     }
 

@@ -48,7 +48,7 @@ pub(super) static BROKER: &[Field] = &[
         .default_column()
         .volatile()
         .read(|o, to| to.put(o.broker().map(|b| b.broker.epoch))),
-    Field::new("incarnationId", T::Id, "", "the process that registered")
+    Field::new("incarnationId", T::Uuid, "", "the process that registered")
         .volatile()
         .read(|o, to| to.put(o.broker().map(|b| b.broker.incarnation))),
     Field::text("rack", "its broker.rack")
@@ -61,13 +61,13 @@ pub(super) static BROKER: &[Field] = &[
     FEATURE_RANGES,
     Field::flag("isMigratingZkBroker", "it runs on ZooKeeper and is being migrated")
         .read(|o, to| to.put(o.broker().map(|b| b.registration.is_migrating_zk_broker.value()))),
-    Field::new("logDirs", T::Ids, "", "its log directories").read(|o, to| {
+    Field::new("logDirs", T::Uuids, "", "its log directories").read(|o, to| {
         // Kafka: BrokerRegistration sorts them.
         let mut dirs: Vec<_> = o.broker().into_iter().flat_map(|b| b.log_dirs.iter()).collect();
         dirs.sort_by(Uuid::java_cmp);
         to.put_all(dirs.into_iter().map(DirectoryId));
     }),
-    Field::new("cordonedLogDirs", T::Ids, "", "directories that take no new replicas; null if not reported").read(
+    Field::new("cordonedLogDirs", T::Uuids, "", "directories that take no new replicas; null if not reported").read(
         |o, to| {
             to.put(o.broker().and_then(|b| b.cordoned_dirs).map(|dirs| Vec::from_iter(dirs.iter().map(DirectoryId))))
         },
@@ -134,7 +134,7 @@ pub(super) static CONTROLLER: &[Field] = &[
         let voters = Some(d.state().image().quorum().voter_ids()).filter(|voters| !voters.is_empty());
         to.put(voters.zip(controller(o)).map(|(voters, c)| voters.contains(&NodeId(c.id))));
     }),
-    Field::new("incarnationId", T::Id, "", "the process that registered")
+    Field::new("incarnationId", T::Uuid, "", "the process that registered")
         .volatile()
         .read(|o, to| to.put(controller(o).map(|c| c.incarnation))),
     Field::flag("zkMigrationReady", "it was ready for the ZooKeeper migration").read(|o, to| {
@@ -166,7 +166,7 @@ fn decommissioned_at(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<
 fn write_features(object: &Object<'_>, to: &mut dyn ValueSink) {
     let mut ranges = object.feature_ranges();
     ranges.retain(|&(name, min, max)| !(name == *DECOMMISSIONED_FEATURE && (min, max) == DECOMMISSIONED_VERSIONS));
-    to.put_named(ranges.into_iter().map(|(name, min, max)| (name.to_str(), Value::Range(min, max))));
+    to.put_named(ranges.into_iter().map(|(name, min, max)| (name.to_str(), Value::LevelRange(min, max))));
 }
 
 /// The levels of metadata.version that a node supports.

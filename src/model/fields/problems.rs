@@ -15,55 +15,59 @@ pub(super) static PROBLEM: &[Field] = &[
     Field::text("severity", "info, warning or error")
         .one_of(|| vec!["info", "warning", "error"])
         .default_column()
-        .defect(|p, to| to.put(p.severity.to_string())),
-    Field::text("code", "its code, for `kraftlens explain`").default_column().defect(|p, to| to.put(p.code.as_str())),
-    Field::text("summary", "what is wrong").default_column().defect(|p, to| to.put(&*p.summary)),
+        .read_defect(|p, to| to.put(p.severity.to_string())),
+    Field::text("code", "its code, for `kraftlens explain`")
+        .default_column()
+        .read_defect(|p, to| to.put(p.code.as_str())),
+    Field::text("summary", "what is wrong").default_column().read_defect(|p, to| to.put(&*p.summary)),
     Field::flag("damage", "bytes or records are damaged, missing or not understood")
-        .defect(|p, to| to.put(p.code.is_data_damage())),
+        .read_defect(|p, to| to.put(p.code.is_data_damage())),
     Field::text("file", "where")
         .default_column()
-        .defect(|p, to| to.put(p.location.file.as_ref().map(|file| file.to_string_lossy()))),
-    Field::number("position", "byte", "where in the file").default_column().defect(|p, to| to.put(p.location.position)),
+        .read_defect(|p, to| to.put(p.location.file.as_ref().map(|file| file.to_string_lossy()))),
+    Field::number("position", "byte", "where in the file")
+        .default_column()
+        .read_defect(|p, to| to.put(p.location.position)),
     Field::number("offset", "offset", "where in the log; in a snapshot, inside the file")
         .default_column()
-        .defect(|p, to| to.put(p.location.offset)),
+        .read_defect(|p, to| to.put(p.location.offset)),
     Field::time("time", "the time of that record").read(|o, to| {
-        let record = defect(o).and_then(|p| o.log().locate(&p.location));
+        let record = defect(o).and_then(|p| o.log().find_at_location(&p.location));
         to.put(record.map(|(batch, record)| record.map_or(batch.header.max_timestamp, |r| batch.origin(&r).time)));
     }),
-    Field::text("expected", "what should be there").defect(|p, to| to.put(p.expected.as_deref())),
-    Field::text("found", "what is there").defect(|p, to| to.put(p.found.as_deref())),
+    Field::text("expected", "what should be there").read_defect(|p, to| to.put(p.expected.as_deref())),
+    Field::text("found", "what is there").read_defect(|p, to| to.put(p.found.as_deref())),
     Field::new("against", T::Fields, "", "what it conflicts with, and where")
-        .defect(|p, to| to.put(p.conflict.as_ref().map(related_fields))),
+        .read_defect(|p, to| to.put(p.conflict.as_ref().map(related_fields))),
     Field::new("because", T::Fields, "", "the damage that caused it")
-        .defect(|p, to| to.put(p.caused_by.as_ref().map(related_fields))),
+        .read_defect(|p, to| to.put(p.caused_by.as_ref().map(related_fields))),
     Field::number("lostRecords", "records", "records lost by it")
-        .defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.records))),
+        .read_defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.records))),
     Field::number("lostFrom", "offset", "first offset lost by it")
-        .defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.offsets).map(|(first, _)| first))),
+        .read_defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.offsets).map(|(first, _)| first))),
     Field::number("lostTo", "offset", "last offset lost by it")
-        .defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.offsets).map(|(_, last)| last))),
+        .read_defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.offsets).map(|(_, last)| last))),
     Field::new("lostBytes", T::Size, "bytes", "bytes lost by it")
-        .defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.bytes).map(ByteSize))),
+        .read_defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.bytes).map(ByteSize))),
     Field::new("readable", T::Fields, "", "batches that are readable but not applied")
-        .defect(|p, to| to.put_all(p.salvageable.iter().map(salvageable_batch_fields))),
-    Field::text("kafka", "what Kafka does with it").defect(|p, to| to.put(p.kafka_behavior.as_deref())),
+        .read_defect(|p, to| to.put_all(p.salvageable.iter().map(salvageable_batch_fields))),
+    Field::text("kafka", "what Kafka does with it").read_defect(|p, to| to.put(p.kafka_behavior.as_deref())),
     Field::text("effect", "the same as a fixed value, if it affects a node's start")
-        .defect(|p, to| to.put(p.effect.map(|effect| effect.name()))),
-    Field::new("details", T::Fields, "", "further facts for people").problem(|p, to| {
+        .read_defect(|p, to| to.put(p.effect.map(|effect| effect.name()))),
+    Field::new("details", T::Fields, "", "further facts for people").read_problem(|p, to| {
         to.put_all(p.details.iter().map(|(label, text)| Fields::new().with("label", &**label).with("text", &**text)));
     }),
     Field::flag("restLoads", "whether the rest would load without this record")
-        .defect(|p, to| to.put(p.loads_if_record_skipped)),
+        .read_defect(|p, to| to.put(p.loads_if_record_skipped)),
     Field::new("evidence", T::Fields, "", "the affected objects")
-        .problem(|p, to| to.put(p.affected.as_ref().map(affected_objects_fields))),
+        .read_problem(|p, to| to.put(p.affected.as_ref().map(affected_objects_fields))),
     Field::new("consequences", T::Fields, "", "counts of affected partitions")
-        .problem(|p, to| to.put_all(p.consequences.iter().map(consequence_fields))),
+        .read_problem(|p, to| to.put_all(p.consequences.iter().map(consequence_fields))),
     Field::new("fixes", T::Fields, "", "what to do and when, safest first")
-        .problem(|p, to| to.put_all(p.fixes.iter().map(fix_fields))),
+        .read_problem(|p, to| to.put_all(p.fixes.iter().map(fix_fields))),
     Field::text("value", "the bytes of a record that was not understood").read(|o, to| {
         if let Some(problem) = defect(o).filter(|p| p.code.is_undecodable_record() || p.code == Code::UnknownTag)
-            && let Some((batch, Some(record))) = o.log().locate(&problem.location)
+            && let Some((batch, Some(record))) = o.log().find_at_location(&problem.location)
             && let Some(value) = record.value
         {
             return write_raw_value(value, batch.has_valid_crc(), to);

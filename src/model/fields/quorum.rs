@@ -28,7 +28,7 @@ pub(super) static VOTER: &[Field] = &[
                 _ => "voters-record",
             });
         }),
-    Field::new("directoryId", T::Id, "", "the directory of its metadata log")
+    Field::new("directoryId", T::Uuid, "", "the directory of its metadata log")
         .default_column()
         .read(|o, to| to.put(voter(o).map(|voter| voter.directory_id))),
     Field::new("endpoints", T::Endpoints, "", "endpoints by listener name").default_column().read(|o, to| {
@@ -38,11 +38,9 @@ pub(super) static VOTER: &[Field] = &[
     Field::new("kraftVersion", T::LevelRange, "levels", "levels of kraft.version that it supports")
         .default_column()
         .read(|o, to| {
-            to.scalar(
-                &voter(o).map_or(Value::Null, |voter| {
-                    Value::Range(voter.kraft_version_range.0, voter.kraft_version_range.1)
-                }),
-            );
+            to.scalar(&voter(o).map_or(Value::Null, |voter| {
+                Value::LevelRange(voter.kraft_version_range.0, voter.kraft_version_range.1)
+            }));
         }),
     Field::flag("registered", "a controller of this id is registered").default_column().derive_from_state(
         |o, d, to| {

@@ -1,7 +1,7 @@
 //! Fields of topics and partitions.
 
 use super::{Field, FieldType as T};
-use crate::image::{BrokerList, Partition, Resource, Topic};
+use crate::image::{BrokerList, ConfigResource, Partition, Topic};
 use crate::kafka::codes::{ConfigResourceType, MirrorState};
 use crate::model::configs::ConfigSource;
 use crate::model::{DerivedState, Object, ObjectData, ValueSink};
@@ -9,7 +9,7 @@ use std::borrow::Cow;
 
 pub(super) static TOPIC: &[Field] = &[
     Field::text("name", "its name").default_column().read(|o, to| to.put(o.topic().map(|t| &**t.name()))),
-    Field::new("id", T::Id, "", "its id").default_column().read(|o, to| to.put(o.topic().map(Topic::id))),
+    Field::new("id", T::Uuid, "", "its id").default_column().read(|o, to| to.put(o.topic().map(Topic::id))),
     Field::text("mirrorName", "the cluster mirror that it is in; a draft of Kafka 4.5")
         .read(|o, to| to.put(mirror(o).map(|(name, _)| name))),
     Field::text("mirrorDesiredState", "desired mirror state: MIRRORING, PAUSED or STOPPED")
@@ -38,7 +38,7 @@ pub(super) static TOPIC: &[Field] = &[
         .default_column()
         .compute(|o, to| write_partition_count(o, to, Partition::is_reassigning)),
     Field::number("configs", "keys", "dynamic configs of the topic").derive_from_state(|o, d, to| {
-        let resource = o.topic().map(|t| Resource { kind: ConfigResourceType::TOPIC.0, name: t.name().clone() });
+        let resource = o.topic().map(|t| ConfigResource { kind: ConfigResourceType::TOPIC.0, name: t.name().clone() });
         to.put(resource.map(|resource| d.state().image().configs().get(&resource).map_or(0, |configs| configs.len())));
     }),
     Field::flag("nameTaken", "another topic has its name, and this one is only found by id").derive_from_state(
@@ -52,7 +52,7 @@ pub(super) static PARTITION: &[Field] = &[
         .same_per_topic()
         .identity()
         .read(|o, to| to.put(o.topic().map(|t| &**t.name()))),
-    Field::new("topicId", T::Id, "", "id of its topic")
+    Field::new("topicId", T::Uuid, "", "id of its topic")
         .same_per_topic()
         .identity()
         .read(|o, to| to.put(o.id().topic())),
@@ -74,7 +74,7 @@ pub(super) static PARTITION: &[Field] = &[
     Field::new("elr", T::Numbers, "broker ids", "eligible leader replicas").broker_list(BrokerList::Elr),
     Field::new("lastKnownElr", T::Numbers, "broker ids", "last known eligible leader replicas")
         .broker_list(BrokerList::LastKnownElr),
-    Field::new("directories", T::Ids, "", "log directory of each replica").directories(),
+    Field::new("directories", T::Uuids, "", "log directory of each replica").directories(),
     Field::text("leaderRecoveryState", "RECOVERED, or RECOVERING after an unclean election")
         .one_of(|| vec!["RECOVERED", "RECOVERING"])
         .read(|o, to| to.put(o.partition().map(|p| if p.is_recovering() { "RECOVERING" } else { "RECOVERED" }))),

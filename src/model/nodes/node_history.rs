@@ -190,7 +190,7 @@ impl Observer for &mut NodeHistory {
         EventFilter::SkipRoutineChanges
     }
 
-    fn change(&mut self, record: RecordRef, change: &Change) {
+    fn on_change(&mut self, record: RecordRef, change: &Change) {
         let log = Arc::clone(&self.log);
         let since = || log.origin(record).as_ref().map(EventTime::from);
         match change {

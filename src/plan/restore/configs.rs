@@ -3,7 +3,7 @@
 use super::RestorePhase::{Configs, Quotas};
 use super::{Difference, FILE_PLACEHOLDER, RestoreCommand, RestorePhase, RestorePlanner, RestoreStep};
 use crate::base::text::JavaDouble;
-use crate::image::{QuotaEntity, Resource};
+use crate::image::{ConfigResource, QuotaEntity};
 use crate::kafka::admin_commands::{AdminCommand, ConfigChange};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{Scope, config as defined};
@@ -25,7 +25,7 @@ pub(super) struct ConfigEdits {
 }
 
 impl RestorePlanner<'_> {
-    pub(super) fn restore_config(&mut self, difference: &Difference, resource: &Resource, key: &Arc<str>) {
+    pub(super) fn restore_config(&mut self, difference: &Difference, resource: &ConfigResource, key: &Arc<str>) {
         let kind = ConfigResourceType(resource.kind);
         if kind == ConfigResourceType::TOPIC && self.before.topics().by_name(&resource.name).is_none() {
             // The topic is new, and deleting it also deletes its configs.
@@ -97,7 +97,7 @@ impl RestorePlanner<'_> {
     }
 }
 
-fn config_entity(resource: &Resource) -> Option<ConfigEntity> {
+fn config_entity(resource: &ConfigResource) -> Option<ConfigEntity> {
     let kind = match ConfigResourceType(resource.kind) {
         ConfigResourceType::TOPIC => "topics",
         ConfigResourceType::BROKER => "brokers",

@@ -57,7 +57,7 @@ pub(crate) enum RestoreStep {
 }
 
 impl RestoreStep {
-    fn run(admin: AdminCommand) -> Self {
+    fn from_command(admin: AdminCommand) -> Self {
         Self::Run(RestoreCommand { admin, file_content: None, is_destructive: false })
     }
 }

@@ -16,8 +16,9 @@ impl RestorePlanner<'_> {
         }
         let [old, new] =
             difference.old_and_new_numbers("level").map(|level| i16::try_from(level.unwrap_or(0)).unwrap_or(i16::MAX));
-        let update =
-            |direction| RestoreStep::run(AdminCommand::UpdateFeatures(direction, vec![(name.to_owned(), old)]));
+        let update = |direction| {
+            RestoreStep::from_command(AdminCommand::UpdateFeatures(direction, vec![(name.to_owned(), old)]))
+        };
         // Kafka: FeatureCommand splits at the equals sign.
         if name.contains('=') || name.is_empty() {
             self.add_note(Unrestorable, difference, "Kafka's tools do not accept this name");

@@ -15,7 +15,7 @@ impl RestorePlanner<'_> {
             return;
         }
         match difference.before_record.map(|record| acl_binding(self.before, record)) {
-            Some(Ok(acl)) => self.add_step(AddAcls, RestoreStep::run(AdminCommand::AddAcl(acl))),
+            Some(Ok(acl)) => self.add_step(AddAcls, RestoreStep::from_command(AdminCommand::AddAcl(acl))),
             Some(Err(reason)) => self.add_note(AddAcls, difference, reason),
             None => {}
         }

@@ -32,7 +32,7 @@ struct TopicChange {
     /// Whether any partitions were removed.
     has_removed_partitions: bool,
     added_partitions: usize,
-    moved: BTreeSet<i32>,
+    moved_partitions: BTreeSet<i32>,
     partitions_with_new_leader: BTreeSet<i32>,
 }
 
@@ -62,7 +62,9 @@ impl TopicChanges {
             Action::Removed => change.has_removed_partitions = true,
             Action::Added => change.added_partitions += 1,
             _ => {
-                change.moved.extend(differs(&["replicas", "addingReplicas", "removingReplicas"]).then_some(number));
+                change
+                    .moved_partitions
+                    .extend(differs(&["replicas", "addingReplicas", "removingReplicas"]).then_some(number));
                 change.partitions_with_new_leader.extend(differs(&["leader"]).then_some(number));
             }
         }
@@ -147,7 +149,7 @@ impl RestorePlanner<'_> {
         change: &TopicChange,
         moves: &mut PartitionsFile,
     ) {
-        let mut to_reassign = change.moved.clone();
+        let mut to_reassign = change.moved_partitions.clone();
         if current.is_none_or(|current| change.topic_differs && current.id() != old.id()) {
             self.add_unrestorable_note(path, &format!("its id {} and its data", old.id()));
         }
@@ -223,7 +225,7 @@ fn creation_step(image: &Image, topic: &Topic, is_deleted: bool, to_move: &mut B
     let unassigned = (0..).zip(&all).filter(|(_, ids)| assignment.is_none() || ids.len() > replicas);
     to_move.extend(unassigned.map(|(number, _): (i32, _)| number));
     let (topic, partitions) = (topic.name().to_string(), all.len());
-    Some(RestoreStep::run(if is_deleted {
+    Some(RestoreStep::from_command(if is_deleted {
         let layout = assignment.map_or(TopicLayout::Counts { partitions, replicas }, TopicLayout::Assignment);
         AdminCommand::CreateTopic(topic, layout)
     } else {

@@ -76,7 +76,7 @@ impl Preflight {
 
     /// Whether kraft.version was asked for by name, from a release that accepts it and then ignores it.
     pub(crate) fn has_no_effect(&self) -> bool {
-        self.request.release.is_none() && self.raises_kraft_version() && self.cluster.ignores_kraft_upgrade()
+        self.request.release_level.is_none() && self.raises_kraft_version() && self.cluster.ignores_kraft_upgrade()
     }
 
     /// Whether the request turns a static quorum into a dynamic one.

@@ -165,7 +165,7 @@ fn find_request_edits(verdicts: &[FeatureVerdict], request: &Request) -> Vec<Rem
         });
         // A release implies features that the user may not want; only metadata.version is essential.
         let is_optional = request.changes.len() > 1 && feature != METADATA_VERSION;
-        if is_optional && (is_unfixable || corrected_kind.is_some() && request.release.is_some()) {
+        if is_optional && (is_unfixable || corrected_kind.is_some() && request.release_level.is_some()) {
             actions.push(RemedyAction::DropFeature { feature });
             continue;
         }

@@ -15,7 +15,8 @@ pub enum ReplicaRecovery {
     /// They are copied from the leader.
     Copied,
     /// There is no leader. They are copied once one of these brokers leads.
-    Later(Vec<i32>),
+    #[serde(rename = "later")]
+    WaitsForBrokers(Vec<i32>),
     /// There is no leader. The empty replica is elected if its broker starts before these brokers, which have the
     /// records.
     #[serde(rename = "raced")]
@@ -40,7 +41,7 @@ pub enum ElectionRisk {
 pub(super) struct BrokerRestart<'a> {
     image: &'a Image,
     broker_id: i32,
-    has_elr: bool,
+    elr_enabled: bool,
     was_clean_shutdown: bool,
     unclean_policy: UncleanElectionPolicy<'a>,
 }
@@ -54,7 +55,7 @@ impl<'a> BrokerRestart<'a> {
         Self {
             image,
             broker_id,
-            has_elr: image.features().level(ELR_VERSION) > 0,
+            elr_enabled: image.features().level(ELR_VERSION) > 0,
             was_clean_shutdown: dirs.iter().all(clean),
             unclean_policy: UncleanElectionPolicy::new(EffectiveConfigs::new(image, None)),
         }
@@ -70,7 +71,7 @@ impl<'a> BrokerRestart<'a> {
         let has = |all: Array<'_, i32>| all.iter().any(|id| id == self.broker_id);
         // The broker leaves the ISR when it registers, unless it is the last member and ELR is off.
         let in_sync = others(view.isr);
-        let (stays_eligible, holders) = match (in_sync.is_empty(), self.has_elr) {
+        let (stays_eligible, holders) = match (in_sync.is_empty(), self.elr_enabled) {
             (false, _) => (false, in_sync),
             (true, false) => (has(view.isr), Vec::new()),
             (true, true) => (self.was_clean_shutdown && (has(view.isr) || has(view.elr)), others(view.elr)),
@@ -93,7 +94,7 @@ impl<'a> BrokerRestart<'a> {
         } else if self.unclean_policy.is_enabled(topic) {
             ReplicaRecovery::DependsOnStartOrder(sources, ElectionRisk::UncleanElection)
         } else {
-            ReplicaRecovery::Later(sources)
+            ReplicaRecovery::WaitsForBrokers(sources)
         }
     }
 }

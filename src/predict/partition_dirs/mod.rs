@@ -24,7 +24,7 @@ named! {
         /// A replica that belongs here.
         Expected = "expected",
         /// A replica of this broker that is assigned to another of its log directories.
-        WrongDirectory = "wrong-directory",
+        WrongLogDir = "wrong-directory",
         /// One of several directories of one partition.
         Duplicate = "duplicate",
         /// Its name and its topic id refer to different topics.
@@ -42,7 +42,7 @@ named! {
         /// Its `partition.metadata` cannot be parsed.
         BadTopicId = "bad-topic-id",
         /// A symlink, or an unreadable directory.
-        Unread = "unread",
+        Unreadable = "unread",
         /// A future replica, for a move between disks.
         Future = "future",
         /// Renamed to `-stray` by a broker.
@@ -63,7 +63,7 @@ named! {
         /// Renames it to `-stray`, which takes it out of use.
         RenamesToStray = "renames-to-stray",
         /// Leaves it alone.
-        Leaves = "leaves",
+        Ignores = "leaves",
         /// Deletes it.
         Deletes = "deletes",
         /// Promotes the future replica.
@@ -108,7 +108,8 @@ pub struct MissingReplica {
     /// Whether a future replica replaces it at the next start.
     pub has_future_replica: bool,
     /// Whether its directory is there, but has lost segments.
-    pub has_directory: bool,
+    #[serde(rename = "hasDirectory")]
+    pub has_incomplete_dir: bool,
     /// Whether the broker's offset checkpoints list it, so that it is not merely on another disk.
     #[serde(skip)]
     pub is_in_offset_checkpoints: bool,
@@ -148,14 +149,14 @@ const UNCLASSIFIED: DirClassification = classification(DirClass::Unclassified, D
 /// Classifies a directory without the metadata, if possible.
 fn classify_without_metadata(partition_dir: &PartitionDir) -> Option<DirClassification> {
     let (class, action) = match (&partition_dir.topic_id, partition_dir.suffix) {
-        (TopicIdFile::Unreadable(_), _) => (DirClass::Unread, DirStartupAction::Unknown),
+        (TopicIdFile::Unreadable(_), _) => (DirClass::Unreadable, DirStartupAction::Unknown),
         // Kafka: UnifiedLog.initializePartitionMetadata reads the file in every kind of directory. An empty file stops
         // the broker.
         (TopicIdFile::Malformed(why), _) if **why == *EMPTY_FILE_MESSAGE => {
             (DirClass::BadTopicId, DirStartupAction::RefusesToStart)
         }
         (TopicIdFile::Malformed(_), _) => (DirClass::BadTopicId, DirStartupAction::FailsDirectory),
-        (_, Some(DirSuffix::Stray)) => (DirClass::Stray, DirStartupAction::Leaves),
+        (_, Some(DirSuffix::Stray)) => (DirClass::Stray, DirStartupAction::Ignores),
         (_, Some(DirSuffix::Delete)) => (DirClass::Delete, DirStartupAction::Deletes),
         // Kafka: BrokerMetadataPublisher.initializeManagers treats a log without a topic id as a stray.
         (TopicIdFile::Missing, Some(DirSuffix::Future)) => (DirClass::Future, DirStartupAction::RenamesToStray),
@@ -209,7 +210,7 @@ fn classify(partition_dir: &PartitionDir, directory: Option<Uuid>, image: &Image
     }
     DirClassification {
         expected_topic_or_dir_id: Some(assigned),
-        ..classification(DirClass::WrongDirectory, DirStartupAction::Opens)
+        ..classification(DirClass::WrongLogDir, DirStartupAction::Opens)
     }
 }
 
@@ -240,7 +241,7 @@ impl ReplicaInventory {
     }
 
     /// Each partition directory in `dirs`, the log directories that this report is about.
-    pub(crate) fn partitions<'a>(
+    pub(crate) fn classified_dirs<'a>(
         &self,
         dirs: &'a [LogDir],
     ) -> impl Iterator<Item = (&'a LogDir, &'a PartitionDir, &DirClassification)> {
@@ -318,13 +319,13 @@ impl ReplicaInventory {
         let (mut present, mut named, mut futures) = (HashSet::new(), HashSet::new(), HashSet::new());
         let mut renamed_dirs = HashMap::new();
         let mut incomplete = HashSet::new();
-        for (dir, partition_dir, classified) in self.partitions(dirs) {
+        for (dir, partition_dir, classified) in self.classified_dirs(dirs) {
             match (&partition_dir.topic_id, classified.class) {
                 (TopicIdFile::Valid(id), DirClass::Stray | DirClass::Delete) => {
                     let suffix = partition_dir.suffix.unwrap_or(DirSuffix::Stray);
                     renamed_dirs.insert((*id, partition_dir.partition), (dir.path.join(&*partition_dir.name), suffix));
                 }
-                (TopicIdFile::Valid(id), DirClass::Expected | DirClass::WrongDirectory | DirClass::Duplicate) => {
+                (TopicIdFile::Valid(id), DirClass::Expected | DirClass::WrongLogDir | DirClass::Duplicate) => {
                     let set = if partition_dir.has_lost_messages { &mut incomplete } else { &mut present };
                     set.insert((*id, partition_dir.partition));
                 }
@@ -332,7 +333,7 @@ impl ReplicaInventory {
                     futures.insert((*id, partition_dir.partition));
                 }
                 // Counts as present by name; its problem is reported separately.
-                (_, DirClass::NoTopicId | DirClass::BadTopicId | DirClass::Unread) => {
+                (_, DirClass::NoTopicId | DirClass::BadTopicId | DirClass::Unreadable) => {
                     named.insert((partition_dir.topic(), partition_dir.partition));
                 }
                 _ => {}
@@ -374,7 +375,7 @@ impl ReplicaInventory {
                     directory,
                     recovery,
                     has_future_replica: futures.contains(&key),
-                    has_directory: incomplete.contains(&key),
+                    has_incomplete_dir: incomplete.contains(&key),
                     renamed_dir: renamed_dirs.get(&key).cloned(),
                 });
             }

@@ -5,7 +5,7 @@ use super::feature_verdict::{FeatureVerdict, KafkaVariant, decide_updates};
 use super::node::range;
 use super::request::Request;
 use crate::base::text::Thousands;
-use crate::image::{Image, Resource};
+use crate::image::{ConfigResource, Image};
 use crate::kafka::admin_commands::UpgradeType;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::features::{self, ELR_VERSION};
@@ -143,7 +143,7 @@ fn describe_invalid_topic_configs(image: &Image) -> Option<String> {
 fn describe_elr_changes(image: &Image) -> String {
     let configs = image.configs();
     let has = |name: &str| {
-        let resource = Resource { kind: BROKER, name: name.into() };
+        let resource = ConfigResource { kind: BROKER, name: name.into() };
         configs.get(&resource).is_some_and(|keys| keys.contains_key(MIN_ISR))
     };
     let own = configs
@@ -164,7 +164,7 @@ fn describe_elr_changes(image: &Image) -> String {
 
 /// Reports the outcome for the other levels that an upcoming release may end up with.
 fn describe_candidate_levels(cluster: &ClusterFeatures, request: &Request, variants: &[KafkaVariant]) -> Option<Note> {
-    let requested = request.release?;
+    let requested = request.release_level?;
     let kind = request.changes.first()?.kind;
     let candidates = request.candidate_levels.iter().filter_map(|&n| levels::level(n));
     let others = candidates.filter(|level| level.level != requested.level);

@@ -53,7 +53,7 @@ pub struct Request {
     /// At most one per feature.
     pub changes: Vec<FeatureChange>,
     /// The release that they represent, when one was named.
-    pub release: Option<&'static Level>,
+    pub release_level: Option<&'static Level>,
     /// That release as it was spelled: `4.4` or `4.4-IV2`.
     pub release_as_typed: Option<String>,
     /// The candidate levels of an upcoming release whose level is not final.
@@ -82,7 +82,7 @@ impl Request {
             let mut request = parse_release(arg).map(|level| Self::for_release(level, kind))?;
             request.release_as_typed = Some(arg.clone());
             if arg.parse() == Ok(levels::NEXT_RELEASE) && levels::level_by_name(arg).is_none() {
-                request.candidate_levels = levels::NEXT_RELEASE_CANDIDATES;
+                request.candidate_levels = levels::NEXT_RELEASE_LEVELS;
             }
             return Ok(request);
         }
@@ -109,7 +109,7 @@ impl Request {
     /// tools are assumed to be of the running or the requested release, whichever is newer.
     // Kafka: FeatureCommand of 3.9; KIP-1022 brought --release-version.
     pub(crate) fn uses_pre_4_0_cli(&self, running_release: Option<Release>) -> bool {
-        let (Some(level), Some(_)) = (self.release, running_release) else { return false };
+        let (Some(level), Some(_)) = (self.release_level, running_release) else { return false };
         running_release.max(levels::first_production_release(level.level)) < Some(RELEASE_VERSION_OPTION_SINCE)
     }
 
@@ -125,7 +125,7 @@ impl Request {
             .filter(|c| c.level > 0 || kind != UpgradeType::Upgrade);
         Self {
             changes: std::iter::once(change(METADATA_VERSION, level.level)).chain(others).collect(),
-            release: Some(level),
+            release_level: Some(level),
             release_as_typed: Some(level.name.to_owned()),
             ..Self::default()
         }

@@ -49,7 +49,7 @@ impl StaticConfigCheck {
     pub(crate) fn new(image: &Image, cluster: &ClusterFeatures, request: &Request, files: &[ServerProperties]) -> Self {
         let mut check = Self::default();
         let is_upgrade = request.changes.iter().all(|change| change.kind == UpgradeType::Upgrade);
-        let target = match request.release {
+        let target = match request.release_level {
             Some(level) => levels::first_production_release(level.level),
             None => request.changes.iter().filter_map(FeatureChange::first_release).max().filter(|_| is_upgrade),
         };

@@ -12,4 +12,4 @@ pub(crate) use filter::FilterError;
 pub(crate) use rows::RowIndex;
 pub use rows::Table;
 pub use select::select;
-pub(crate) use select::{count, sort};
+pub(crate) use select::{count_by_field, sort};

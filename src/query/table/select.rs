@@ -136,7 +136,7 @@ fn integer_key(value: &Value) -> Option<i64> {
 
 /// Counts rows by field value, most frequent first. A list counts once per distinct element, or as null if empty.
 /// Returns `None` if cancelled.
-pub(crate) fn count(
+pub(crate) fn count_by_field(
     table: &Table<'_>,
     rows: &[RowIndex],
     field: &'static Field,

@@ -42,7 +42,7 @@ pub(super) fn to_comparable(value: Value, reveal: bool) -> Value {
             let part = |NamedValue { name, value }| Value::Text(format!("{name} {}", value.format(ValueFormat::Cell)));
             Value::List(all.into_iter().map(part).collect())
         }
-        Value::Range(..) | Value::Endpoint(..) => Value::Text(value.inline()),
+        Value::LevelRange(..) | Value::Endpoint(..) => Value::Text(value.inline()),
         value => value,
     }
 }
@@ -89,7 +89,7 @@ fn type_rank(value: &Value) -> u8 {
         Value::Int(_) | Value::Count(_) | Value::Size(_) | Value::Real(_) => 1,
         Value::Time(_) | Value::AtOrBefore(_) => 2,
         Value::Uuid(_) | Value::Directory(_) => 3,
-        Value::Text(_) | Value::Secret(_) | Value::Range(..) | Value::Endpoint(..) => 4,
+        Value::Text(_) | Value::Secret(_) | Value::LevelRange(..) | Value::Endpoint(..) => 4,
         Value::List(_) | Value::Fields(_) => 5,
         Value::Null => 6,
     }

@@ -9,7 +9,7 @@ use std::fmt;
 
 /// A node of Kafka's tree as a server holds it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct KafkaLine {
+pub struct KafkaTreeLine {
     /// Its path without `/image`, `/` for the root.
     pub path: String,
 
@@ -18,7 +18,7 @@ pub struct KafkaLine {
 }
 
 /// Formats the line as JSON, with the same escaping as Kafka's JSON writer.
-impl fmt::Display for KafkaLine {
+impl fmt::Display for KafkaTreeLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut line = String::from("{\"path\":");
         add_string(&mut line, &self.path);
@@ -36,7 +36,7 @@ impl Tree<'_> {
     ///
     /// # Errors
     /// Returns the first error from `line`.
-    pub fn for_each_kafka_line<E>(&self, line: &mut impl FnMut(KafkaLine) -> Result<(), E>) -> Result<(), E> {
+    pub fn for_each_kafka_line<E>(&self, line: &mut impl FnMut(KafkaTreeLine) -> Result<(), E>) -> Result<(), E> {
         self.visit_kafka_lines("", &Node::Image, line)
     }
 
@@ -44,13 +44,13 @@ impl Tree<'_> {
         &self,
         path: &str,
         node: &Node,
-        line: &mut impl FnMut(KafkaLine) -> Result<(), E>,
+        line: &mut impl FnMut(KafkaTreeLine) -> Result<(), E>,
     ) -> Result<(), E> {
         let shown = if path.is_empty() { "/" } else { path }.to_owned();
         if !node.is_directory() {
-            return line(KafkaLine { path: shown, text: Some(self.kafka_text(node).unwrap_or_default() + "\n") });
+            return line(KafkaTreeLine { path: shown, text: Some(self.kafka_text(node).unwrap_or_default() + "\n") });
         }
-        line(KafkaLine { path: shown, text: None })?;
+        line(KafkaTreeLine { path: shown, text: None })?;
         for (name, child) in self.kafka_children(node) {
             child.map_or(Ok(()), |child| self.visit_kafka_lines(&format!("{path}/{name}"), &child, line))?;
         }

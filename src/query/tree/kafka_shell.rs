@@ -90,7 +90,7 @@ fn provenance(log: &Log) -> Provenance {
             return None;
         }
         let read = batch.records().flatten().filter(|record| match DecodedRecord::decode(log, record) {
-            DecodedRecord::Typed(parsed) if log.has_only_built_in_schemas() => is_readable_by_shell(&parsed),
+            DecodedRecord::Builtin(parsed) if log.has_only_built_in_schemas() => is_readable_by_shell(&parsed),
             DecodedRecord::SuppliedOnlyType(_) => true,
             other => other.parsed().is_some(),
         });

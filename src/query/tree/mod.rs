@@ -306,12 +306,12 @@ impl<'a> Tree<'a> {
 
     /// The object that the node represents or belongs to.
     pub(crate) fn object(&self, node: &Node) -> Option<Object<'a>> {
-        Object::find(self.state, node.object()?)
+        Object::find(self.state, node.object_id()?)
     }
 
     /// The record that last set a node.
-    pub(crate) fn record(&self, node: &Node) -> Option<RecordRef> {
-        self.object(node)?.last_set_record()
+    pub(crate) fn last_set_record(&self, node: &Node) -> Option<RecordRef> {
+        self.object(node)?.origin_record()
     }
 
     /// The fields of an object, or the settings of a resource, entity or broker. Empty for other directories. Secrets

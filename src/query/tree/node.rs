@@ -1,7 +1,7 @@
 //! The node types of the tree.
 
 use crate::base::ids::Uuid;
-use crate::image::{QuotaEntity, Resource};
+use crate::image::{ConfigResource, QuotaEntity};
 use crate::model::{Id, Kind};
 
 /// The two ways to address a topic.
@@ -37,7 +37,7 @@ pub enum Node {
     /// `/image/configs`.
     Configs,
     /// The dynamic configs of one resource.
-    ConfigResource(Resource),
+    ConfigResource(ConfigResource),
     /// `/image/clientQuotas`.
     Quotas,
     /// The quotas of one entity.
@@ -70,7 +70,7 @@ pub enum Node {
 
 impl Node {
     /// The object that the node represents or belongs to.
-    pub(crate) fn object(&self) -> Option<Id> {
+    pub(crate) fn object_id(&self) -> Option<Id> {
         match self {
             Self::Topic(_, id) | Self::TopicField(_, id, _) => Some(Id::Topic(*id)),
             Self::Partition(_, id, number) => Some(Id::Partition(*id, *number)),

@@ -34,7 +34,7 @@ pub enum KafkaDecodeError {
     UnknownType(i16),
     /// The body of a record of this apiKey cannot be read.
     #[error("Failed to deserialize record with type {0}")]
-    Body(i16),
+    MalformedBody(i16),
     /// This many bytes are left after a record of this apiKey.
     #[error("Found {0} byte(s) of garbage after {1}")]
     Leftover(usize, i16),
@@ -63,8 +63,8 @@ pub fn decode_as_kafka<'a>(schemas: &'a Schemas, value: &'a [u8]) -> Result<Dyna
     let frame = Frame { api_key, version, body, body_start };
     let schema = schemas.metadata(api_key).filter(|_| api_key != ACCESS_CONTROL_RECORD_API_KEY);
     let schema = schema.ok_or(KafkaDecodeError::UnknownType(api_key))?;
-    let record =
-        decode_body(schema, frame, value, Strictness::LenientAsKafka).map_err(|_| KafkaDecodeError::Body(api_key))?;
+    let record = decode_body(schema, frame, value, Strictness::LenientAsKafka)
+        .map_err(|_| KafkaDecodeError::MalformedBody(api_key))?;
     match record.leftover.len() {
         0 => Ok(record),
         bytes => Err(KafkaDecodeError::Leftover(bytes, api_key)),

@@ -40,7 +40,7 @@ impl Reader {
 
     /// Reads a compact length or count: an unsigned varint of the length plus one, or 0 for null.
     pub(super) fn compact_length(self, cursor: &mut Cursor<'_>) -> CursorResult<Option<u32>> {
-        let length = crate::record::value::compact_length(cursor)?;
+        let length = crate::record::value::read_compact_length(cursor)?;
         // Kafka: a length that is negative as an int is null too.
         Ok(length.filter(|&n| self.strictness == Strictness::Strict || i32::try_from(n).is_ok()))
     }

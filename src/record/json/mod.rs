@@ -26,14 +26,14 @@ pub struct JsonWriter {
 
 impl JsonWriter {
     /// A metadata record: `{"type":"TOPIC_RECORD","version":0,"data":{...}}`.
-    pub(crate) fn record(self, record: &DynamicRecord<'_>, out: &mut String) {
+    pub(crate) fn write_record(self, record: &DynamicRecord<'_>, out: &mut String) {
         write_record_prefix(record.schema, record.frame.version, out);
-        self.fields(&record.data, out);
+        self.write_fields(&record.data, out);
         out.push('}');
     }
 
     /// The fields of a record: `{"name":"orders","topicId":"..."}`.
-    pub fn fields(self, data: &Struct<'_>, out: &mut String) {
+    pub fn write_fields(self, data: &Struct<'_>, out: &mut String) {
         out.push('{');
         for view in data.fields() {
             let Some(value) = view.value.present() else { continue };
@@ -44,14 +44,14 @@ impl JsonWriter {
             if self.redact.is_some_and(|is_secret| !matches!(value, Value::Null) && is_secret(data, view.index)) {
                 write_key(out, view.field).add("\"").add(REDACTED).add("\"");
             } else {
-                self.value(value, write_key(out, view.field));
+                self.write_value(value, write_key(out, view.field));
             }
         }
         out.push('}');
     }
 
     /// Appends a value, applying `redact` to the fields of nested structs.
-    pub(crate) fn value(self, value: Value<'_>, out: &mut String) {
+    pub(crate) fn write_value(self, value: Value<'_>, out: &mut String) {
         match value {
             Value::Null => out.push_str("null"),
             Value::Bool(b) => out.push_str(if b { "true" } else { "false" }),
@@ -65,15 +65,15 @@ impl JsonWriter {
             }
             Value::Text(text) => add_string(out, &text.to_str()),
             Value::Bytes(bytes) => out.push_str(&format!("\"{}\"", Base64(bytes))),
-            Value::Array(list) => self.list(&list, out),
-            Value::Struct(inner) => self.fields(&inner, out),
+            Value::Array(list) => self.write_list(&list, out),
+            Value::Struct(inner) => self.write_fields(&inner, out),
         }
     }
 
-    fn list(self, list: &List<'_>, out: &mut String) {
+    fn write_list(self, list: &List<'_>, out: &mut String) {
         out.push('[');
         for (n, (item, _)) in list.iter().enumerate() {
-            self.value(item, out.add(if n > 0 { "," } else { "" }));
+            self.write_value(item, out.add(if n > 0 { "," } else { "" }));
         }
         out.push(']');
     }
@@ -93,14 +93,14 @@ fn write_key<'o>(out: &'o mut String, field: &Field) -> &'o mut String {
 /// The JSON of a metadata record as kafka-dump-log prints it, including secrets.
 pub fn record_json(record: &DynamicRecord<'_>) -> String {
     let mut out = String::new();
-    JsonWriter::default().record(record, &mut out);
+    JsonWriter::default().write_record(record, &mut out);
     out
 }
 
 /// Like `record_json`, but only the fields.
 pub fn struct_json(data: &Struct<'_>) -> String {
     let mut out = String::new();
-    JsonWriter::default().fields(data, &mut out);
+    JsonWriter::default().write_fields(data, &mut out);
     out
 }
 
@@ -147,7 +147,7 @@ mod tests {
         let record = decode(Schemas::builtin(), value).unwrap();
         assert!(record.leftover.is_empty());
         let mut out = String::new();
-        JsonWriter { redact, ..JsonWriter::default() }.record(&record, &mut out);
+        JsonWriter { redact, ..JsonWriter::default() }.write_record(&record, &mut out);
         out
     }
 

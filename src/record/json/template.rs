@@ -139,7 +139,7 @@ impl FieldTemplate {
         let key = (format!("{:32}", field.json_key_prefix).into_bytes().try_into().ok()?, field.json_key_prefix.len());
         let tagged = field.tag.filter(|_| field.is_tagged(version)).map(|tag| {
             let mut default = String::new();
-            JsonWriter::default().value(dynamic::default_value(field), &mut default);
+            JsonWriter::default().write_value(dynamic::default_value(field), &mut default);
             (tag as usize, default)
         });
         Some(Self { key, item_type: item, is_list, tag_and_default: tagged })

@@ -53,7 +53,7 @@ fn load_text(text: &str) -> SchemaResult<SchemaFile> {
     let mut records: Vec<Arc<Record>> = Vec::with_capacity(raw.len());
     for raw in raw {
         let position = raw.name.position;
-        let Some(record) = record(raw)? else { continue };
+        let Some(record) = build_record(raw)? else { continue };
         if let Some(other) = records.iter().find(|other| other.key == record.key) {
             let message = format!("{} and {} share a key", other.name(), record.name());
             return Err(SchemaError::new(position, message));
@@ -65,7 +65,7 @@ fn load_text(text: &str) -> SchemaResult<SchemaFile> {
 }
 
 /// Builds a record schema. Returns `None` if it has no valid versions left.
-fn record(raw: RawRecord) -> SchemaResult<Option<Record>> {
+fn build_record(raw: RawRecord) -> SchemaResult<Option<Record>> {
     let RawRecord { name, api_key, valid_versions, .. } = &raw;
     let api_key: i16 = api_key.number("apiKey")?;
     let versions = parse_versions(valid_versions, &name.text)?;

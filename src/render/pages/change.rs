@@ -53,7 +53,11 @@ pub(crate) fn field_rows<'a>(
         Row::new(&*field.name, text)
     };
     // A partition without a leader or an ISR is worth a line.
-    fields.into_iter().filter(|field| !field.is_empty() || ["leader", "isr"].contains(&&*field.name)).map(row).collect()
+    fields
+        .into_iter()
+        .filter(|field| !field.has_no_values() || ["leader", "isr"].contains(&&*field.name))
+        .map(row)
+        .collect()
 }
 
 /// The color of an event in the history of an object.

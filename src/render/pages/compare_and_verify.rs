@@ -60,8 +60,9 @@ impl Page {
             let events = &diagnosis.startups[index].events;
             let descriptions = events.iter().map(|event| &event.description).dedup();
             rows.extend(descriptions.map(|description| Row::new("at start", format!("Kafka {description}"))));
-            let is_refused =
-                diagnosis.problems().any(|cause| cause.nodes.contains(&index) && cause.problem.effect.is_some());
+            let is_refused = diagnosis
+                .actionable_causes()
+                .any(|cause| cause.nodes.contains(&index) && cause.problem.effect.is_some());
             if events.is_empty() && !is_refused && node.log.dir().is_some() && node.has_records() {
                 let needs = if node.meta_properties().is_some() {
                     ""
@@ -114,7 +115,7 @@ fn log_end_row(cluster: &Cluster, index: NodeIndex) -> Row {
     }
     let is_other_history = !cluster.agrees_with_best(index) && cluster.damaged_headers.is_empty();
     let is_older_copy =
-        node.id().is_some() && node.metadata_dir().is_some() && !cluster.startable_nodes().contains(&index);
+        node.id().is_some() && node.metadata_dir().is_some() && !cluster.one_copy_per_node().contains(&index);
     let quorum = cluster.best_node().state().image().quorum();
     let mut former = quorum.voter_history().iter().flat_map(|set| &set.voters).map(|voter| voter.id);
     let is_removed = former.any(|id| node.id() == Some(id) && !quorum.voter_ids().contains(&id));
@@ -131,7 +132,7 @@ fn log_end_row(cluster: &Cluster, index: NodeIndex) -> Row {
 fn describe_class(class: DirClass) -> &'static str {
     match class {
         DirClass::Expected => "as expected",
-        DirClass::WrongDirectory => "in another log directory",
+        DirClass::WrongLogDir => "in another log directory",
         DirClass::Duplicate => "there twice",
         DirClass::Misnamed => "misnamed",
         DirClass::Recreated => "of an older topic with the same name",
@@ -140,7 +141,7 @@ fn describe_class(class: DirClass) -> &'static str {
         DirClass::NotAReplica => "of other brokers' partitions",
         DirClass::NoTopicId => "without a topic id",
         DirClass::BadTopicId => "with an unreadable topic id",
-        DirClass::Unread => "not read",
+        DirClass::Unreadable => "not read",
         DirClass::Future => "being copied (-future)",
         DirClass::Stray => "stray",
         DirClass::Delete => "to be deleted",

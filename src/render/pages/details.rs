@@ -2,7 +2,7 @@
 
 use crate::base::text::{Thousands, Utc, counted};
 use crate::diff::format_setting;
-use crate::image::{Image, Partition, Resource, Topic};
+use crate::image::{ConfigResource, Image, Partition, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::nodes::EventTime;
 use crate::model::{DerivedState, Field, FieldType, Fields, Id, NamedValue, Object, ObjectData, Value};
@@ -38,7 +38,7 @@ pub fn details<'a>(tree: &Tree<'a>, node: &Node, derived: &DerivedState<'a>, ver
     let lines = shown.lines().into_iter();
     let mut rows: Vec<Row> = lines.map(|line| Row::new("  ".repeat(line.depth) + &line.label, line.value)).collect();
     if !matches!(node, Node::Topic(..) | Node::Object(Id::Broker(_))) {
-        let since = derived.record_time(&object, |object| object.last_set_record());
+        let since = derived.record_time(&object, |object| object.origin_record());
         rows.extend(since.map(|since| Row::new("last set", describe_time(since))));
     }
     details.page.rows(rows);
@@ -120,7 +120,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
 
     fn track_last_change(&mut self, object: &Object<'a>, what: String) {
         self.changes
-            .extend(self.derived.record_time(object, |object| object.last_set_record()).map(|since| (since, what)));
+            .extend(self.derived.record_time(object, |object| object.origin_record()).map(|since| (since, what)));
     }
 
     fn row_limit(&self) -> usize {
@@ -138,7 +138,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
     }
 
     fn add_configs(&mut self, kind: ConfigResourceType, name: &str) {
-        let resource = Resource { kind: kind.0, name: name.into() };
+        let resource = ConfigResource { kind: kind.0, name: name.into() };
         let mut rows = Vec::new();
         for NamedValue { name: key, value } in self.tree.fields(&Node::ConfigResource(resource.clone()), self.derived) {
             let id = Id::Config(resource.clone(), key.as_ref().into());
@@ -166,7 +166,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
 
         let changed = topic.partitions().iter().filter(|partition| partition.partition_epoch().0 > 0);
         let times = changed.filter_map(|partition| {
-            Some((self.derived.record_time(&object(partition), |object| object.last_set_record())?, partition))
+            Some((self.derived.record_time(&object(partition), |object| object.origin_record())?, partition))
         });
         if let Some((since, partition)) = times.max_by_key(|(since, _)| since.offset) {
             self.changes.push((since, format!("the latest change of a partition ({})", partition.id())));

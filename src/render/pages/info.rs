@@ -27,13 +27,13 @@ fn truncate_rows(rows: &mut Vec<Row>, max: usize) {
 impl Page {
     /// One cluster in `max_lines`, before wrapping. They go to the steps first, then to the facts, other problems,
     /// and the evidence. `notes` are further rows that must not be missed.
-    pub(crate) fn summary(&mut self, assessment: &Assessment, mut notes: Vec<Row>, max_lines: usize) {
+    pub(crate) fn add_summary(&mut self, assessment: &Assessment, mut notes: Vec<Row>, max_lines: usize) {
         let Assessment { cluster, diagnosis, plan } = assessment;
         self.line(
             assessment.headline(),
             diagnosis.worst_severity().and_then(Tone::from_severity).unwrap_or(Tone::Heading),
         );
-        let first = diagnosis.problems().next();
+        let first = diagnosis.actionable_causes().next();
         let (next, mut steps) = next_steps(assessment);
         self.optional_line(next.clone(), None);
         let mut loss = loss_rows(assessment);
@@ -43,8 +43,9 @@ impl Page {
         if steps.len() > room.saturating_sub(1) {
             steps = vec![Row::new("plan", format!("{} steps: `kraftlens audit` shows them", plan.steps.len()))];
         }
-        let others: Vec<String> = diagnosis.problems().skip(1).map(|cause| sentence(&cause.title(cluster))).collect();
-        if let Some(second) = diagnosis.problems().nth(1) {
+        let others: Vec<String> =
+            diagnosis.actionable_causes().skip(1).map(|cause| sentence(&cause.title(cluster))).collect();
+        if let Some(second) = diagnosis.actionable_causes().nth(1) {
             let label = if others.len() == 1 { "also".to_owned() } else { format!("{} more", others.len()) };
             notes.push(
                 Row::new(label, others[..others.len().min(2)].join(" "))
@@ -68,7 +69,7 @@ impl Page {
     }
 
     /// Several clusters, a row each, the worst first.
-    pub(crate) fn multi_cluster_summary(
+    pub(crate) fn add_clusters_summary(
         &mut self,
         all: &[Assessment],
         collisions: &[IdCollision],
@@ -157,7 +158,7 @@ fn next_steps(assessment: &Assessment) -> (Option<String>, Vec<Row>) {
         return (describe_outlook(assessment), Vec::new());
     }
     if !plan.has_only_fixes() {
-        return (plan.summary(cluster), step_rows(assessment, &|index| index == 0));
+        return (plan.start_warning(cluster), step_rows(assessment, &|index| index == 0));
     }
     let mut rows = fix_rows(assessment, 0);
     let is_plain = |(fix, condition): (&crate::base::problem::Fix, Option<_>)| {

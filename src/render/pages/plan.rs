@@ -15,7 +15,7 @@ pub(crate) fn loss_rows(Assessment { plan, .. }: &Assessment) -> Vec<Row> {
 /// The numbered steps. The advice of a single problem is included if `shows` accepts the index of its cause.
 pub(crate) fn step_rows(Assessment { cluster, plan, .. }: &Assessment, is_shown: &dyn Fn(usize) -> bool) -> Vec<Row> {
     let steps = plan.steps.iter().filter(|step| match step.action {
-        Action::Fix { cause, .. } => is_shown(cause),
+        Action::Fix { cause_index, .. } => is_shown(cause_index),
         _ => true,
     });
     numbered_steps(steps.map(|step| (step.describe(cluster), step.action.command())))

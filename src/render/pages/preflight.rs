@@ -20,7 +20,7 @@ use std::collections::BTreeMap;
 pub(crate) fn preflight(preflight: &Preflight, verbose: bool) -> Page {
     let mut page = Page::default();
     let Some((answer, others)) = preflight.variants.split_first() else { return page };
-    let layout = PreflightPage { preflight, deciding_answer: answer };
+    let layout = PreflightPage { preflight, main_verdict: answer };
     let (headline, is_about_nodes) = layout.headline();
     page.line(headline, if preflight.can_proceed() { Tone::Heading } else { Tone::Error });
 
@@ -57,13 +57,13 @@ pub(crate) fn preflight(preflight: &Preflight, verbose: bool) -> Page {
 struct PreflightPage<'a> {
     preflight: &'a Preflight,
     /// The answer that determines the result.
-    deciding_answer: &'a VariantVerdict,
+    main_verdict: &'a VariantVerdict,
 }
 
 impl PreflightPage<'_> {
     /// The first line, and whether it is about the blocking nodes.
     fn headline(&self) -> (String, bool) {
-        let Self { preflight, deciding_answer: answer } = self;
+        let Self { preflight, main_verdict: answer } = self;
         let retirements = &preflight.retirements;
         let headline = if preflight.accepted.is_none() {
             "Unknown: some records could not be applied, and they may change the answer.".to_owned()
@@ -96,7 +96,7 @@ impl PreflightPage<'_> {
         if self.preflight.has_no_effect() {
             return Some(describe_condition(Condition::NoEffect));
         }
-        let remedy = self.deciding_answer.remedy.as_ref()?;
+        let remedy = self.main_verdict.remedy.as_ref()?;
         let first = remedy.actions.iter().find_map(|action| match action {
             RemedyAction::FinishMigration if cluster.zk_brokers_after_migration.is_empty() => {
                 Some("the migration from ZooKeeper is not finished, and Kafka 4.x cannot finish it".to_owned())
@@ -114,21 +114,22 @@ impl PreflightPage<'_> {
             _ => None,
         });
         let is_decisive =
-            self.deciding_answer.blockers.is_empty() || remedy.actions.is_empty() || remedy.turns_into_downgrade();
-        let mut verdicts = self.deciding_answer.verdicts.iter().filter(|_| is_decisive);
+            self.main_verdict.blockers.is_empty() || remedy.actions.is_empty() || remedy.turns_into_downgrade();
+        let mut verdicts = self.main_verdict.verdicts.iter().filter(|_| is_decisive);
         first.or_else(|| verdicts.find_map(FeatureVerdict::describe_refusal))
     }
 
     fn blocked_headline(&self) -> String {
-        let blockers = &self.deciding_answer.blockers;
+        let blockers = &self.main_verdict.blockers;
         let (nodes, target) = (format_blockers(blockers), self.describe_target());
         let release = |action: &RemedyAction| {
             if let RemedyAction::RunRelease { release, .. } = action { Some(*release) } else { None }
         };
-        let releases: Option<Vec<_>> =
-            self.deciding_answer.remedy.iter().flat_map(|r| &r.actions).map(release).collect();
+        let releases: Option<Vec<_>> = self.main_verdict.remedy.iter().flat_map(|r| &r.actions).map(release).collect();
         match releases.and_then(|releases| releases.into_iter().max()) {
-            Some(needed) if self.preflight.request.release.is_some() && blockers.iter().all(only_needs_upgrade) => {
+            Some(needed)
+                if self.preflight.request.release_level.is_some() && blockers.iter().all(only_needs_upgrade) =>
+            {
                 format!("Not yet: first run Kafka {needed} on {nodes}, then raise the cluster to {target}.")
             }
             _ => format!("No: {nodes} {} {target}.", if blockers.len() == 1 { "blocks" } else { "block" }),
@@ -136,7 +137,7 @@ impl PreflightPage<'_> {
     }
 
     fn accepted_headline(&self) -> String {
-        let (retirements, verdicts) = (&self.preflight.retirements, &self.deciding_answer.verdicts);
+        let (retirements, verdicts) = (&self.preflight.retirements, &self.main_verdict.verdicts);
         let retire = |kind: RetirementKind| {
             let ids: Vec<_> =
                 retirements.iter().filter(|r| r.kind == kind).map(|r| BlockingNode::Controller(r.id)).collect();
@@ -160,11 +161,11 @@ impl PreflightPage<'_> {
 
     /// The requested target, or the part of it that is refused.
     fn describe_target(&self) -> String {
-        let is_relevant = |verdict: &&FeatureVerdict| self.deciding_answer.accepted || !verdict.is_accepted();
-        let verdicts: Vec<&FeatureVerdict> = self.deciding_answer.verdicts.iter().filter(is_relevant).collect();
+        let is_relevant = |verdict: &&FeatureVerdict| self.main_verdict.accepted || !verdict.is_accepted();
+        let verdicts: Vec<&FeatureVerdict> = self.main_verdict.verdicts.iter().filter(is_relevant).collect();
         // People know a release by its metadata.version.
         match verdicts.iter().find(|verdict| verdict.change.feature == METADATA_VERSION) {
-            Some(main) if self.preflight.request.release.is_some() => format_change(main),
+            Some(main) if self.preflight.request.release_level.is_some() => format_change(main),
             _ => join_and(&verdicts.into_iter().map(format_change).collect::<Vec<_>>()),
         }
     }
@@ -186,7 +187,7 @@ impl PreflightPage<'_> {
 
     /// What the other variant of Kafka does, if it decides otherwise.
     fn other_variant_row(&self, other: &VariantVerdict) -> Option<Row> {
-        if other.accepted == self.deciding_answer.accepted {
+        if other.accepted == self.main_verdict.accepted {
             return None;
         }
         let text = match group_blockers(&other.blockers).first() {
@@ -230,8 +231,7 @@ impl PreflightPage<'_> {
     fn note_rows(&self) -> Vec<Row> {
         let Preflight { cluster, configs, notes, request, retirements, .. } = self.preflight;
         let is_pending = |condition: &&Condition| **condition != Condition::NoEffect || self.preflight.can_proceed();
-        let conditions =
-            self.deciding_answer.verdicts.iter().flat_map(|verdict| &verdict.conditions).filter(is_pending);
+        let conditions = self.main_verdict.verdicts.iter().flat_map(|verdict| &verdict.conditions).filter(is_pending);
         let mut rows: Vec<Row> = conditions.map(|c| Row::new("condition", describe_condition(*c))).collect();
 
         let mut by_key: BTreeMap<_, Vec<_>> = BTreeMap::new();
@@ -258,7 +258,7 @@ impl PreflightPage<'_> {
         {
             rows.push(Row::new("not checked", "controller.quorum.voters; add --server-properties FILE"));
         }
-        if !configs.unchecked_brokers.is_empty() && !self.deciding_answer.commands.is_empty() {
+        if !configs.unchecked_brokers.is_empty() && !self.main_verdict.commands.is_empty() {
             let brokers: Vec<_> = configs.unchecked_brokers.iter().map(|id| BlockingNode::Broker(*id)).collect();
             let message =
                 format!("the static configs of {}; add --server-properties FILE for each", format_nodes(&brokers));
@@ -273,7 +273,7 @@ impl PreflightPage<'_> {
         let Preflight { variants, cluster, configs, notes, .. } = self.preflight;
         let head = ["feature", "now", "asked"].into_iter().chain(variants.iter().map(|a| a.variant.label()));
         let mut table = vec![head.map(str::to_owned).collect::<Vec<_>>()];
-        for (index, verdict) in self.deciding_answer.verdicts.iter().enumerate() {
+        for (index, verdict) in self.main_verdict.verdicts.iter().enumerate() {
             let feature = &verdict.change.feature;
             let levels = [verdict.from, verdict.change.level].map(|level| format_level(feature, level));
             let verdicts = variants.iter().filter_map(|answer| answer.verdicts.get(index));

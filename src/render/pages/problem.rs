@@ -14,7 +14,7 @@ use std::path::Path;
 impl Page {
     /// Adds a cause, given by its index, with its consequences. Its fixes follow, unless the plan puts them in an order.
     /// `list` is the command that lists the affected partitions.
-    pub(crate) fn cause(&mut self, assessment: &Assessment, index: usize, list: Option<String>) {
+    pub(crate) fn add_cause(&mut self, assessment: &Assessment, index: usize, list: Option<String>) {
         let cause = &assessment.diagnosis.causes[index];
         let list = list.map(|command| Row::command("all of them", command));
         let kafka = cause.problem.kafka_behavior.as_ref().map(|kafka| Row::new("Kafka", kafka));
@@ -22,12 +22,12 @@ impl Page {
     }
 
     /// Like [`Page::cause`], with all the evidence and the first few symptoms.
-    pub(crate) fn verbose_cause(&mut self, assessment: &Assessment, index: usize) {
+    pub(crate) fn add_verbose_cause(&mut self, assessment: &Assessment, index: usize) {
         const MAX_SYMPTOMS: usize = 10;
         let (cluster, cause) = (&assessment.cluster, &assessment.diagnosis.causes[index]);
         let dir =
             cause.nodes.first().and_then(|&node| cluster.nodes[node].log.dir()).filter(|_| cluster.nodes.len() == 1);
-        let mut rows = detail_rows(&cause.problem, dir);
+        let mut rows = verbose_rows(&cause.problem, dir);
         rows.extend(cause.symptoms.iter().take(MAX_SYMPTOMS).map(|symptom| {
             let location_text = if symptom.location == Location::default() {
                 String::new()
@@ -70,7 +70,7 @@ pub(crate) fn evidence_rows(cause: &Cause) -> Vec<Row> {
     const MAX_SYMPTOMS: usize = 2;
     let problem = &cause.problem;
     let mut rows: Vec<Row> = consequence_rows(problem).chain(labeled_details(problem)).collect();
-    rows.extend(object_rows(problem, MAX_LISTED));
+    rows.extend(affected_rows(problem, MAX_LISTED));
     if problem.affected.is_none()
         && problem.location != Location::default()
         && (problem.details.is_empty() || problem.location.offset.is_some() || problem.location.position.is_some())
@@ -98,10 +98,10 @@ pub(crate) fn evidence_rows(cause: &Cause) -> Vec<Row> {
 }
 
 /// The detail rows of a problem.
-fn detail_rows(problem: &Problem, dir: Option<&Path>) -> Vec<Row> {
+fn verbose_rows(problem: &Problem, dir: Option<&Path>) -> Vec<Row> {
     /// Enough to see the pattern; JSON has more.
     const MAX_DETAILS: usize = 10;
-    let mut rows = object_rows(problem, MAX_DETAILS);
+    let mut rows = affected_rows(problem, MAX_DETAILS);
     if problem.affected.is_none() && problem.location != Location::default() {
         rows.push(Row::new("at", location(&problem.location, dir)));
     }
@@ -112,7 +112,7 @@ fn detail_rows(problem: &Problem, dir: Option<&Path>) -> Vec<Row> {
         let (other_location, what) = other.as_ref()?;
         Some(Row::new(label, format!("{what} ({})", location(other_location, dir))))
     }));
-    rows.extend(problem.lost.as_ref().and_then(describe_lost).map(|text| Row::new("lost", text)));
+    rows.extend(problem.lost.as_ref().and_then(describe_loss).map(|text| Row::new("lost", text)));
     for (n, batch) in problem.salvageable.iter().take(MAX_DETAILS).enumerate() {
         let crc = if batch.crc.is_some() { "CRC right" } else { "CRC not checked" };
         let (first, last) = batch.offsets;
@@ -137,7 +137,7 @@ fn detail_rows(problem: &Problem, dir: Option<&Path>) -> Vec<Row> {
 }
 
 /// The first objects that it is about, each with the record that made it so.
-fn object_rows(problem: &Problem, max: usize) -> Vec<Row> {
+fn affected_rows(problem: &Problem, max: usize) -> Vec<Row> {
     let Some(affected) = &problem.affected else { return Vec::new() };
     let shown = affected.objects.iter().take(max);
     let mut rows: Vec<Row> = shown
@@ -168,7 +168,7 @@ pub(crate) fn consequence_rows(problem: &Problem) -> impl Iterator<Item = Row> {
     })
 }
 
-fn describe_lost(loss: &DataLoss) -> Option<String> {
+fn describe_loss(loss: &DataLoss) -> Option<String> {
     let parts = [
         loss.records.map(|records| counted(Thousands(records), "record", "records")),
         loss.offsets.map(|(first, last)| describe_offsets(first, last)),

@@ -29,7 +29,7 @@ fn note_rows(note: &Note, label: &str, verbose: bool) -> Vec<Row> {
         .collect()
 }
 
-fn node_ids(plan: &RecoveryPlan) -> String {
+fn format_node_ids(plan: &RecoveryPlan) -> String {
     plan.disks.iter().map(|disk| disk.node).dedup().join(", ")
 }
 
@@ -105,7 +105,10 @@ pub(crate) fn recovery_page(
             page.rows(vec![
                 Row::new(
                     "step 1",
-                    format!("run this on each of the nodes {}, and start none of them yet", node_ids(&recovery.plan)),
+                    format!(
+                        "run this on each of the nodes {}, and start none of them yet",
+                        format_node_ids(&recovery.plan)
+                    ),
                 ),
                 Row::command("", format!("kraftlens apply {path} --node ID LOG_DIR...")),
                 Row::new("step 2", "start all nodes together, then restart the clients"),
@@ -156,7 +159,10 @@ pub(crate) fn apply_result_page(plan: &RecoveryPlan, node: i32, is_undo: bool) -
         page.line(format!("Node {node} is as it was before plan {}.", plan.id()), Tone::Heading);
     } else {
         page.line(format!("Plan {} is applied to node {node}.", plan.id()), Tone::Heading);
-        page.line(format!("Start no node until the same plan is applied to all of them: {}.", node_ids(plan)), None);
+        page.line(
+            format!("Start no node until the same plan is applied to all of them: {}.", format_node_ids(plan)),
+            None,
+        );
     }
     page
 }

@@ -33,7 +33,7 @@ impl<'l> RecordContent<'l> {
             Self::Data(record::read(value))
         } else {
             match DecodedRecord::decode(batch.log, record) {
-                DecodedRecord::Typed(parsed) => Self::Data(Ok(parsed)),
+                DecodedRecord::Builtin(parsed) => Self::Data(Ok(parsed)),
                 DecodedRecord::Undecodable(error) => Self::Data(Err(error)),
                 external => Self::SuppliedSchema(external),
             }

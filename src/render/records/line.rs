@@ -54,11 +54,11 @@ impl Display for RecordLine<'_, '_, '_> {
 }
 
 impl<'l> RecordLine<'_, '_, 'l> {
-    fn error(&self, text: impl Display) -> String {
+    fn paint_error(&self, text: impl Display) -> String {
         self.paint.text(Tone::Error, text)
     }
 
-    fn warning(&self, text: impl Display) -> String {
+    fn paint_warning(&self, text: impl Display) -> String {
         self.paint.text(Tone::Warning, text)
     }
 
@@ -112,15 +112,17 @@ impl<'l> RecordLine<'_, '_, 'l> {
         if !self.reveal && redaction::redacts_supplied_schema_value(self.context.batch.has_valid_crc(), decoded) {
             write!(f, "  {REDACTED}")?;
         } else {
-            self.write_name(f)?;
+            self.write_subject(f)?;
             self.write_fields(f, decoded, fields_shown_in_name(&self.context.subject()))?;
         }
         match external {
             DecodedRecord::AssumedCompatible(_, _, frame) => {
                 let text = format!("of unknown version {}, read as {}", frame.version, decoded.frame.version);
-                write!(f, "  {}", self.warning(text))?;
+                write!(f, "  {}", self.paint_warning(text))?;
             }
-            DecodedRecord::Incompatible(_, error) => write!(f, "  {}", self.error(format!("not applied: {error}")))?,
+            DecodedRecord::Incompatible(_, error) => {
+                write!(f, "  {}", self.paint_error(format!("not applied: {error}")))?
+            }
             DecodedRecord::TrailingBytes(_) => self.write_leftover(f, decoded.leftover)?,
             _ => {}
         }
@@ -128,7 +130,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
     }
 
     /// Writes the subject's name. The record type already implies its kind.
-    fn write_name(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    fn write_subject(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.context.subject().name() {
             name if name.is_empty() || self.omits_type_and_subject => Ok(()),
             name => write!(f, " {}", Escaped(&name)),
@@ -138,9 +140,15 @@ impl<'l> RecordLine<'_, '_, 'l> {
     /// Writes why the value cannot be read, and the value in hex.
     fn write_unreadable(&self, f: &mut fmt::Formatter<'_>, error: String) -> fmt::Result {
         match self.context.record.value {
-            None => write!(f, "{}; null", self.error(error)),
+            None => write!(f, "{}; null", self.paint_error(error)),
             Some(value) => {
-                write!(f, "{}; {} bytes: {}", self.error(error), value.len(), hex(value, self.redacts_unparsed_bytes()))
+                write!(
+                    f,
+                    "{}; {} bytes: {}",
+                    self.paint_error(error),
+                    value.len(),
+                    hex(value, self.redacts_unparsed_bytes())
+                )
             }
         }
     }
@@ -148,7 +156,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
     fn write_record(&self, f: &mut fmt::Formatter<'_>, value: &[u8], record: &MetadataRecord<'_>) -> fmt::Result {
         use MetadataRecord as R;
         let mut except = fields_shown_in_name(&self.context.subject());
-        self.write_name(f)?;
+        self.write_subject(f)?;
         match record {
             R::Config(r) => {
                 let Some(value) = r.value.map(Text::to_str) else { return f.write_str(" removed") };
@@ -182,7 +190,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
             R::RegisterController(r) => {
                 let names: Vec<_> = r.features.iter().map(|f| f.name.to_str()).collect();
                 if decommission::is_decommissioned(names.iter().map(AsRef::as_ref)) {
-                    write!(f, " {}", self.warning("decommissioned"))?;
+                    write!(f, " {}", self.paint_warning("decommissioned"))?;
                 }
             }
             R::ClearElr(r) if r.topic_name.is_empty() => return f.write_str("  all topics"),
@@ -214,7 +222,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
         write!(
             f,
             "  {} {}",
-            self.error(format_args!("{} bytes left over:", bytes.len())),
+            self.paint_error(format_args!("{} bytes left over:", bytes.len())),
             hex(bytes, self.redacts_unparsed_bytes())
         )
     }
@@ -223,7 +231,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
         let mut result = Ok(());
         dynamic::unknown_tags::for_each_unknown_tag(&decoded.data, &mut |path, tag, bytes| {
             let location = if path.is_root() { String::new() } else { format!(" in {path}") };
-            let label = self.warning(format_args!("unknown tag {tag}{location}:"));
+            let label = self.paint_warning(format_args!("unknown tag {tag}{location}:"));
             result = result.and_then(|()| write!(f, "  {label} {}", hex(bytes, self.redacts_unparsed_bytes())));
         });
         result

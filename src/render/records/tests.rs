@@ -45,7 +45,7 @@ fn collect_subjects(log: &Arc<Log>, selector: Selector, subjects: &mut HashMap<I
 fn leaves(tree: &Tree<'_>, directory: &Node, all: &mut Vec<(Id, String, String)>) {
     let parent = tree.path(directory);
     for child in tree.children(directory).iter() {
-        match child.node.object() {
+        match child.node.object_id() {
             _ if child.node.is_directory() => leaves(tree, &child.node, all),
             Some(id) => all.push((id, parent.clone(), tree.path(&child.node))),
             None => {}
@@ -70,7 +70,7 @@ fn leaf_paths_select_their_objects() {
         leaves(&Tree::new(&state, Secrets::Masked), &Node::Root, &mut all);
         let mut below: HashMap<_, Vec<_>> = HashMap::new();
         for (id, parent, path) in all.into_iter().filter(|(id, ..)| id.kind().appears_in_diffs()) {
-            let Some(record) = Object::find(&state, id.clone()).and_then(|object| object.last_set_record()) else {
+            let Some(record) = Object::find(&state, id.clone()).and_then(|object| object.origin_record()) else {
                 continue;
             };
             let kind = id.kind();

@@ -29,16 +29,16 @@ pub(super) fn to_html(cluster: &Cluster, server_properties: &[ServerProperties],
             dirs.entry(path.parent().unwrap_or(path)).or_default().insert(path, log);
         }
     }
-    let head = &["File", "Bytes", "SHA-256"][..if report.has_checksums { 3 } else { 2 }];
+    let head = &["File", "Bytes", "SHA-256"][..if report.shows_checksums { 3 } else { 2 }];
     let rows = dirs.iter().map(|(dir, files)| {
         html! {
             tr.directory { td colspan=(head.len()) { (text(&dir.to_string_lossy())) } }
             @for (path, log) in files {
-                @let (size, hash) = size_and_sha256(path, log, report.has_checksums).unzip();
+                @let (size, hash) = size_and_sha256(path, log, report.shows_checksums).unzip();
                 tr.file {
                     td { (text(&path.file_name().unwrap_or_default().to_string_lossy())) }
                     td.number { (size.map_or_else(|| "unknown".to_owned(), |size| Thousands(size).to_string())) }
-                    @if report.has_checksums { td.hash { (hash.flatten().as_deref().unwrap_or("could not be read")) } }
+                    @if report.shows_checksums { td.hash { (hash.flatten().as_deref().unwrap_or("could not be read")) } }
                 }
             }
         }
@@ -66,6 +66,6 @@ fn size_and_sha256(path: &Path, log: &Log, has_checksum: bool) -> Option<(u64, O
     // Opening a path would look into an archive.
     let storage = if Storage::Disk.is_file(path) { &Storage::Disk } else { log.storage() };
     let source = SourceBuffers::default();
-    let buffer = has_checksum.then(|| storage.open(&source, path, log.options().mmap, &mut Defects::default()).ok());
+    let buffer = has_checksum.then(|| storage.load(&source, path, log.options().mmap, &mut Defects::default()).ok());
     Some((storage.size(path)?, buffer.flatten().and_then(|buffer| hash(source.bytes(buffer)))))
 }

@@ -44,7 +44,7 @@ pub(crate) struct Report<'a> {
     pub(crate) paths: &'a [PathBuf],
     /// Why some of them could not be read.
     pub(crate) read_errors: Vec<String>,
-    pub(crate) has_checksums: bool,
+    pub(crate) shows_checksums: bool,
 }
 
 /// What a report shows about one cluster.
@@ -139,12 +139,12 @@ impl ClusterReport<'_> {
         let timeline =
             |(nodes, history): &(Vec<NodeIndex>, _)| Timeline::new(history, &cluster.nodes[nodes[0]].log, self.bounds);
         let timelines: Vec<_> = self.histories.iter().map(timeline).collect();
-        let count = |severity| diagnosis.problems().filter(|cause| cause.problem.severity == severity).count();
+        let count = |severity| diagnosis.actionable_causes().filter(|cause| cause.problem.severity == severity).count();
         let unknown_configs = describe_unknown_configs(&derived());
         let mut copies = Page::default();
         copies.add_log_ends(self.assessment);
         let sections = [
-            self.problems(),
+            self.problems_section(),
             html! { @for (index, ((nodes, history), timeline)) in self.histories.iter().zip(&timelines).enumerate() {
                 // What all copies have is listed once.
                 @let fork = cluster.forks.iter().map(|fork| fork.offset).min().filter(|_| index > 0);
@@ -215,7 +215,7 @@ impl ClusterReport<'_> {
     }
 
     /// The problems as `audit -v` shows them, and the plan. Notes come without their advice, which is no part of it.
-    fn problems(&self) -> Markup {
+    fn problems_section(&self) -> Markup {
         let assessment @ Assessment { cluster, diagnosis, plan } = self.assessment;
         let steps = if plan.has_only_fixes() { Vec::new() } else { step_rows(assessment, &|_| true) };
         let plan_rows: Vec<Row> = [loss_rows(assessment), steps].concat();
@@ -223,7 +223,7 @@ impl ClusterReport<'_> {
             diagnosis.causes.iter().enumerate().partition(|(_, cause)| cause.needs_action());
         let card = |index: usize| {
             let mut lines = Page::default();
-            lines.verbose_cause(assessment, index);
+            lines.add_verbose_cause(assessment, index);
             page(&lines)
         };
         let notes = notes
@@ -236,7 +236,7 @@ impl ClusterReport<'_> {
             (truncation_note(problems.len(), "kraftlens audit -v"))
             @if !plan_rows.is_empty() {
                 h3 { "Plan" }
-                @if let Some(summary) = plan.summary(cluster) { p { (text(&summary)) } }
+                @if let Some(summary) = plan.start_warning(cluster) { p { (text(&summary)) } }
                 (markup::rows(&plan_rows))
             }
             @if notes.len() > 0 { h3 { "Also worth knowing" } (markup::rows(&notes.collect::<Vec<_>>())) }

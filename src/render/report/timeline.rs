@@ -44,7 +44,7 @@ impl BarSeverity {
     const ALL: [Self; 6] = [Self::Up, Self::AccessChange, Self::Planned, Self::Degraded, Self::Unknown, Self::Failed];
 
     /// The CSS class, and the text in the legend.
-    fn style(self) -> (&'static str, &'static str) {
+    fn class_and_label(self) -> (&'static str, &'static str) {
         match self {
             Self::Up => ("good", "up"),
             Self::AccessChange => ("change", "change of access"),
@@ -58,16 +58,16 @@ impl BarSeverity {
 
 /// An interval, or consecutive ones in which a broker was not up.
 struct LaneInterval {
-    level: BarSeverity,
+    severity: BarSeverity,
     interval: Interval,
     title: String,
     cause: Option<String>,
 }
 
-/// Spans of one level that touch in the picture.
+/// Spans of one severity that touch in the picture.
 struct Bar<'a> {
-    from: i64,
-    to: i64,
+    left: i64,
+    right: i64,
     count: usize,
     longest: &'a LaneInterval,
 }
@@ -83,7 +83,7 @@ impl Bar<'_> {
     fn label(&self) -> String {
         match (&self.longest.interval.kind, self.count) {
             (IntervalKind::Leader { id: Some(id), .. }, 1) => format!("controller {id}"),
-            _ if self.longest.level <= BarSeverity::AccessChange => String::new(),
+            _ if self.longest.severity <= BarSeverity::AccessChange => String::new(),
             (_, 1) => self.longest.duration_text(),
             (_, count) => format!("{count}×, longest {}", self.longest.duration_text()),
         }
@@ -108,7 +108,7 @@ impl Timeline {
         let to = time(bounds.to).map_or(last.time, |time| time.min(last.time)).0.max(from.saturating_add(1));
         let mut lanes: BTreeMap<Lane, Vec<LaneInterval>> = BTreeMap::new();
         for interval in &history.intervals {
-            let (lane, level) = match interval.kind {
+            let (lane, severity) = match interval.kind {
                 IntervalKind::Leader { .. } => (Lane::Leader, BarSeverity::Up),
                 IntervalKind::NoLeader => (Lane::Leader, BarSeverity::Failed),
                 IntervalKind::Broker { id, state: BrokerPhase::Up } => (Lane::Broker(id), BarSeverity::Up),
@@ -120,7 +120,7 @@ impl Timeline {
             };
             let cause = history.cause(interval).filter(|_| interval.is_partition_problem());
             let span = LaneInterval {
-                level,
+                severity,
                 interval: interval.clone(),
                 title: interval.title(),
                 cause: cause.map(|event| event.title_without_duration()),
@@ -128,16 +128,16 @@ impl Timeline {
             let spans = lanes.entry(lane).or_default();
             let is_same_outage = |last: &&mut LaneInterval| {
                 matches!(lane, Lane::Broker(_))
-                    && level.min(last.level) > BarSeverity::Up
+                    && severity.min(last.severity) > BarSeverity::Up
                     && last.interval.end == interval.start
             };
             match spans.last_mut().filter(is_same_outage) {
                 Some(last) => {
                     (last.interval.end, last.interval.is_ongoing) = (interval.end, interval.is_ongoing);
-                    if level > last.level
+                    if severity > last.severity
                         || matches!(last.interval.kind, IntervalKind::Broker { state: BrokerPhase::ShuttingDown, .. })
                     {
-                        (last.level, last.title, last.interval.kind) = (level, span.title, span.interval.kind);
+                        (last.severity, last.title, last.interval.kind) = (severity, span.title, span.interval.kind);
                     }
                 }
                 None => spans.push(span),
@@ -152,7 +152,7 @@ impl Timeline {
                 is_ongoing: false,
             };
             lanes.entry(Lane::AccessChanges).or_default().push(LaneInterval {
-                level: BarSeverity::AccessChange,
+                severity: BarSeverity::AccessChange,
                 interval,
                 title: event.summary(),
                 cause: None,
@@ -162,7 +162,7 @@ impl Timeline {
     }
 
     pub(super) fn to_svg_figure(&self) -> Markup {
-        let worst = |spans: &[LaneInterval]| spans.iter().map(|span| span.level).max();
+        let worst = |spans: &[LaneInterval]| spans.iter().map(|span| span.severity).max();
         let mut lanes: Vec<_> = self.lanes.iter().collect();
         lanes.sort_by_key(|(lane, spans)| (matches!(lane, Lane::Broker(_)), Reverse(worst(spans))));
         let omitted = lanes.split_off(lanes.len().min(MAX_LANES)).len();
@@ -170,19 +170,19 @@ impl Timeline {
         let lane_height = if lanes.len() > 20 { 17 } else { 28 };
         let height = AXIS_HEIGHT + lane_height * lanes.len() as i64;
         let is_used =
-            |level: &BarSeverity| lanes.iter().any(|(_, spans)| spans.iter().any(|span| span.level == *level));
+            |severity: &BarSeverity| lanes.iter().any(|(_, spans)| spans.iter().any(|span| span.severity == *severity));
         let (from, to) = (ShortUtc(Timestamp(self.from)), ShortUtc(Timestamp(self.to)));
         html! {
             h3 { "Timeline " span.intro { "from " (from) " to " (to) } }
             div.scroll { svg viewBox={ "0 0 " (WIDTH) " " (height) } role="img" aria-label="The outages of section 2" {
-                (self.axis(height))
+                (self.draw_axis(height))
                 @for (index, (lane, spans)) in (0..).zip(&lanes) {
-                    (self.lane(**lane, spans, AXIS_HEIGHT + index * lane_height, lane_height))
+                    (self.draw_lane(**lane, spans, AXIS_HEIGHT + index * lane_height, lane_height))
                 }
             } }
             figcaption {
-                @for level in BarSeverity::ALL.into_iter().filter(is_used) {
-                    span.(level.style().0) { (level.style().1) }
+                @for severity in BarSeverity::ALL.into_iter().filter(is_used) {
+                    span.(severity.class_and_label().0) { (severity.class_and_label().1) }
                 }
                 "≥ began before the log, or has not ended"
                 @if omitted > 0 { ". Not drawn: " (counted(omitted, "more broker", "more brokers")) }
@@ -196,55 +196,56 @@ impl Timeline {
     }
 
     /// Up to ten round times, each with its day if that is new.
-    fn axis(&self, height: i64) -> Markup {
-        const SECONDS: [i64; 15] = [1, 2, 5, 10, 30, 60, 120, 300, 600, 1800, 3600, 7200, 10_800, 21_600, 43_200];
-        const DAY: i64 = 86_400_000;
+    fn draw_axis(&self, height: i64) -> Markup {
+        const TICK_SECONDS: [i64; 15] = [1, 2, 5, 10, 30, 60, 120, 300, 600, 1800, 3600, 7200, 10_800, 21_600, 43_200];
+        const DAY_MS: i64 = 86_400_000;
         let shortest = (self.to - self.from) / 9;
-        let step = SECONDS.iter().map(|seconds| seconds * 1000).find(|step| *step > shortest);
-        let step = step.unwrap_or((shortest / DAY + 1) * DAY);
+        let step = TICK_SECONDS.iter().map(|seconds| seconds * 1000).find(|step| *step > shortest);
+        let step = step.unwrap_or((shortest / DAY_MS + 1) * DAY_MS);
         let ticks = (self.from / step..=self.to / step).map(|index| index * step);
         let ticks: Vec<i64> = ticks.filter(|time| *time >= self.from && self.x_of_time(*time) < WIDTH - 24).collect();
         html! { @for (index, &time) in ticks.iter().enumerate() {
             @let (x, text) = (self.x_of_time(time), ShortUtc(Timestamp(time)).to_string());
             @let (day, clock) = text.split_once(' ').unwrap_or_default();
             line x1=(x) x2=(x) y1=(AXIS_HEIGHT - 5) y2=(height) {}
-            @if index == 0 || time / DAY != ticks[index - 1] / DAY { text.tick x=(x.min(WIDTH - 36)) y="12" { (day) } }
+            @if index == 0 || time / DAY_MS != ticks[index - 1] / DAY_MS { text.tick x=(x.min(WIDTH - 36)) y="12" { (day) } }
             text.tick x=(x) y="27" { (clock.get(..5).filter(|_| step >= 60_000).unwrap_or(clock)) }
         } }
     }
 
-    fn lane(&self, lane: Lane, spans: &[LaneInterval], top: i64, height: i64) -> Markup {
+    fn draw_lane(&self, lane: Lane, spans: &[LaneInterval], top: i64, height: i64) -> Markup {
         let mut bars: BTreeMap<BarSeverity, Vec<Bar<'_>>> = BTreeMap::new();
         for span in spans {
             let from = self.x_of_time(span.interval.start.time.0);
             let to = self.x_of_time(span.interval.end.time.0).max(from + MIN_BAR_WIDTH);
-            let bars = bars.entry(span.level).or_default();
+            let bars = bars.entry(span.severity).or_default();
             // Two terms of leaders stay apart, unless one is too short to be seen.
-            let overlap = if span.level == BarSeverity::Up { MIN_BAR_WIDTH } else { 0 };
+            let overlap = if span.severity == BarSeverity::Up { MIN_BAR_WIDTH } else { 0 };
             match bars
                 .last_mut()
-                .filter(|bar| from <= bar.to && (overlap == 0 || to <= bar.to + overlap) && to >= bar.from)
+                .filter(|bar| from <= bar.right && (overlap == 0 || to <= bar.right + overlap) && to >= bar.left)
             {
                 Some(bar) => {
-                    (bar.from, bar.to, bar.count) = (bar.from.min(from), bar.to.max(to), bar.count + 1);
+                    (bar.left, bar.right, bar.count) = (bar.left.min(from), bar.right.max(to), bar.count + 1);
                     bar.longest = std::cmp::max_by_key(bar.longest, span, |span| span.interval.duration().ms);
                 }
-                None => bars.push(Bar { from, to, count: 1, longest: span }),
+                None => bars.push(Bar { left: from, right: to, count: 1, longest: span }),
             }
         }
         // A label goes into its bar, or else beside it, wherever it covers no outage and no other label.
         let outages = bars.range(BarSeverity::Planned..).flat_map(|(_, bars)| bars);
-        let mut taken: Vec<(i64, i64)> = outages.map(|bar| (bar.from, bar.to)).collect();
+        let mut taken: Vec<(i64, i64)> = outages.map(|bar| (bar.left, bar.right)).collect();
         let mut labels = Vec::new();
         for bar in bars.values().rev().flatten().filter(|bar| !bar.label().is_empty()) {
-            let (label, is_up) = (bar.label(), bar.longest.level == BarSeverity::Up);
+            let (label, is_up) = (bar.label(), bar.longest.severity == BarSeverity::Up);
             let width = label.chars().count() as i64 * CHAR_WIDTH + 6;
             let is_free = |x: &i64| {
                 (LANE_LABEL_WIDTH..=WIDTH - width).contains(x)
                     && taken.iter().all(|(from, to)| x + width <= *from || x >= to)
             };
-            let inside = Some((bar.from + bar.to - width) / 2).filter(|x| *x >= bar.from && (!is_up || is_free(x)));
-            if let Some(x) = inside.or_else(|| [bar.to, bar.from - width].into_iter().filter(|_| !is_up).find(is_free))
+            let inside = Some((bar.left + bar.right - width) / 2).filter(|x| *x >= bar.left && (!is_up || is_free(x)));
+            if let Some(x) =
+                inside.or_else(|| [bar.right, bar.left - width].into_iter().filter(|_| !is_up).find(is_free))
             {
                 taken.push((x, x + width));
                 labels.push((x + width / 2, label, inside.is_some() && !is_up));
@@ -262,11 +263,11 @@ impl Timeline {
         html! { g {
             text.lane x=(LANE_LABEL_WIDTH - 8) y=(baseline) { (name) }
             @for bar in bars.values().flatten() {
-                @let (span, width) = (bar.longest, bar.to - bar.from);
-                rect.(span.level.style().0) x=(bar.from) y=(top + margin) width=(width) height=(height - 2 * margin) {
+                @let (span, width) = (bar.longest, bar.right - bar.left);
+                rect.(span.severity.class_and_label().0) x=(bar.left) y=(top + margin) width=(width) height=(height - 2 * margin) {
                     title {
                         (ShortUtc(span.interval.start.time)) " " (escape(&span.title))
-                        @if span.level != BarSeverity::AccessChange { " (" (span.duration_text()) ")" }
+                        @if span.severity != BarSeverity::AccessChange { " (" (span.duration_text()) ")" }
                     }
                 }
             }
@@ -277,14 +278,14 @@ impl Timeline {
     /// In log order. If there are too many, the most severe and then the longest are kept.
     pub(super) fn outage_table(&self, fork_offset: Option<Offset>) -> Markup {
         let mut outages: Vec<&LaneInterval> =
-            self.lanes.values().flatten().filter(|span| span.level > BarSeverity::AccessChange).collect();
+            self.lanes.values().flatten().filter(|span| span.severity > BarSeverity::AccessChange).collect();
         outages.retain(|span| Some(span.interval.end.offset) >= fork_offset);
         let count = outages.len();
-        outages.sort_by_key(|span| Reverse((span.level, span.interval.duration())));
+        outages.sort_by_key(|span| Reverse((span.severity, span.interval.duration())));
         outages.truncate(MAX_ROWS);
         outages.sort_by_key(|span| (span.interval.start.offset, span.cause.is_some()));
         let rows = outages.iter().map(|span| {
-            html! { tr.(span.level.style().0) {
+            html! { tr.(span.severity.class_and_label().0) {
                 td.time { @if span.interval.began_before_log { "before " } (ShortUtc(span.interval.start.time)) }
                 td.number { (span.interval.start.offset) }
                 td.what { (text(&capitalize(&span.title))) @if span.interval.is_ongoing { ", until the log ends" } }

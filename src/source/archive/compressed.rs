@@ -37,11 +37,11 @@ pub(super) struct Decompressor<R: BufRead> {
     compression: Compression,
     /// The input between two frames.
     input: Option<CountingReader<R>>,
-    frame: Option<Frame<CountingReader<R>>>,
+    frame: Option<FrameDecoder<CountingReader<R>>>,
     position: u64,
 }
 
-enum Frame<R> {
+enum FrameDecoder<R> {
     Gzip(Box<GzDecoder<R>>),
     Zstd(ZstdDecoder<'static, R>),
 }
@@ -57,14 +57,14 @@ impl<R: BufRead> Read for Decompressor<R> {
         loop {
             if let Some(input) = self.input.take() {
                 self.frame = Some(match self.compression {
-                    Compression::Gzip => Frame::Gzip(Box::new(GzDecoder::new(input))),
+                    Compression::Gzip => FrameDecoder::Gzip(Box::new(GzDecoder::new(input))),
                     // The library refuses windows above 128 MiB, which bounds the memory.
-                    Compression::Zstd => Frame::Zstd(ZstdDecoder::with_buffer(input)?.single_frame()),
+                    Compression::Zstd => FrameDecoder::Zstd(ZstdDecoder::with_buffer(input)?.single_frame()),
                 });
             }
             let (read, input) = match &mut self.frame {
-                Some(Frame::Gzip(decoder)) => (decoder.read(out), decoder.get_ref()),
-                Some(Frame::Zstd(decoder)) => (decoder.read(out), decoder.get_ref()),
+                Some(FrameDecoder::Gzip(decoder)) => (decoder.read(out), decoder.get_ref()),
+                Some(FrameDecoder::Zstd(decoder)) => (decoder.read(out), decoder.get_ref()),
                 None => return Ok(0),
             };
             let read = read.map_err(|error| self.compression.describe_error(error))?;
@@ -73,8 +73,8 @@ impl<R: BufRead> Read for Decompressor<R> {
                 return Ok(read);
             }
             let mut rest = self.frame.take().map(|frame| match frame {
-                Frame::Gzip(decoder) => decoder.into_inner(),
-                Frame::Zstd(decoder) => decoder.finish(),
+                FrameDecoder::Gzip(decoder) => decoder.into_inner(),
+                FrameDecoder::Zstd(decoder) => decoder.finish(),
             });
             // Tapes are padded with zeros, and a pipe's writer might never close it.
             let next = rest.as_mut().and_then(|rest| rest.fill_buf().ok()?.first().copied());

@@ -48,7 +48,7 @@ impl Archive {
                     }
                     continue;
                 }
-                TarEntryKind::Link { target, symbolic } => {
+                TarEntryKind::Link { target, is_symbolic } => {
                     // Links are charged like members, even dangling ones.
                     if !self.budget.try_take(member_cost(&entry.name).saturating_add(member_cost(&target))) {
                         damages.push(ArchiveDamage {
@@ -57,7 +57,7 @@ impl Archive {
                         });
                         break;
                     }
-                    links.push((entry.name, target, symbolic));
+                    links.push((entry.name, target, is_symbolic));
                     continue;
                 }
                 TarEntryKind::Unreadable(ref reason) => MemberData::Unreadable(reason.as_str().into()),
@@ -150,9 +150,9 @@ impl Archive {
         let mut unresolved = links;
         for round in 0..=MAX_LINK_DEPTH {
             let mut left = Vec::new();
-            for (name, target, symbolic) in unresolved {
+            for (name, target, is_symbolic) in unresolved {
                 // Symlinks are relative to their directory, hard links to the archive root.
-                let dir = name.parent().filter(|_| symbolic && target.is_relative());
+                let dir = name.parent().filter(|_| is_symbolic && target.is_relative());
                 let found = resolve_member_path(dir.unwrap_or(Path::new("")), &target);
                 let member = found.and_then(|found| self.members.get(&found));
                 if let Some(member) = member {
@@ -162,7 +162,7 @@ impl Archive {
                     let message = format!("it is a link to {}, which is not in the archive", target.display());
                     self.add_member(name, 0, MemberData::Unreadable(message.into()), None);
                 } else {
-                    left.push((name, target, symbolic));
+                    left.push((name, target, is_symbolic));
                 }
             }
             unresolved = left;

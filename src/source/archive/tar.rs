@@ -42,7 +42,7 @@ pub(super) enum TarEntryKind {
     /// A link to another member.
     Link {
         target: PathBuf,
-        symbolic: bool,
+        is_symbolic: bool,
     },
     /// Something that cannot be read, and why.
     Unreadable(String),
@@ -274,7 +274,7 @@ impl<S: TarInput> TarReader<S> {
                 let link = link.or_else(|| Some(header.link_name_bytes()?.into_owned()));
                 entry.kind = TarEntryKind::Link {
                     target: path_from_bytes(&link.unwrap_or_default()),
-                    symbolic: header.entry_type() == EntryType::Symlink,
+                    is_symbolic: header.entry_type() == EntryType::Symlink,
                 };
                 // Some writers give a hard link its target's size, but it has no content.
                 self.set_content_size(0);

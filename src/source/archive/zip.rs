@@ -14,14 +14,14 @@ pub(super) struct ZipEntry {
     /// The file size in bytes.
     pub(super) size: u64,
     /// Its stored data, or why it is unreadable.
-    pub(super) data: Result<StoredData, String>,
+    pub(super) data: Result<RawData, String>,
 }
 
 /// The location and compression of a member's data.
 #[derive(Clone, Debug)]
-pub(super) struct StoredData {
+pub(super) struct RawData {
     pub(super) range: Range<usize>,
-    deflated: bool,
+    is_deflated: bool,
     /// The expected CRC.
     crc: u32,
 }
@@ -72,7 +72,7 @@ pub(super) fn for_each_entry(
             Err(format!("it is compressed by method {number} ({name}); stored and deflated members are read"))
         } else {
             match zip.get_entry(header.wayfinder()) {
-                Ok(entry) => stored_data(entry.compressed_data_range(), method, header.crc32()),
+                Ok(entry) => raw_data(entry.compressed_data_range(), method, header.crc32()),
                 Err(error) => Err(format!("its local header cannot be parsed ({error})")),
             }
         };
@@ -91,12 +91,12 @@ pub(super) fn for_each_entry(
     }
 }
 
-fn stored_data((start, end): (u64, u64), method: CompressionMethod, crc: u32) -> Result<StoredData, String> {
+fn raw_data((start, end): (u64, u64), method: CompressionMethod, crc: u32) -> Result<RawData, String> {
     let to_usize = |n: u64| usize::try_from(n).map_err(|e| e.to_string());
-    Ok(StoredData { range: to_usize(start)?..to_usize(end)?, deflated: method == CompressionMethod::DEFLATE, crc })
+    Ok(RawData { range: to_usize(start)?..to_usize(end)?, is_deflated: method == CompressionMethod::DEFLATE, crc })
 }
 
-impl StoredData {
+impl RawData {
     /// Deflates bytes into a buffer of their own.
     pub(super) fn deflate(plain: &[u8]) -> (Vec<u8>, Self) {
         let mut crc = Crc::new();
@@ -105,12 +105,12 @@ impl StoredData {
         // Reading from memory cannot fail.
         let _ = DeflateEncoder::new(plain, Compression::fast()).read_to_end(&mut packed);
         let range = 0..packed.len();
-        (packed, Self { range, deflated: true, crc: crc.sum() })
+        (packed, Self { range, is_deflated: true, crc: crc.sum() })
     }
 
     /// Whether the member is stored uncompressed.
     pub(super) fn is_uncompressed(&self) -> bool {
-        !self.deflated
+        !self.is_deflated
     }
 
     /// Decompresses at most `limit` bytes, and describes any damage.

@@ -70,7 +70,7 @@ pub(crate) struct Browser {
     pub(crate) detail: Option<DetailPane>,
     detail_section: Section,
     /// Whether the user opened the details, which then get more room.
-    details_open: bool,
+    expands_details: bool,
     pub(crate) focus: Focus,
     /// The text above the panels.
     pub(crate) banner: Vec<Line<'static>>,
@@ -94,7 +94,7 @@ impl Browser {
             reuses_stale_diagnosis: false,
             detail: None,
             detail_section: Section::Summary,
-            details_open: false,
+            expands_details: false,
             focus: Focus::View,
             banner: Vec::new(),
             cd_path: None,
@@ -107,7 +107,7 @@ impl Browser {
     /// Diagnoses the state, unless that is done.
     fn start_diagnosis(&mut self) {
         let check = |ctx: &Context, progress: &_| {
-            DiagnosisSummary::check(&ctx.state, ctx.log_position.is_end, &ctx.input, progress)
+            DiagnosisSummary::diagnose(&ctx.state, ctx.log_position.is_end, &ctx.input, progress)
         };
         self.diagnosis_task = if self.ctx.diagnosis.is_none() { self.ctx.spawn(check) } else { None };
     }
@@ -235,7 +235,7 @@ impl Browser {
     }
 
     /// The main screen of the current stack.
-    pub(crate) fn current_screen(&self) -> ScreenId {
+    pub(crate) fn main_screen_id(&self) -> ScreenId {
         self.stack().id
     }
 
@@ -243,7 +243,7 @@ impl Browser {
     pub(crate) fn breadcrumbs(&self) -> String {
         let mut titles: Vec<_> =
             self.stack().screens.iter().map(|screen| screen.panels[screen.active_panel].title()).collect();
-        if self.current_screen() == ScreenId::Overview {
+        if self.main_screen_id() == ScreenId::Overview {
             "Overview".clone_into(&mut titles[0]);
         }
         titles.join(" › ")
@@ -251,7 +251,7 @@ impl Browser {
 
     /// Whether the main screen of `id` is shown.
     fn shows_main_screen(&self, id: ScreenId) -> bool {
-        self.current_screen() == id && self.stack().screens.len() == 1
+        self.main_screen_id() == id && self.stack().screens.len() == 1
     }
 
     /// Switches to a main screen.
@@ -315,7 +315,7 @@ impl Browser {
     /// Goes to a target. Returns a status message.
     pub(crate) fn go(&mut self, target: Target) -> Option<String> {
         match target {
-            Target::Details => (self.details_open, self.focus) = (true, Focus::Detail),
+            Target::Details => (self.expands_details, self.focus) = (true, Focus::Detail),
             Target::Screen(id) => self.show(id),
             Target::Node(node) => self.open_node(node),
             Target::NodeInTree(node) => self.show_and_select(ScreenId::Tree, &Target::Node(node)),
@@ -380,7 +380,7 @@ impl Browser {
 
     /// Whether `q` would close something instead of quitting.
     pub(crate) fn can_close(&self) -> bool {
-        self.focus == Focus::Detail || !self.current_screen().has_tab() || self.stack().screens.len() > 1
+        self.focus == Focus::Detail || !self.main_screen_id().has_tab() || self.stack().screens.len() > 1
     }
 
     /// Closes the details, or a screen that was opened from another one. Returns whether there was anything.
@@ -393,7 +393,7 @@ impl Browser {
     }
 
     pub(crate) fn close_details(&mut self) {
-        (self.focus, self.details_open, self.detail_section) = (Focus::View, false, Section::Summary);
+        (self.focus, self.expands_details, self.detail_section) = (Focus::View, false, Section::Summary);
     }
 
     /// The node that the selection is or describes.
@@ -446,10 +446,10 @@ impl Browser {
             Command::ToggleShowAll => Section::AllFields,
             _ => Section::Summary,
         };
-        match (self.detail_section == section && self.details_open, section) {
+        match (self.detail_section == section && self.expands_details, section) {
             (true, Section::Summary) => self.close_details(),
             (true, _) => self.detail_section = Section::Summary,
-            (false, _) => (self.detail_section, self.details_open, self.focus) = (section, true, Focus::Detail),
+            (false, _) => (self.detail_section, self.expands_details, self.focus) = (section, true, Focus::Detail),
         }
         None
     }
@@ -507,12 +507,12 @@ impl Browser {
             is_dashboard: self.shows_main_screen(ScreenId::Overview),
             banner_lines: self.banner.len(),
             detail_placement: screen.panels[0].detail_placement(),
-            details_open: self.details_open,
+            expands_details: self.expands_details,
             has_time_bar: self.time_travel.shows_time_bar,
         };
         let layout = Layout::new(size, &request)?;
         // The focus is never on a hidden pane.
-        request.details_open = true;
+        request.expands_details = true;
         if self.focus == Focus::Detail && layout.detail.is_empty() { Layout::new(size, &request) } else { Some(layout) }
     }
 
@@ -563,8 +563,8 @@ impl Browser {
         // The verdict comes first, and only the screens that show events pay for them.
         let has_filler_panels =
             self.layout(size).is_some_and(|layout| layout.filler_panels.iter().any(|area| !area.is_empty()));
-        let shows_events = self.current_screen() == ScreenId::Timeline
-            || self.ctx.diagnosis.is_some() && (self.current_screen() == ScreenId::Overview || has_filler_panels);
+        let shows_events = self.main_screen_id() == ScreenId::Timeline
+            || self.ctx.diagnosis.is_some() && (self.main_screen_id() == ScreenId::Overview || has_filler_panels);
         if shows_events
             && self.history_task.is_none()
             && (std::mem::take(&mut self.history_is_stale) || self.ctx.events.is_none())
@@ -578,7 +578,7 @@ impl Browser {
             self.ctx.revision += 1;
         }
         let width = usize::from(size.0).saturating_sub(2);
-        let banner = overview::banner(self.current_screen(), &self.ctx).lines(Some(width));
+        let banner = overview::banner(self.main_screen_id(), &self.ctx).lines(Some(width));
         self.banner = banner.iter().flat_map(|line| wrap_line(line, width)).collect();
         // Rows and details that arrive change the layout.
         for _ in 0..4 {
@@ -607,7 +607,7 @@ impl Browser {
         if let Some(layout) = layout.filter(|layout| !layout.detail.is_empty()) {
             detail.update(self.detail_section, self.focus == Focus::Detail, &self.ctx, content_size(layout.detail));
         }
-        let lines = if self.details_open { 0 } else { detail.scroll_top_and_len().1 };
+        let lines = if self.expands_details { 0 } else { detail.scroll_top_and_len().1 };
         let (screen, _) = self.screen_mut();
         screen.max_detail_lines = screen.max_detail_lines.max(lines).max(MIN_DETAIL_LINES);
     }

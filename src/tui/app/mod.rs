@@ -37,7 +37,7 @@ pub(crate) enum Action {
         double: bool,
     },
     /// The wheel turned over a cell, by lines; below 0 is up.
-    Wheel { column: u16, row: u16, by: isize },
+    Wheel { column: u16, row: u16, lines: isize },
     /// The screen has another size: columns, rows.
     Resize(u16, u16),
     /// The state was read, or why it was not.
@@ -88,7 +88,7 @@ pub(super) enum Mode {
     /// The help, from a line on: the keys that work here, or all of them.
     Help {
         top: usize,
-        all_keys: bool,
+        shows_all_keys: bool,
     },
     /// The column to sort by is being selected.
     Sort {
@@ -122,7 +122,7 @@ pub(super) struct Model {
     pub(super) size: (u16, u16),
     pub(super) settings: Settings,
     /// Whether files are read while others are on the screen.
-    pub(super) reloading: bool,
+    pub(super) is_reloading: bool,
     /// What is found for a line at `:`.
     pub(super) search: PromptSearch,
     /// What was copied, escaped.
@@ -145,7 +145,7 @@ impl Model {
             message: None,
             size,
             settings,
-            reloading: false,
+            is_reloading: false,
             search: PromptSearch::default(),
             copied_texts: Vec::new(),
             prompt_history: Vec::new(),
@@ -226,8 +226,8 @@ impl Model {
                 self.message = None;
                 self.click(Position::new(column, row), double)
             }
-            Action::Wheel { column, row, by } => {
-                self.scroll_at(Position::new(column, row), by);
+            Action::Wheel { column, row, lines } => {
+                self.scroll_at(Position::new(column, row), lines);
                 None
             }
             Action::Resize(columns, rows) => {
@@ -284,7 +284,7 @@ impl Model {
     /// Asks for files to be read, unless some are being read already.
     pub(super) fn request_load(&mut self, paths: Vec<PathBuf>, copy: Option<PathBuf>) -> Option<Effect> {
         self.message = Some("reading …".to_owned());
-        (!std::mem::replace(&mut self.reloading, true)).then_some(Effect::Load { paths, copy })
+        (!std::mem::replace(&mut self.is_reloading, true)).then_some(Effect::Load { paths, copy })
     }
 
     fn load_requested_copy(&mut self) -> Option<Effect> {
@@ -294,7 +294,7 @@ impl Model {
     }
 
     fn on_loaded(&mut self, result: Result<LoadedState, String>) {
-        self.reloading = false;
+        self.is_reloading = false;
         let loaded = match result {
             Ok(loaded) => loaded,
             Err(reason) => return self.message = Some(escape(&reason).into_owned()),
@@ -320,9 +320,9 @@ impl Model {
         match (&mut self.mode, &mut self.content, command) {
             (.., Command::Quit) => return Some(Effect::Quit),
             (.., Command::Suspend) => return Some(Effect::Suspend),
-            (Mode::Help { top, all_keys }, ..) => match line_delta(command, help::height(self.size)) {
+            (Mode::Help { top, shows_all_keys }, ..) => match line_delta(command, help::height(self.size)) {
                 Some(by) => *top = top.saturating_add_signed(by),
-                None if command == Command::Help && !*all_keys => (*top, *all_keys) = (0, true),
+                None if command == Command::Help && !*shows_all_keys => (*top, *shows_all_keys) = (0, true),
                 None => self.mode = Mode::Panes,
             },
             (Mode::Sort { list, .. }, Content::Ready(browser), _) => {
@@ -333,7 +333,7 @@ impl Model {
                     self.mode = Mode::Panes;
                 }
             }
-            (.., Command::Help) => self.mode = Mode::Help { top: 0, all_keys: false },
+            (.., Command::Help) => self.mode = Mode::Help { top: 0, shows_all_keys: false },
             (_, Content::Loading(_), _) => return (command == Command::Close).then_some(Effect::Quit),
             (Mode::Filter { .. }, ..) => return self.handle_in_filter(command),
             (Mode::Prompt { .. }, ..) => return self.handle_in_prompt(command),
@@ -387,7 +387,7 @@ impl Model {
             Command::Back => _ = browser.back(),
             Command::Reload | Command::NextNodeCopy => {
                 let (input, is_next) = (browser.ctx.input.clone(), command == Command::NextNodeCopy);
-                let index = browser.ctx.copy_index().map(|index| index + usize::from(is_next));
+                let index = browser.ctx.open_copy_index().map(|index| index + usize::from(is_next));
                 let copy = index.and_then(|index| input.copies.iter().cycle().nth(index));
                 if copy.is_some() || !is_next {
                     return self.request_load(input.paths.clone(), copy.map(|copy| copy.path.clone()));
@@ -466,7 +466,7 @@ impl Model {
             let command = footer::command_at(browser, layout.footer.width, click.x)?;
             return self.handle_command(command);
         } else if layout.tabs.contains(click) {
-            browser.show(header::tab_at(browser.current_screen(), layout.tabs.width, click.x)?);
+            browser.show(header::tab_at(browser.main_screen_id(), layout.tabs.width, click.x)?);
         } else if layout.time_bar.contains(click) {
             browser.travel(Destination::Offset(time_bar::offset_at(browser, layout.time_bar, click)?));
         } else if let Some(position) = relative(layout.detail) {

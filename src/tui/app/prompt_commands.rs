@@ -59,7 +59,7 @@ impl Browser {
                 (Some(id), ..) => self.go(Target::Screen(id)),
                 (_, Some(kind), _) => return self.open_view(TableView::open(kind)),
                 (.., Ok(nodes)) => self.go(Target::Node(nodes[0].clone())),
-                _ if self.is_absent_topic(line) => return self.execute(&format!("history {line}")),
+                _ if self.is_history_only_topic(line) => return self.execute(&format!("history {line}")),
                 _ if is_moment_or_range(line) => return self.travel_to(line),
                 (.., Err(reason)) => {
                     return Outcome::Failed(
@@ -72,7 +72,7 @@ impl Browser {
     }
 
     /// Whether a topic is in the history, but not in the state on the screen.
-    fn is_absent_topic(&self, name: &str) -> bool {
+    fn is_history_only_topic(&self, name: &str) -> bool {
         let object = format!("topic:{name}");
         let mut events = self.ctx.events.iter().flat_map(|log| &log.rows);
         self.ctx.state.image().topics().by_name(name).is_none()

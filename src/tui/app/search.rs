@@ -94,7 +94,7 @@ impl PromptSearch {
     }
 
     /// The visible results as escaped name and description, and the selected index.
-    pub(crate) fn lines(&self, ctx: &Context) -> (Vec<(String, String)>, Option<usize>) {
+    pub(crate) fn visible_results(&self, ctx: &Context) -> (Vec<(String, String)>, Option<usize>) {
         let tree = ctx.tree();
         let line = |found: &Target| match found {
             Target::Screen(id) => (id.entry().name.to_lowercase(), id.entry().about.to_owned()),

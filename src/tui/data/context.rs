@@ -165,7 +165,7 @@ impl Context {
     }
 
     /// The position of the open copy in [`Inputs::copies`].
-    pub(crate) fn copy_index(&self) -> Option<usize> {
+    pub(crate) fn open_copy_index(&self) -> Option<usize> {
         let path = self.state.image().log().path();
         self.input.copies.iter().position(|copy| copy.path == path)
     }

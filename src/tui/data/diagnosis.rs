@@ -24,7 +24,7 @@ pub(crate) struct DiagnosisSummary {
     /// Whether the cluster was shut down, so that offline partitions are expected.
     pub(crate) is_cluster_stopped: bool,
     /// Whether the state lacks records that could not be decoded.
-    pub(crate) is_incomplete: bool,
+    pub(crate) is_state_incomplete: bool,
 }
 
 #[derive(Debug)]
@@ -38,7 +38,12 @@ pub(crate) struct ProblemSummary {
 
 impl DiagnosisSummary {
     /// None if canceled.
-    pub(crate) fn check(state: &State, is_end_of_log: bool, input: &Inputs, progress: &TaskProgress) -> Option<Self> {
+    pub(crate) fn diagnose(
+        state: &State,
+        is_end_of_log: bool,
+        input: &Inputs,
+        progress: &TaskProgress,
+    ) -> Option<Self> {
         let mut options = DiagnoseOptions::default();
         options.rules.overrides.is_past_state = !is_end_of_log;
         let assessment = assess(input.cluster(state, is_end_of_log), &options, progress)?;
@@ -51,7 +56,7 @@ impl DiagnosisSummary {
             .chain(not_seen);
         let causes = assessment.diagnosis.causes.iter().enumerate();
         Some(Self {
-            is_incomplete: incomplete.is_some(),
+            is_state_incomplete: incomplete.is_some(),
             verdict: incomplete.unwrap_or_else(|| assessment.headline()),
             next_step: assessment.next_step().unwrap_or_else(|| hints.collect::<Vec<_>>().join(" ")),
             problems: causes.map(|cause| summarize_cause(&assessment, cause)).collect(),

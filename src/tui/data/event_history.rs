@@ -43,7 +43,7 @@ pub(crate) struct EventRow {
     /// As `kraftlens history` takes it: `broker:2`.
     pub(crate) object: Option<String>,
     /// The kind of object that it is about.
-    pub(crate) kind: Option<Kind>,
+    pub(crate) object_kind: Option<Kind>,
 }
 
 impl EventHistory {
@@ -84,7 +84,7 @@ impl EventHistory {
 }
 
 fn flatten(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow>) {
-    let (index, start, end, kind) = (rows.len(), event.start, event.end, subject_kind(event));
+    let (index, start, end, object_kind) = (rows.len(), event.start, event.end, subject_kind(event));
     let status = event.severity().map_or(Status::Plain, Status::from);
     let (summary, title) = (event.summary(), Some(event.title()));
     rows.push(EventRow {
@@ -95,8 +95,8 @@ fn flatten(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow>) {
         status,
         folded_text: summary,
         unfolded_text: title,
-        object: event.notation(),
-        kind,
+        object: event.selector_text(),
+        object_kind,
     });
     // The details of a topic's event repeat its children.
     for summary in event.details().into_iter().filter(|_| event.is_aggregate() || event.children.is_empty()) {
@@ -110,7 +110,7 @@ fn flatten(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow>) {
             folded_text: summary,
             unfolded_text: None,
             object: None,
-            kind,
+            object_kind,
         });
     }
     event.children.iter().for_each(|child| flatten(child, depth + 1, rows));

@@ -22,7 +22,7 @@ pub(crate) struct ReadOptions {
 }
 
 impl ReadOptions {
-    fn collect(&self, paths: &[PathBuf]) -> Evidence {
+    fn collect_evidence(&self, paths: &[PathBuf]) -> Evidence {
         collect(paths, &self.server_properties, &LogOptions { at: None, ..self.log.clone() })
     }
 }
@@ -40,7 +40,7 @@ pub(crate) struct Inputs {
     /// None for a state without time travel.
     pub(crate) timeline: Option<SharedTimeline>,
     /// What opening found, until the first diagnosis takes it.
-    cluster: Mutex<Option<Cluster>>,
+    initial_cluster: Mutex<Option<Cluster>>,
 }
 
 /// One node's copy of the metadata.
@@ -62,7 +62,7 @@ impl Inputs {
         options: &ReadOptions,
         progress: &TaskProgress,
     ) -> Result<(Self, TimelinePoint), Error> {
-        let mut evidence = options.collect(paths);
+        let mut evidence = options.collect_evidence(paths);
         if evidence.clusters.is_empty() && !evidence.unreadable.is_empty() {
             return Err(evidence.unreadable.remove(0));
         }
@@ -90,15 +90,23 @@ impl Inputs {
             .extend(found.filter(|file| options.server_properties.iter().all(|own| own.path != file.path)));
         let (timeline, cluster) = (Some(Arc::new(Mutex::new(timeline))), Mutex::new(cluster));
         Ok((
-            Self { paths: paths.to_vec(), copies, server_properties, options: options.clone(), timeline, cluster },
+            Self {
+                paths: paths.to_vec(),
+                copies,
+                server_properties,
+                options: options.clone(),
+                timeline,
+                initial_cluster: cluster,
+            },
             point,
         ))
     }
 
     /// At the end of the log, all nodes of the cluster as their files are. Of an earlier state only the log knows.
     pub(super) fn cluster(&self, state: &State, is_end: bool) -> Cluster {
-        let opened = self.cluster.lock().ok().and_then(|mut cluster| cluster.take());
-        let current = is_end.then(|| opened.or_else(|| find_cluster(self.options.collect(&self.paths), state)));
+        let opened = self.initial_cluster.lock().ok().and_then(|mut cluster| cluster.take());
+        let current =
+            is_end.then(|| opened.or_else(|| find_cluster(self.options.collect_evidence(&self.paths), state)));
         current.flatten().unwrap_or_else(|| Cluster::new(vec![Arc::new(Node::from_log(state.image().log().clone()))]))
     }
 }

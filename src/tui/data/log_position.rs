@@ -101,7 +101,7 @@ fn first_difference(point: &TimelinePoint) -> Option<Difference> {
 
 /// The object with the sign of its action, and the fields that matter; escaped.
 pub(crate) fn describe_change(difference: &Difference, secrets: Secrets) -> [String; 2] {
-    let all = || difference.fields.iter().filter(|field| !field.is_empty() && field.name != "name");
+    let all = || difference.fields.iter().filter(|field| !field.has_no_values() && field.name != "name");
     let has_stable = all().any(|field| !field.is_volatile);
     // An ACL's id does not say what was removed.
     let is_removed = difference.action == Action::Removed && difference.kind() != crate::model::Kind::Acl;

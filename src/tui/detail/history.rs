@@ -8,7 +8,7 @@ use crate::query::tree::Secrets;
 use crate::render::{Page, Row, Tone, event_summary, event_tone};
 use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
-use crate::tui::views::event_time;
+use crate::tui::views::short_time;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -30,7 +30,7 @@ pub(super) fn load(query: Selector, ctx: &Context, progress: &TaskProgress) -> O
             omitted += 1;
         }
         let is_in_log = event.origin.as_ref().is_some_and(|origin| !origin.in_snapshot);
-        let time = event.time.filter(|_| is_in_log).map(|time| event_time(time, ctx.log_position.time));
+        let time = event.time.filter(|_| is_in_log).map(|time| short_time(time, ctx.log_position.time));
         let row = Row::new(time.unwrap_or_default(), event_summary(event, ctx.secrets == Secrets::Revealed));
         events.push_back(Row {
             link: is_in_log.then(|| format!("@{}", event.offset)),

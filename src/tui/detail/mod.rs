@@ -53,7 +53,7 @@ pub(super) struct DetailPane {
 impl DetailPane {
     pub(super) fn new(selection: Selection, ctx: &Context) -> Self {
         let (path, record) = match &selection {
-            Selection::Node(node) => (ctx.tree().path(node), ctx.tree().record(node)),
+            Selection::Node(node) => (ctx.tree().path(node), ctx.tree().last_set_record(node)),
             Selection::Custom(details) => (details.path.clone(), details.record),
             Selection::Record(record_ref) => match ctx.state.image().log().origin(*record_ref) {
                 Some(origin) if !origin.in_snapshot => (format!("offset {}", origin.offset), Some(*record_ref)),
@@ -194,7 +194,7 @@ impl DetailPane {
                 let names = TopicNames::from_image(ctx.state.image());
                 with_record(ctx.state.image().log(), *record_ref, &names, |record| match &record.subject().id {
                     Some(id) => id.path(record.subject().topic.map(Text::to_str).as_deref()),
-                    None => record.subject().notation(),
+                    None => record.subject().selector_text(),
                 })?
             }
         };

@@ -44,8 +44,8 @@ pub(super) fn describe_with_exact_times(
     progress: &TaskProgress,
 ) -> Option<(Page, Option<Offset>)> {
     ctx.with_derived_state(progress, |derived| {
-        let object = node.object().and_then(|id| derived.object(id));
-        let since = object.and_then(|object| derived.record_time(&object, |object| object.last_set_record()));
+        let object = node.object_id().and_then(|id| derived.object(id));
+        let since = object.and_then(|object| derived.record_time(&object, |object| object.origin_record()));
         (
             describe_node(node, shows_all_fields, derived, ctx),
             since.filter(|since| since.is_exact).map(|since| since.offset),
@@ -55,7 +55,7 @@ pub(super) fn describe_with_exact_times(
 
 fn describe_node(node: &Node, shows_all_fields: bool, derived: &DerivedState<'_>, ctx: &Context) -> Page {
     let (tree, mut page) = (Tree::new(derived.state(), ctx.secrets), Page::default());
-    if node.object().is_none() && node.is_directory() {
+    if node.object_id().is_none() && node.is_directory() {
         let found = tree.complete(node, "", MAX_CHILDREN);
         let children = found.matches.iter().filter_map(|(name, _)| Some((name, tree.child(node, name)?)));
         page.rows(

@@ -37,9 +37,9 @@ pub(super) fn draw(browser: &Browser, now: Option<Timestamp>, layout: &Layout, b
         writer.write(if index == 0 { " " } else { " · " }, theme::DIM);
         writer.write(part, *style);
     }
-    let current = browser.current_screen().has_tab().then_some(browser.current_screen() as usize);
+    let current = browser.main_screen_id().has_tab().then_some(browser.main_screen_id() as usize);
     let tabs =
-        Tabs::new(tab_titles(browser.current_screen(), layout.tabs.width)).select(current).padding("", "").divider("");
+        Tabs::new(tab_titles(browser.main_screen_id(), layout.tabs.width)).select(current).padding("", "").divider("");
     tabs.highlight_style(theme::selection_style(Status::Plain, theme::PaneFocus::Focused)).render(layout.tabs, buffer);
 }
 
@@ -47,7 +47,7 @@ pub(super) fn draw(browser: &Browser, now: Option<Timestamp>, layout: &Layout, b
 fn status_badges(browser: &Browser) -> Vec<(String, Style)> {
     let mut parts = Vec::new();
     if let Some(diagnosis) = &browser.ctx.diagnosis {
-        parts.extend(diagnosis.is_incomplete.then(|| ("✗ incomplete".to_owned(), Status::Error.symbol_style())));
+        parts.extend(diagnosis.is_state_incomplete.then(|| ("✗ incomplete".to_owned(), Status::Error.symbol_style())));
         for (severity, one, many) in [(Severity::Error, "error", "errors"), (Severity::Warning, "warning", "warnings")]
         {
             let (count, status) = (diagnosis.count(severity), Status::from(severity));
@@ -87,7 +87,7 @@ fn title_parts(ctx: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
     }
     let node = meta.and_then(|meta| meta.node_id).map(|id| format!("node {id}"));
     let copies = ctx.input.copies.len();
-    parts.extend(match ctx.copy_index() {
+    parts.extend(match ctx.open_copy_index() {
         Some(0) => Some((format!("{}, newest of {copies}", node.as_deref().unwrap_or("copy")), theme::TEXT)),
         Some(index) => {
             Some((format!("{}, copy {} of {copies}", node.as_deref().unwrap_or("older"), index + 1), theme::ACCENT))

@@ -51,7 +51,7 @@ fn lines(model: &Model) -> Vec<Line<'static>> {
         }
     };
     let names = |keys: &[Key]| keys.iter().map(Key::to_string).collect::<Vec<_>>().join("  ");
-    if let Mode::Help { all_keys: true, .. } = model.mode {
+    if let Mode::Help { shows_all_keys: true, .. } = model.mode {
         for group in HelpGroup::ALL {
             add(group.name(), "", theme::TITLE);
             group_help(group).iter().for_each(|(keys, help)| add(&format!(" {}", names(keys)), help, theme::ACCENT));
@@ -91,7 +91,7 @@ pub(crate) fn max_scroll_top(model: &Model) -> usize {
 
 pub(super) fn draw(model: &Model, top: usize, screen: Rect, buffer: &mut Buffer) {
     let (title, more) = match model.mode {
-        Mode::Help { all_keys: true, .. } => (" All keys ", " ↓ more  q close "),
+        Mode::Help { shows_all_keys: true, .. } => (" All keys ", " ↓ more  q close "),
         _ => (" Keys that work here ", " ? all keys  q close "),
     };
     let lines = lines(model);

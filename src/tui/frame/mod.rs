@@ -93,8 +93,8 @@ fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut 
     let above = Rect { height: layout.footer.y - layout.body.y - u16::from(footer::has_hint(model)), ..layout.body };
     match &model.mode {
         Mode::Prompt { .. } => {
-            let (lines, selected) = model.search.lines(&browser.ctx);
-            draw_menu("Go to", lines, selected, above, buffer);
+            let (visible_results, selected) = model.search.visible_results(&browser.ctx);
+            draw_menu("Go to", visible_results, selected, above, buffer);
         }
         Mode::Sort { columns, list } => {
             let lines = columns.iter().skip(list.top()).take(usize::from(model.size.1) / 2);

@@ -36,7 +36,7 @@ pub(super) fn draw(browser: &Browser, area: Rect, buffer: &mut Buffer) {
         let mark = browser.ctx.mark.as_ref().map(|mark| mark.log_position.offset);
         if let width @ 1.. = track_area(area).width {
             writer.write_right(
-                &track(browser.time_travel.offset_range, log_position.offset, mark, width.into()),
+                &render_track(browser.time_travel.offset_range, log_position.offset, mark, width.into()),
                 theme::ACCENT,
             );
         }
@@ -101,7 +101,7 @@ fn draw_change(browser: &Browser, writer: &mut LineWriter<'_>) {
 }
 
 /// `├────●──┼─┤`: a place between the first and the last offset, and a mark.
-fn track(span: (Offset, Offset), current: Offset, mark: Option<Offset>, width: usize) -> String {
+fn render_track(span: (Offset, Offset), current: Offset, mark: Option<Offset>, width: usize) -> String {
     let inside = width.saturating_sub(3);
     let column_of = |offset: Offset| {
         let (elapsed, length) = (offset.0.saturating_sub(span.0.0), span.1.0.saturating_sub(span.0.0).max(1));
@@ -122,8 +122,9 @@ mod tests {
 
     #[test]
     fn track_shows_position_and_mark() {
-        let track =
-            |current, mark: Option<i64>| super::track((Offset(10), Offset(110)), Offset(current), mark.map(Offset), 13);
+        let track = |current, mark: Option<i64>| {
+            super::render_track((Offset(10), Offset(110)), Offset(current), mark.map(Offset), 13)
+        };
         assert_eq!(track(10, None), "├●──────────┤");
         assert_eq!(track(110, Some(60)), "├─────┼────●┤");
         assert_eq!(track(999, Some(-1)), "├┼─────────●┤");

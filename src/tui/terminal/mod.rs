@@ -28,9 +28,9 @@ const WHEEL_LINES: isize = 3;
 const DOUBLE_CLICK_TIME: Duration = Duration::from_millis(400);
 
 /// The screen, taken from the shell until it is dropped.
-pub(super) struct Screen(Terminal<CrosstermBackend<Stdout>>);
+pub(super) struct TerminalSession(Terminal<CrosstermBackend<Stdout>>);
 
-impl Screen {
+impl TerminalSession {
     /// Takes the screen.
     pub(super) fn open() -> io::Result<Self> {
         // The theme has handled NO_COLOR already.
@@ -110,7 +110,7 @@ pub(super) fn background_panics() -> String {
     BACKGROUND_PANICS.lock().map_or_else(|_| String::new(), |messages| messages.join("; "))
 }
 
-impl Drop for Screen {
+impl Drop for TerminalSession {
     fn drop(&mut self) {
         flush_and_restore();
     }
@@ -259,8 +259,8 @@ impl ClickTracker {
                 self.0 = (!double).then(|| (Instant::now(), column, row));
                 Some(Action::Click { column, row, double })
             }
-            MouseEventKind::ScrollUp => Some(Action::Wheel { column, row, by: -WHEEL_LINES }),
-            MouseEventKind::ScrollDown => Some(Action::Wheel { column, row, by: WHEEL_LINES }),
+            MouseEventKind::ScrollUp => Some(Action::Wheel { column, row, lines: -WHEEL_LINES }),
+            MouseEventKind::ScrollDown => Some(Action::Wheel { column, row, lines: WHEEL_LINES }),
             _ => None,
         }
     }

@@ -164,7 +164,7 @@ fn mouse_selects_opens_and_scrolls() {
         (click(6, 4, false), ("/image", 1, 0)),
         (click(6, 4, true), ("/image", 1, 0)),
         (click(6, 5, false), ("/image/acls", 2, 0)),
-        (Action::Wheel { column: 3, row: 9, by: 3 }, ("/image/acls", 2, 0)),
+        (Action::Wheel { column: 3, row: 9, lines: 3 }, ("/image/acls", 2, 0)),
         (click(79, 22, false), ("/image/acls", 2, 0)),
     ] {
         let text = format!("{action:?}");

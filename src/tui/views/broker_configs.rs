@@ -10,7 +10,7 @@ use super::View;
 use super::controllers::describe_event_time;
 use super::list_view::{ListRow, ListView, Listing};
 use crate::base::text::{counted, join_and};
-use crate::image::Resource;
+use crate::image::ConfigResource;
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::Id;
 use crate::model::configs::{BrokerConfigs, ConfigAgreement, ConfigLayer, ConfigSource, KeyComparison, Setting};
@@ -86,7 +86,7 @@ impl<'w> ConfigLayerRenderer<'w> {
     /// A chain for each value, the rarest first.
     fn comparison_page(&self, key: &KeyComparison) -> Page {
         let mut page = Page::default();
-        let overriding = key.dynamic_brokers.get(&ConfigSource::Broker).into_iter().flatten();
+        let overriding = key.dynamic_overrides.get(&ConfigSource::Broker).into_iter().flatten();
         let mut brokers: Vec<i32> = Vec::new();
         for broker in overriding.chain(key.displayed_groups().iter().rev().filter_map(|group| group.brokers.first())) {
             if !brokers.contains(broker) && brokers.len() < MAX_BROKERS_IN_DETAILS {
@@ -141,7 +141,7 @@ impl<'w> ConfigLayerRenderer<'w> {
 pub(super) fn setting_node(setting: &Setting, topic: &str, broker: i32) -> Option<Node> {
     let key = || setting.key.as_str().into();
     let dynamic =
-        |kind: ConfigResourceType, name: &str| Id::Config(Resource { kind: kind.0, name: name.into() }, key());
+        |kind: ConfigResourceType, name: &str| Id::Config(ConfigResource { kind: kind.0, name: name.into() }, key());
     Some(Node::Object(match setting.source {
         ConfigSource::Topic => dynamic(ConfigResourceType::TOPIC, topic),
         ConfigSource::Broker => dynamic(ConfigResourceType::BROKER, &broker.to_string()),

@@ -1,7 +1,7 @@
 //! Present and former controllers: their role, since when, and which upgrades their registration blocks.
 
 use super::list_view::{ListRow, ListView, Listing};
-use super::timeline::event_time;
+use super::timeline::short_time;
 use super::{Target, View};
 use crate::base::text::Thousands;
 use crate::model::Id;
@@ -29,8 +29,8 @@ pub(super) fn describe_event_time(since: EventTime, ctx: &Context) -> String {
 fn describe_time(since: EventTime, inexact_prefix: &str, ctx: &Context) -> String {
     match (since.time.0 < 0, since.is_exact) {
         (true, _) => "unknown".to_owned(),
-        (false, true) => event_time(since.time, ctx.log_position.time),
-        (false, false) => format!("{inexact_prefix} {}", event_time(since.time, ctx.log_position.time)),
+        (false, true) => short_time(since.time, ctx.log_position.time),
+        (false, false) => format!("{inexact_prefix} {}", short_time(since.time, ctx.log_position.time)),
     }
 }
 

@@ -28,7 +28,7 @@ fn load(ctx: &Context) -> Listing {
     let row = |(index, copy): (usize, &NodeCopy)| {
         let relative = ctx.input.paths.iter().find_map(|path| copy.path.strip_prefix(path).ok());
         let dir = relative.filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(&copy.path).to_string_lossy();
-        let is_open = ctx.copy_index() == Some(index);
+        let is_open = ctx.open_copy_index() == Some(index);
         let name = dir.trim_end_matches("/__cluster_metadata-0").to_owned() + if is_open { " (open)" } else { "" };
         let (records, millis) = lag(copy).unwrap_or_default();
         let count = counted(Thousands(records.unsigned_abs()), "record", "records");

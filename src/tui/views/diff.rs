@@ -1,7 +1,7 @@
 //! What changed between two states, in the lines of `kraftlens diff`. The details have the fields and the risks.
 
 use super::list_view::{ListRow, ListView, Listing};
-use super::timeline::event_time;
+use super::timeline::short_time;
 use super::{View, split_args};
 use crate::base::ids::Offset;
 use crate::base::text::{Thousands, counted, truncate_start};
@@ -71,7 +71,7 @@ impl DiffSource {
             }
         };
         let describe_position = |position: &LogPosition| {
-            position.time.map_or(format!("offset {}", position.offset), |time| event_time(time, ctx.log_position.time))
+            position.time.map_or(format!("offset {}", position.offset), |time| short_time(time, ctx.log_position.time))
         };
         Ok(old.zip(new).map(|(old, new)| {
             (

@@ -11,7 +11,7 @@ use super::View;
 use super::broker_configs::{ConfigLayerRenderer, setting_node};
 use super::list_view::{ListRow, ListView, Listing};
 use crate::base::text::join_and;
-use crate::image::Resource;
+use crate::image::ConfigResource;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Scope};
 use crate::kafka::secrets::{REDACTED, is_secret_config};
@@ -50,7 +50,7 @@ pub(crate) fn open(node: &Node, ctx: &Context) -> Option<Box<dyn View>> {
 }
 
 fn listing(mut rows: Vec<ListRow>, kind: &str, condition: &str) -> Listing {
-    rows.sort_by_key(|row| row.cells.status == Status::Inactive);
+    rows.sort_by_key(|row| row.grid_row.status == Status::Inactive);
     let listing = Listing::new(rows, "The log sets none, and this broker did not report its static configs.");
     Listing { command_line: ["list", kind, "--where", condition].map(str::to_owned).into(), ..listing }
 }
@@ -136,7 +136,8 @@ fn topic_row(topic: &str, key: &str, ctx: &Context) -> ListRow {
 }
 
 fn topic_rows(topic: &Arc<str>, ctx: &Context, progress: &TaskProgress) -> Option<Vec<ListRow>> {
-    let own = ctx.state.image().configs().get(&Resource { kind: ConfigResourceType::TOPIC.0, name: topic.clone() });
+    let own =
+        ctx.state.image().configs().get(&ConfigResource { kind: ConfigResourceType::TOPIC.0, name: topic.clone() });
     let mut keys: BTreeSet<&str> = own.iter().flat_map(|own| own.keys()).map(|key| &**key).collect();
     let known = configs::all().iter().filter(|config| config.scope == Scope::Topic && config.is_in_latest_release());
     keys.extend(known.map(|config| config.name));

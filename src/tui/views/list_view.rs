@@ -18,7 +18,7 @@ use std::sync::Arc;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct ListRow {
-    pub(super) cells: GridRow,
+    pub(super) grid_row: GridRow,
     /// What the details show.
     selection: Option<Selection>,
     /// Where Enter leads, if not to the details.
@@ -29,12 +29,12 @@ impl ListRow {
     /// Escapes the texts.
     pub(super) fn new(status: Status, texts: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
         let cells = texts.into_iter().map(|text| Line::from(escape(text.as_ref()).into_owned())).collect();
-        Self { cells: GridRow { status, cells, ..GridRow::default() }, ..Self::default() }
+        Self { grid_row: GridRow { status, cells, ..GridRow::default() }, ..Self::default() }
     }
 
     /// Styles the cell of a column.
     pub(super) fn styled(mut self, column: usize, style: ratatui::style::Style) -> Self {
-        if let Some(cell) = self.cells.cells.get_mut(column) {
+        if let Some(cell) = self.grid_row.cells.get_mut(column) {
             cell.spans.iter_mut().for_each(|span| span.style = style);
         }
         self
@@ -47,7 +47,7 @@ impl ListRow {
     /// Adds details under a title; `node` is the object that they are about, if it exists.
     pub(super) fn with_details(self, title: impl Into<String>, page: Page, node: Option<(&Node, &Context)>) -> Self {
         let path = node.map(|(node, ctx)| ctx.tree().path(node)).unwrap_or_default();
-        let record = node.and_then(|(node, ctx)| ctx.tree().record(node));
+        let record = node.and_then(|(node, ctx)| ctx.tree().last_set_record(node));
         let details = Arc::new(CustomDetails { title: title.into(), path, record, page });
         Self { selection: Some(Selection::Custom(details)), ..self }
     }
@@ -57,7 +57,7 @@ impl ListRow {
     }
 
     fn texts(&self) -> impl Iterator<Item = &str> {
-        self.cells.cells.iter().flatten().map(|span| &*span.content)
+        self.grid_row.cells.iter().flatten().map(|span| &*span.content)
     }
 }
 
@@ -103,7 +103,7 @@ pub(super) struct ListView {
     /// Whether the rows are those of another state, or not there yet.
     is_stale: bool,
     /// The revision of the context that the last task was started for; None if a new one is needed.
-    revision: Option<usize>,
+    requested_revision: Option<usize>,
     matcher: Matcher,
     /// The indexes of the rows that match the filter.
     matching_rows: Vec<usize>,
@@ -130,7 +130,7 @@ impl ListView {
             listing: Listing::default(),
             task: None,
             is_stale: true,
-            revision: None,
+            requested_revision: None,
             matcher: Matcher::default(),
             matching_rows: Vec::new(),
             pending_selection: None,
@@ -141,7 +141,7 @@ impl ListView {
     }
 
     fn invalidate(&mut self) {
-        (self.is_stale, self.revision, self.task) = (true, None, None);
+        (self.is_stale, self.requested_revision, self.task) = (true, None, None);
     }
 
     fn row(&self, line: usize) -> Option<&ListRow> {
@@ -154,13 +154,13 @@ impl ListView {
         self.matching_rows =
             rows.filter(|(_, row)| self.matcher.accepts_row(row.texts())).map(|(index, _)| index).collect();
         self.list.fit(self.matching_rows.len(), 0);
-        let is_same = |line: &usize| self.row(*line).is_some_and(|row| row.cells.cells.first() == subject.as_ref());
+        let is_same = |line: &usize| self.row(*line).is_some_and(|row| row.grid_row.cells.first() == subject.as_ref());
         let found = std::iter::once(self.list.cursor()).chain(0..self.matching_rows.len()).find(is_same);
         self.list.select(found.unwrap_or(0));
     }
 
     fn selected_first_cell(&self) -> Option<Line<'static>> {
-        self.row(self.list.cursor())?.cells.cells.first().cloned()
+        self.row(self.list.cursor())?.grid_row.cells.first().cloned()
     }
 }
 
@@ -215,7 +215,7 @@ impl View for ListView {
     fn update(&mut self, ctx: &Context, (width, height): (usize, usize)) {
         // A hidden panel has no width.
         self.width = if width > 0 { width } else { self.width };
-        if self.revision.replace(ctx.revision) != Some(ctx.revision) {
+        if self.requested_revision.replace(ctx.revision) != Some(ctx.revision) {
             // A filter also searches the rows that are usually hidden.
             let (load, all) = (self.load.clone(), self.show_all || !self.matcher.is_empty());
             self.task = ctx.spawn(move |ctx, progress| load(ctx, all, progress));
@@ -235,13 +235,13 @@ impl View for ListView {
         }
         self.list.fit(self.matching_rows.len(), height);
         let visible = self.matching_rows.iter().skip(self.list.top()).take(height);
-        self.grid.widen_to_fit(visible.filter_map(|index| Some(&self.listing.rows.get(*index)?.cells)));
+        self.grid.widen_to_fit(visible.filter_map(|index| Some(&self.listing.rows.get(*index)?.grid_row)));
     }
 
     fn draw(&self, _: &Context, canvas: &mut Canvas<'_>) {
         match (self.matching_rows.is_empty(), self.listing.rows.is_empty()) {
             (false, _) => {
-                let rows = (self.list.top()..).map_while(|line| Some(&self.row(line)?.cells));
+                let rows = (self.list.top()..).map_while(|line| Some(&self.row(line)?.grid_row));
                 self.grid.draw(rows, &self.list, canvas);
             }
             _ if self.is_stale => Grid::draw_empty("reading …", canvas),

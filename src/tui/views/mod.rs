@@ -34,7 +34,7 @@ use crate::tui::app::keymap::Command;
 use std::path::PathBuf;
 use std::sync::Arc;
 use table::TableView;
-pub(super) use timeline::event_time;
+pub(super) use timeline::short_time;
 
 /// A screen of the registry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -69,7 +69,7 @@ pub(super) struct ScreenEntry {
     pub(super) open: OpenFn,
 }
 
-const fn row(id: ScreenId, name: &'static str, about: &'static str, open: OpenFn) -> ScreenEntry {
+const fn screen(id: ScreenId, name: &'static str, about: &'static str, open: OpenFn) -> ScreenEntry {
     ScreenEntry { id, name, about, open }
 }
 
@@ -78,29 +78,33 @@ pub(super) const TAB_COUNT: usize = 9;
 
 /// In the order of [`ScreenId`].
 pub(super) static SCREENS: &[ScreenEntry] = &[
-    row(ScreenId::Overview, "Overview", "how the cluster is, and what to do", |_| overview::open()),
-    row(ScreenId::Timeline, "Timeline", "what happened, and for how long", |_| vec![timeline::open()]),
-    row(ScreenId::Topics, "Topics", "topics and their partitions", |_| vec![TableView::open(Kind::Topic)]),
-    row(ScreenId::Nodes, "Nodes", "controllers, brokers, and each node's copy of the log", |_| {
+    screen(ScreenId::Overview, "Overview", "how the cluster is, and what to do", |_| overview::open()),
+    screen(ScreenId::Timeline, "Timeline", "what happened, and for how long", |_| vec![timeline::open()]),
+    screen(ScreenId::Topics, "Topics", "topics and their partitions", |_| vec![TableView::open(Kind::Topic)]),
+    screen(ScreenId::Nodes, "Nodes", "controllers, brokers, and each node's copy of the log", |_| {
         vec![controllers::open(false), TableView::open(Kind::Broker), copies::open()]
     }),
-    row(ScreenId::Configs, "Configs", "broker configs that differ; dynamic configs", |_| {
+    screen(ScreenId::Configs, "Configs", "broker configs that differ; dynamic configs", |_| {
         vec![broker_configs::open(), TableView::open(Kind::Config)]
     }),
-    row(ScreenId::Security, "Security", "ACLs, SCRAM users, quotas and delegation tokens", |_| {
+    screen(ScreenId::Security, "Security", "ACLs, SCRAM users, quotas and delegation tokens", |_| {
         [Kind::Acl, Kind::Scram, Kind::Quota, Kind::Token].map(TableView::open).into()
     }),
-    row(ScreenId::Tree, "Tree", "the tree of kafka-metadata-shell", |_| vec![tree::open()]),
-    row(ScreenId::Records, "Records", "the log, record by record", |ctx| vec![records::open(ctx)]),
-    row(ScreenId::Problems, "Problems", "what is wrong, and how to fix it", |_| vec![problems::open(true)]),
-    row(ScreenId::Partitions, "Partitions", "the partitions of all topics", |_| vec![TableView::open(Kind::Partition)]),
-    row(ScreenId::Controllers, "Controllers", "voters, and decommissioned controllers", |_| {
+    screen(ScreenId::Tree, "Tree", "the tree of kafka-metadata-shell", |_| vec![tree::open()]),
+    screen(ScreenId::Records, "Records", "the log, record by record", |ctx| vec![records::open(ctx)]),
+    screen(ScreenId::Problems, "Problems", "what is wrong, and how to fix it", |_| vec![problems::open(true)]),
+    screen(ScreenId::Partitions, "Partitions", "the partitions of all topics", |_| {
+        vec![TableView::open(Kind::Partition)]
+    }),
+    screen(ScreenId::Controllers, "Controllers", "voters, and decommissioned controllers", |_| {
         vec![controllers::open(false)]
     }),
-    row(ScreenId::Copies, "Copies", "each node's copy of the log, and its lag", |_| vec![copies::open()]),
-    row(ScreenId::Features, "Features", "feature levels, and which upgrades are possible", |_| vec![features::open()]),
-    row(ScreenId::Files, "Files", "the files that were read or ignored", |_| vec![TableView::open(Kind::File)]),
-    row(ScreenId::Changes, "Changes", "what changed since the mark", |_| vec![diff::open(diff::DiffSource::Mark)]),
+    screen(ScreenId::Copies, "Copies", "each node's copy of the log, and its lag", |_| vec![copies::open()]),
+    screen(ScreenId::Features, "Features", "feature levels, and which upgrades are possible", |_| {
+        vec![features::open()]
+    }),
+    screen(ScreenId::Files, "Files", "the files that were read or ignored", |_| vec![TableView::open(Kind::File)]),
+    screen(ScreenId::Changes, "Changes", "what changed since the mark", |_| vec![diff::open(diff::DiffSource::Mark)]),
 ];
 
 impl ScreenId {

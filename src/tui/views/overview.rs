@@ -31,7 +31,7 @@ pub(super) fn open() -> Vec<Box<dyn View>> {
         open_brokers(),
         controllers::open(true),
         problems::open(false),
-        ListView::open("Cluster", untitled_columns(), &[], describe_cluster),
+        ListView::open("Cluster", untitled_columns(), &[], list_cluster_facts),
         timeline::open_latest_events(&[]),
         open_topics(),
         timeline::open_timeline_strip(MAX_BROKER_LANES),
@@ -60,7 +60,7 @@ pub(crate) fn banner(screen: ScreenId, ctx: &Context) -> Page {
         (ScreenId::Overview, Some(diagnosis)) => {
             let worst = diagnosis.problems.iter().map(|problem| problem.severity).max();
             let tone =
-                if diagnosis.is_incomplete { Some(Severity::Error) } else { worst }.and_then(Tone::from_severity);
+                if diagnosis.is_state_incomplete { Some(Severity::Error) } else { worst }.and_then(Tone::from_severity);
             page.line(&diagnosis.verdict, tone.unwrap_or(Tone::Heading));
             page.line(&diagnosis.next_step, None);
         }
@@ -192,7 +192,7 @@ fn list_topics(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listin
 }
 
 /// Which cluster it is, and what was read.
-fn describe_cluster(ctx: &Context, _: bool, _: &TaskProgress) -> Option<Listing> {
+fn list_cluster_facts(ctx: &Context, _: bool, _: &TaskProgress) -> Option<Listing> {
     let image = ctx.state.image();
     let log = image.log();
     let level = image.features().metadata_version().map_or("unknown".into(), |(level, _)| level_name(level));

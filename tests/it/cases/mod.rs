@@ -177,7 +177,7 @@ impl Case {
 
     /// The position of the batch that a problem's place is in.
     fn batch_position(&self, problem: &Defect) -> u64 {
-        let (batch, _) = self.log.locate(&problem.location).expect("the place is in a batch");
+        let (batch, _) = self.log.find_at_location(&problem.location).expect("the place is in a batch");
         batch.position().0
     }
 }

@@ -17,7 +17,7 @@ fn duplicate_topic_name_keeps_both_ids() {
     let offsets = [&twice.location, other].map(|p| p.offset.unwrap().0);
     assert_eq!(offsets, [163, 40], "{}", case.context("both offsets"));
     assert_eq!(case.batch_position(twice), 3479, "{}", case.context("position of the second"));
-    let (first, _) = case.log.locate(other).unwrap();
+    let (first, _) = case.log.find_at_location(other).unwrap();
     assert_eq!(first.position().0, 1050, "{}", case.context("position of the first"));
     assert!(twice.kafka_behavior.as_deref().unwrap().contains("controller stops"), "{}", case.context("Kafka"));
     case.assert_children("/image/topics/byId", &[b, a], "both by id");

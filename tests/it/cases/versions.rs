@@ -15,7 +15,7 @@ fn raised_level_shows_its_origin() {
 #[test]
 fn record_version_ahead_of_level_warns() {
     let case = Case::open_log("upgrades/level-raised/b-newer-record");
-    let ahead = case.sole_problem(Code::VersionAheadOfLevel, Severity::Warning);
+    let ahead = case.sole_problem(Code::PrematureRecordVersion, Severity::Warning);
     assert_eq!(ahead.location.offset.unwrap().0, 1613, "{}", case.context("where"));
     let parts = ["PartitionRecord", "version 2", "20", "23", "4.0-IV1"];
     assert!(contains_all(&ahead.summary, &parts), "{}", case.context("version, level, and the level it needs"));

@@ -138,9 +138,9 @@ fn json_type(kind: FieldType) -> Value {
         // NaN and infinities are texts.
         FieldType::Real => json!({"type": ["number", "string", "null"]}),
         FieldType::Bool => json!({"type": ["boolean", "null"]}),
-        FieldType::Text | FieldType::Time | FieldType::Id => json!({"type": ["string", "null"]}),
+        FieldType::Text | FieldType::Time | FieldType::Uuid => json!({"type": ["string", "null"]}),
         FieldType::Numbers => list("integer"),
-        FieldType::Texts | FieldType::Ids => list("string"),
+        FieldType::Texts | FieldType::Uuids => list("string"),
         FieldType::LevelRange => json!({"anyOf": [levels, {"type": "null"}]}),
         FieldType::Endpoints | FieldType::FeatureRanges => json!({"type": "object"}),
         FieldType::Fields => json!({"type": ["object", "array", "null"]}),

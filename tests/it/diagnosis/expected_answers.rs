@@ -161,7 +161,7 @@ fn offline_partition_gets_matching_fix() {
     let problem = |code: &str| find(&answer, code).unwrap();
     let offline = problem("broker-down").consequences.iter().find(|all| all.kind == ConsequenceKind::Offline).unwrap();
     assert_eq!((offline.partition_count, offline.first_partition.as_deref()), (1, Some("orders-0")));
-    assert_eq!(answer.diagnosis.offline_count(), 3);
+    assert_eq!(answer.diagnosis.offline_partition_count(), 3);
     let stuck = problem("offline-partition");
     let named: Vec<_> = stuck.affected.as_ref().unwrap().objects.iter().map(|object| &*object.name).collect();
     assert_eq!(named, ["orders-1", "orders-2"]);

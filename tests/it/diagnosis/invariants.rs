@@ -222,7 +222,7 @@ fn missing_replica_is_reported_in_its_last_dir() {
     };
     assert_eq!(codes(&without("0\n1\norders 0 5\n")), ["missing-replica"]);
     let unknown = without("0\n0\n");
-    assert!(codes(&unknown).is_empty() && unknown.diagnosis.has_code(Code::AbsentDirectory), "{}", describe(&unknown));
+    assert!(codes(&unknown).is_empty() && unknown.diagnosis.has_code(Code::MissingLogDir), "{}", describe(&unknown));
 }
 
 /// SCRAM users come with level 11.
@@ -398,7 +398,7 @@ fn broker_down_before_shutdown_is_found_in_snapshot() {
     };
     let files = ["00000000000000004635.log", "00000000000000007785-0000000002.checkpoint"];
     let found = without(&files[..1]);
-    assert_eq!((codes(&found), found.diagnosis.offline_count()), (vec!["broker-down"], 1));
+    assert_eq!((codes(&found), found.diagnosis.offline_partition_count()), (vec!["broker-down"], 1));
     let unknown = without(&files);
     assert!(unknown.diagnosis.caveat().is_some() && codes(&unknown).is_empty());
 }

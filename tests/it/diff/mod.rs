@@ -192,7 +192,7 @@ fn mirror_change_alone_is_found() {
     let all = differences(&before, &crate::support::builder::state(&records), &Selection::default());
     let [difference] = all.as_slice() else { panic!("{all:?}") };
     let fields: Vec<_> = difference.fields.iter().map(|f| (&*f.name, f.after.as_ref().unwrap().inline())).collect();
-    assert_eq!(difference.notation(), "topic:t");
+    assert_eq!(difference.selector_text(), "topic:t");
     assert_eq!(fields, [("mirrorName", "m".to_owned()), ("mirrorDesiredState", "MIRRORING".to_owned())]);
 }
 
@@ -206,7 +206,7 @@ fn printed_notation_selects_its_difference() {
     let kinds: BTreeSet<Kind> = all.iter().map(|d| d.kind()).collect();
     assert!(kinds.len() > 12, "{kinds:?}");
     for difference in all {
-        for term in [difference.notation(), difference.path()] {
+        for term in [difference.selector_text(), difference.path()] {
             let only = Selection { only: vec![term.parse().unwrap()], ..everything.clone() };
             assert!(differences(before, after, &only).contains(&difference), "{term}");
         }

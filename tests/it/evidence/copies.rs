@@ -201,7 +201,7 @@ fn static_sample_is_one_history_with_duplicate_disk() {
     let cluster = assess_paths(&[samples().join("kafka-3.9.2-static")]).cluster;
     assert_eq!(histories(&cluster), [[3001, 1, 3002, 3001]]);
     assert_eq!(last_common(&cluster), [(278, 2), (278, 2), (164, 1)]);
-    assert!(!cluster.startable_nodes().contains(&cluster.histories[0].nodes[3]));
+    assert!(!cluster.one_copy_per_node().contains(&cluster.histories[0].nodes[3]));
     // 279 is the only record of epoch 3, and one of two voters has it; both have all before it.
     assert_eq!(committed(&cluster).0, 279);
 }

@@ -263,7 +263,7 @@ fn empty_replica_may_win_election() {
     };
     let [error, warning] = ["error", "warning"].map(|severity| format!("{severity} missing-replica"));
     let raced = |cause| (error.clone(), ReplicaRecovery::DependsOnStartOrder(vec![2], cause));
-    let later = (warning.clone(), ReplicaRecovery::Later(vec![2]));
+    let later = (warning.clone(), ReplicaRecovery::WaitsForBrokers(vec![2]));
     let last = (error.clone(), ReplicaRecovery::Lost);
     assert_eq!(expected_outcome(&both, Some(10)), raced(ElectionRisk::CleanShutdown));
     // Killed, or shut down in an earlier life: it leaves the ELR when it registers.

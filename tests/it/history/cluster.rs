@@ -88,7 +88,7 @@ fn lines(script: LogScript) -> Vec<String> {
     let history = read(script.write().path());
     let events = history.events.iter().filter(|event| event.start.offset.0 > 6);
     events
-        .map(|event| format!("{} {}", event.kind_name(), event.notation().unwrap_or_default()).trim().to_owned())
+        .map(|event| format!("{} {}", event.kind_name(), event.selector_text().unwrap_or_default()).trim().to_owned())
         .collect()
 }
 

@@ -154,8 +154,11 @@ fn truncated_log_is_reopened() {
     let (last, retained) = all.split_last().unwrap();
     let offset = base(last);
     let end = total - last.len();
-    let divergence =
-        LiveUpdate::Diverged(Divergence { previous_end: Offset(offset.0 + 1), diverges_at: offset, new_start: None });
+    let divergence = LiveUpdate::Diverged(Divergence {
+        previous_end: Offset(offset.0 + 1),
+        diverges_at: offset,
+        start_after_gap: None,
+    });
 
     // To the same length, as when a record of another leader takes the place of one: the epoch differs.
     let mut bytes = rest[..total].to_vec();
@@ -177,8 +180,8 @@ fn truncated_log_is_reopened() {
     let name = "00000000000000000158-0000000001.checkpoint";
     std::fs::copy(sample.join(name), dir.path().join(name)).unwrap();
     append(&dir.path().join(segment_name(Offset(158))), b"");
-    let diverged = |previous_end, offset, new_start| {
-        Some(LiveUpdate::Diverged(Divergence { previous_end, diverges_at: offset, new_start }))
+    let diverged = |previous_end, offset, start_after_gap| {
+        Some(LiveUpdate::Diverged(Divergence { previous_end, diverges_at: offset, start_after_gap }))
     };
     let fetched = Offset(158);
     assert_eq!(poll_and_apply(&mut followed).unwrap(), diverged(offset, fetched, None));
@@ -246,7 +249,7 @@ fn changes_are_reported_once_and_after_commit() {
     #[derive(Default)]
     struct Counter(Vec<RecordRef>);
     impl Observer for Counter {
-        fn change(&mut self, reference: RecordRef, _: &Change) {
+        fn on_change(&mut self, reference: RecordRef, _: &Change) {
             self.0.push(reference);
         }
     }

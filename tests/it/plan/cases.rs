@@ -13,7 +13,7 @@ use kraftlens::internal::plan::{Action, Assessment, FileEdit, Safety, assess};
 use std::fs;
 
 fn alarms(assessment: &Assessment) -> Vec<(Code, Severity)> {
-    assessment.diagnosis.problems().map(|cause| (cause.problem.code, cause.problem.severity)).collect()
+    assessment.diagnosis.actionable_causes().map(|cause| (cause.problem.code, cause.problem.severity)).collect()
 }
 
 #[test]
@@ -22,25 +22,25 @@ fn each_fault_raises_one_alarm() {
     use Severity::{Error, Warning};
     for (name, code, severity, safety) in [
         ("quorum/one-voter-grown-to-three/first-epoch-differs", Code::SplitBrain, Error, DoNotStart),
-        ("copies/all-lack-the-same-end/all-short", Code::MissingEnd, Error, DoNotStart),
-        ("copies/all-lack-the-same-end/all-without-segments", Code::MissingEnd, Error, DoNotStart),
-        ("copies/all-lack-the-same-end/all-emptied", Code::MissingEnd, Error, DoNotStart),
-        ("copies/all-lack-the-same-end/one-short", Code::MissingEnd, Warning, Safe),
+        ("copies/all-lack-the-same-end/all-short", Code::MissingLogEnd, Error, DoNotStart),
+        ("copies/all-lack-the-same-end/all-without-segments", Code::MissingLogEnd, Error, DoNotStart),
+        ("copies/all-lack-the-same-end/all-emptied", Code::MissingLogEnd, Error, DoNotStart),
+        ("copies/all-lack-the-same-end/one-short", Code::MissingLogEnd, Warning, Safe),
         ("disks/topic-deleted-while-broker-down/deleted-meanwhile", Code::BROKER_DOWN, Warning, Safe),
-        ("disks/foreign-dir-beside-log-dir/stranger/disk2", Code::MissingEnd, Error, DoNotStart),
+        ("disks/foreign-dir-beside-log-dir/stranger/disk2", Code::MissingLogEnd, Error, DoNotStart),
         ("segments/one-fault-many-symptoms/record-that-cannot-be-read", Code::BadRecord, Error, DoNotStart),
         ("segments/one-fault-many-symptoms/record-that-was-never-written", Code::UnknownPartition, Error, DoNotStart),
         ("segments/one-fault-many-symptoms/bootstrap-of-zeros", Code::BadSideFile, Error, Safe),
-        ("segments/one-fault-many-symptoms/all-files-empty", Code::MissingEnd, Error, Unknown),
+        ("segments/one-fault-many-symptoms/all-files-empty", Code::MissingLogEnd, Error, Unknown),
         ("elections/started-but-never-elected/no-leader", Code::NeverElected, Warning, Safe),
         ("elections/started-but-never-elected/two-ids", Code::ClusterIdMismatch, Error, Safe),
         ("snapshots/stale-value/stale", Code::SnapshotDiffersFromLog, Error, Safe),
-        ("copies/node-reset-to-old-image", Code::NodeReset, Warning, Safe),
+        ("copies/node-reset-to-old-image", Code::RolledBackVoter, Warning, Safe),
         ("quorum/empty-disk-beside-a-lagging-one", Code::RecordsAtRisk, Error, Safe),
         ("quorum/only-controller-lost-its-disk/wiped", Code::ReformattedVoter, Error, Safe),
         ("snapshots/owned-by-root/one-file-of-root.tar", Code::WrongOwner, Error, Safe),
         ("migration/kraft-on-zookeeper-disk/as-zookeeper-left-it", Code::ZookeeperDirectory, Error, DoNotStart),
-        ("migration/kraft-on-zookeeper-disk/formatted-over", Code::MissingEnd, Error, DoNotStart),
+        ("migration/kraft-on-zookeeper-disk/formatted-over", Code::MissingLogEnd, Error, DoNotStart),
     ] {
         let assessment = assess_dir(&case(name));
         assert_eq!((alarms(&assessment), assessment.plan.safety), (vec![(code, severity)], safety), "{name}");
@@ -174,7 +174,7 @@ fn wiped_broker_differs_from_partial_copy() {
     fs::create_dir_all(broker.join("data")).unwrap();
     fs::write(broker.join("server.properties"), "node.id=1\nprocess.roles=broker\nlog.dirs=data\n").unwrap();
     let assessment = assess_dir(temp.path());
-    assert!(assessment.diagnosis.has_code(Code::AbsentDirectory), "{:?}", alarms(&assessment));
+    assert!(assessment.diagnosis.has_code(Code::MissingLogDir), "{:?}", alarms(&assessment));
 }
 
 #[test]

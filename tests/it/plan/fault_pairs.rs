@@ -97,7 +97,7 @@ fn check(scenario: Scenario) -> Result<(), String> {
         fs::write(metadata_dir(&node(id)).join(SEGMENT), worst_leader).unwrap();
     }
     let after = assess_dir(root).diagnosis;
-    let mut left = after.problems().filter(|cause| matches!(cause.scope, Scope::Quorum | Scope::Files));
+    let mut left = after.actionable_causes().filter(|cause| matches!(cause.scope, Scope::Quorum | Scope::Files));
     match left.find(|cause| cause.problem.severity == Severity::Error) {
         Some(cause) => Err(format!("{} is left", cause.problem.code)),
         None => Ok(()),

@@ -119,7 +119,7 @@ fn diagnosis_agrees_with_kafka() {
         let (diagnosis, is_up) = (&answer.diagnosis, start.kafka["start"] == "up");
         // Kafka was given an identity where a directory has none.
         let refuses = |cause: &Cause| {
-            cause.problem.effect == Some(StartupEffect::Refuses) && cause.problem.code != Code::NoIdentity
+            cause.problem.effect == Some(StartupEffect::Refuses) && cause.problem.code != Code::NoMetaProperties
         };
         let fault = if diagnosis.worst_severity().is_none()
             && diagnosis.caveat().is_none()
@@ -127,7 +127,7 @@ fn diagnosis_agrees_with_kafka() {
             && !diagnosis.has_code(Code::CONFLUENT_SERVER)
         {
             "healthy, but Kafka does not come up"
-        } else if is_up && diagnosis.problems().any(refuses) {
+        } else if is_up && diagnosis.actionable_causes().any(refuses) {
             "refused, but Kafka comes up"
         } else if diagnosis.worst_severity().is_some() && answer.plan.steps.is_empty() {
             "a problem without a step"

@@ -60,7 +60,8 @@ fn check_row(row: &Value) {
     drill.apply(&RecoveryPlan::parse(&fs::read(file).unwrap()).unwrap());
     let [cluster] = drill.evidence().clusters.try_into().unwrap();
     let after = assess(cluster, &DiagnoseOptions::default(), &()).unwrap();
-    let about_files = after.diagnosis.problems().filter(|cause| matches!(cause.scope, Scope::Files | Scope::Quorum));
+    let about_files =
+        after.diagnosis.actionable_causes().filter(|cause| matches!(cause.scope, Scope::Files | Scope::Quorum));
     assert_eq!(about_files.map(|cause| &cause.problem.summary).collect::<Vec<_>>(), [""; 0], "{name}");
     assert!(after.plan.safety == Safety::Safe && !after.needs_recovery(), "{name}: {:?}", after.plan);
 }

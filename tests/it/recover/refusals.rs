@@ -89,7 +89,10 @@ fn only_the_operator_decides_what_the_files_cannot_show() {
     assert_eq!(Drill::new("metadata-lost-started-once").refusal(&none()), Reason::NeedsOption);
     assert_eq!(Drill::new("config-lockout").refusal(&none()), Reason::WouldNotStart);
     let drill = Drill::new("recreated-and-majority-lost");
-    assert_eq!(drill.refusal(&RecoverOptions { keep: Vec::new(), ..old_orders(&drill) }), Reason::NeedsOption);
+    assert_eq!(
+        drill.refusal(&RecoverOptions { keep_topic_ids: Vec::new(), ..old_orders(&drill) }),
+        Reason::NeedsOption
+    );
     assert_eq!(subjects(&drill.recover(&old_orders(&drill)), NoteCode::NameTaken), ["topic:orders"]);
 }
 
@@ -99,7 +102,7 @@ fn misspelled_options_are_refused() {
     for options in [
         RecoverOptions { undelete: vec!["ordres".into()], ..none() },
         RecoverOptions { drop_configs: vec!["max.conections".into()], ..none() },
-        RecoverOptions { keep: vec![kraftlens::Uuid([9; 16])], ..none() },
+        RecoverOptions { keep_topic_ids: vec![kraftlens::Uuid([9; 16])], ..none() },
         RecoverOptions { source: Some(drill.path("broker-7")), ..none() },
         with_release("4.4"),
     ] {

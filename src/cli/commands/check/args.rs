@@ -175,7 +175,7 @@ impl AuditArgs {
         rules.overrides.release = self.release;
         rules.overrides.voters = self.voters.clone().map(|Voters(ids)| (ids, VoterSource::CommandLine));
         if self.write_baseline.is_some() {
-            rules.max_objects = Baseline::MAX_OBJECTS_PER_PROBLEM;
+            rules.max_listed_objects = Baseline::MAX_OBJECTS_PER_PROBLEM;
         }
         Ok(())
     }

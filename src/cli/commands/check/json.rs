@@ -129,7 +129,7 @@ impl<'a> ClusterEntry<'a> {
             headline: assessment.headline(),
             severity: causes.clone().filter(|cause| cause.needs_action()).map(|cause| cause.problem.severity).max(),
             situation: &diagnosis.situation,
-            hidden: diagnosis.problems().count() - causes.clone().filter(|cause| cause.needs_action()).count(),
+            hidden: diagnosis.actionable_causes().count() - causes.clone().filter(|cause| cause.needs_action()).count(),
             accepted: report.baseline_accepted_count(assessment),
             problems: causes.collect(),
             plan: PlanEntry { safety: plan.safety, loss: &plan.loss, steps },

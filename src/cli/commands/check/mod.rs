@@ -52,8 +52,7 @@ struct CheckReport<'a> {
 
 impl<'a> CheckRequest<'a> {
     fn new(command: CheckCommand, check_args: &'a CheckArgs, scopes: &[Scope]) -> Self {
-        let options =
-            DiagnoseOptions { decodes_all_records: command == CheckCommand::Verify, ..DiagnoseOptions::default() };
+        let options = DiagnoseOptions { is_exhaustive: command == CheckCommand::Verify, ..DiagnoseOptions::default() };
         let fail_on =
             check_args.fail_on.unwrap_or(if command == CheckCommand::Info { FailOn::Never } else { FailOn::Warning });
         let filter = CauseFilter { scopes: scopes.to_vec(), ..CauseFilter::default() };
@@ -138,7 +137,7 @@ impl CheckReport<'_> {
     /// The warnings and errors that the command leaves out, although the user has not dismissed them.
     fn hidden_causes<'a>(&'a self, assessment: &'a Assessment) -> impl Iterator<Item = &'a Cause> {
         let filter = &self.request.filter;
-        assessment.diagnosis.problems().filter(|cause| {
+        assessment.diagnosis.actionable_causes().filter(|cause| {
             !filter.selects(cause, &assessment.cluster) && !filter.is_suppressed(cause, &assessment.cluster)
         })
     }
@@ -197,7 +196,7 @@ impl CheckReport<'_> {
 
 /// For `list problems`: the newest state, with everything that `audit` finds as its problems, each cause before its
 /// symptoms. Also returns how many more were only counted.
-pub(crate) fn diagnose_state(
+pub(crate) fn read_diagnosed_state(
     path: &Path,
     configs: &[ServerProperties],
     global: &GlobalArgs,

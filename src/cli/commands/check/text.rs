@@ -57,15 +57,15 @@ fn add_info_page(report: &CheckReport<'_>, global: &GlobalArgs, page: &mut Page)
         lines -= 2;
     }
     match report.clusters.as_slice() {
-        [assessment] => page.summary(assessment, unreadable_rows(report), lines),
-        all => page.multi_cluster_summary(all, &report.collisions, unreadable_rows(report), lines),
+        [assessment] => page.add_summary(assessment, unreadable_rows(report), lines),
+        all => page.add_clusters_summary(all, &report.collisions, unreadable_rows(report), lines),
     }
     if check_args.verbose {
         for assessment in &report.clusters {
             page.add_verbose_info(assessment);
             for index in 0..assessment.diagnosis.causes.len() {
                 page.blank_line();
-                page.verbose_cause(assessment, index);
+                page.add_verbose_cause(assessment, index);
             }
         }
     // Stdin cannot be read again.
@@ -110,7 +110,7 @@ fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, global: &Gl
     let (command, verbose) = (report.request.command, report.request.check_args.verbose);
     let (problems, notes): (Vec<_>, Vec<_>) =
         report.selected_causes(assessment).partition(|(_, cause)| cause.needs_action());
-    let offline = assessment.diagnosis.offline_count();
+    let offline = assessment.diagnosis.offline_partition_count();
     match (problems.first(), command) {
         (None, _) => page.line(no_problem_headline(report, assessment), Tone::Heading),
         (Some((_, worst)), CheckCommand::Audit) => page.line(
@@ -149,9 +149,9 @@ fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, global: &Gl
     for &(index, cause) in &shown {
         page.blank_line();
         if verbose {
-            page.verbose_cause(assessment, index)
+            page.add_verbose_cause(assessment, index)
         } else {
-            page.cause(assessment, index, list_hint(report, assessment, cause, global))
+            page.add_cause(assessment, index, list_hint(report, assessment, cause, global))
         }
     }
     let is_wanted = !problems.is_empty() || !hidden.is_empty() || command == CheckCommand::Compare;
@@ -160,7 +160,10 @@ fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, global: &Gl
     let plan = [render::loss_rows(assessment), steps.unwrap_or_default()].concat();
     if !plan.is_empty() {
         page.blank_line();
-        page.optional_line(assessment.plan.summary(&assessment.cluster).filter(|_| is_wanted), Some(Tone::Heading));
+        page.optional_line(
+            assessment.plan.start_warning(&assessment.cluster).filter(|_| is_wanted),
+            Some(Tone::Heading),
+        );
         page.rows(plan);
     }
     if assessment.needs_recovery() && global.at.is_none() {

@@ -26,7 +26,7 @@ impl DiffInput<'_> {
     }
 
     /// Says so if the files end before the moment that `flag` asked for, so that the state there is unknown.
-    fn describe_uncovered_end(&self, flag: &str, moment: Option<Moment>, max_lag_ms: i64) -> Option<String> {
+    fn describe_past_end(&self, flag: &str, moment: Option<Moment>, max_lag_ms: i64) -> Option<String> {
         let log = self.state.image().log();
         let end = match moment.filter(|_| !log.has_records_past_cutoff())? {
             Moment::Time(time) => {
@@ -94,8 +94,8 @@ impl<'a> DiffInputs<'a> {
             (before, _) => before?,
         };
         let (before, after) = (DiffInput { path: first, state: before }, DiffInput { path: second, state: after? });
-        gaps.extend(before.describe_uncovered_end("--from", from.at, 0));
-        gaps.extend(after.describe_uncovered_end("--to", to.at, MAX_TIME_PAST_END_MS));
+        gaps.extend(before.describe_past_end("--from", from.at, 0));
+        gaps.extend(after.describe_past_end("--to", to.at, MAX_TIME_PAST_END_MS));
         gaps.iter().for_each(|gap| global.note(gap.clone()));
         let by_name = args.by_name
             || (args.paths.len() == 2

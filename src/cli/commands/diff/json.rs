@@ -149,7 +149,7 @@ pub(super) fn write_csv(
         };
         csv.row(&row, out)
     };
-    let mut fields = difference.fields.iter().filter(|field| !field.is_empty());
+    let mut fields = difference.fields.iter().filter(|field| !field.has_no_values());
     row(fields.next(), out)?;
     fields.try_for_each(|field| row(Some(field), out))
 }

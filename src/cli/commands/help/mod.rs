@@ -27,7 +27,7 @@ const COMMAND_GROUPS: [(&str, &[&str]); 5] = [
 ];
 
 /// Commands that the first screen only mentions.
-const TREE_COMMANDS: [&str; 3] = ["ls", "find", "tree"];
+const UNGROUPED_COMMANDS: [&str; 3] = ["ls", "find", "tree"];
 
 const INTRODUCTION: &str = "\
 Inspect the metadata of an Apache Kafka (KRaft) cluster, even when it is down.
@@ -127,7 +127,7 @@ fn options_help() -> String {
 pub fn pages() -> Vec<(String, String)> {
     let all = crate::cli::command();
     let mut pages = vec![("kraftlens --help".to_owned(), program_help())];
-    for name in COMMAND_GROUPS.iter().flat_map(|(_, names)| *names).chain(&TREE_COMMANDS) {
+    for name in COMMAND_GROUPS.iter().flat_map(|(_, names)| *names).chain(&UNGROUPED_COMMANDS) {
         pages.extend(command_help(&all, name, true).map(|page| (format!("kraftlens {name} --help"), page)));
     }
     pages.push(("kraftlens help options".to_owned(), options_help()));
@@ -147,7 +147,7 @@ mod tests {
         let mut visible: Vec<&str> =
             all.get_subcommands().filter(|command| !command.is_hide_set()).map(Command::get_name).collect();
         let mut grouped: Vec<&str> =
-            COMMAND_GROUPS.iter().flat_map(|(_, names)| *names).copied().chain(TREE_COMMANDS).collect();
+            COMMAND_GROUPS.iter().flat_map(|(_, names)| *names).copied().chain(UNGROUPED_COMMANDS).collect();
         visible.sort_unstable();
         grouped.sort_unstable();
         assert_eq!(visible, grouped);

@@ -35,7 +35,7 @@ pub(super) fn run(
     let write_error = std::cell::OnceCell::new();
     let history = ObjectHistory::new(&log, object.clone(), options.bounds, |event: &ObjectEvent<'_>| {
         if write_error.get().is_none()
-            && let Err(error) = printer.print(event, &mut out)
+            && let Err(error) = printer.print_if_selected(event, &mut out)
         {
             drop(write_error.set(error));
         }
@@ -106,14 +106,14 @@ pub(super) fn follow(
             from = diverged.diverges_at;
             if diverged.has_lost_records() {
                 let event = ObjectEvent::log_event(ObjectEventKind::Truncated, from, describe_divergence(diverged));
-                printer.print(&event, console.out)?;
+                printer.print_if_selected(&event, console.out)?;
             }
         }
         let (log, before) = (Arc::clone(following.live_state.log()), following.live_state.image().clone());
         let mut written = Ok(());
         let history = ObjectHistory::new(&log, object.clone(), options.bounds, |event: &ObjectEvent<'_>| {
             if written.is_ok() && event.offset >= from {
-                written = printer.print(event, console.out);
+                written = printer.print_if_selected(event, console.out);
             }
         });
         let mut history = following.live_state.apply_new_records(match &update {
@@ -163,7 +163,7 @@ struct PartitionRun {
     end: Timestamp,
     event_count: u64,
     partitions: HashSet<Id>,
-    offline: u64,
+    offline_count: u64,
 }
 
 impl PartitionRun {
@@ -184,10 +184,10 @@ impl PartitionRun {
         if self.end.0 / 1000 != self.start.0 / 1000 {
             line += &format!(", until {}", ShortUtc(self.end));
         }
-        if self.offline > 0 {
-            line += &format!("; {} went offline", Thousands(self.offline));
+        if self.offline_count > 0 {
+            line += &format!("; {} went offline", Thousands(self.offline_count));
         }
-        vec![(self.start, line, (self.offline > 0).then_some(Tone::Error))]
+        vec![(self.start, line, (self.offline_count > 0).then_some(Tone::Error))]
     }
 }
 
@@ -221,7 +221,7 @@ impl<'a> EventPrinter<'a> {
         writeln!(out, "{}", self.paint.text(Tone::Dim, format!("The history begins {start}.")))
     }
 
-    fn print(&mut self, event: &ObjectEvent<'_>, out: &mut dyn Write) -> io::Result<()> {
+    fn print_if_selected(&mut self, event: &ObjectEvent<'_>, out: &mut dyn Write) -> io::Result<()> {
         let selection = &self.options.selection;
         if selection.selects_everything() || !event.kind.is_object_event() {
             return self.write(event, out);
@@ -270,14 +270,14 @@ impl<'a> EventPrinter<'a> {
             end: time,
             event_count: 0,
             partitions: HashSet::new(),
-            offline: 0,
+            offline_count: 0,
         });
         (run.end, run.event_count) = (time, run.event_count + 1);
         if run.first_lines.len() < PartitionRun::MAX_UNFOLDED_EVENTS {
             run.first_lines.push((time, line(), event_tone(event)));
         }
         run.partitions.insert(partition.clone());
-        run.offline += u64::from(event.fields.iter().any(|f| f.name == "leader" && f.after == Some(Value::Null)));
+        run.offline_count += u64::from(event.fields.iter().any(|f| f.name == "leader" && f.after == Some(Value::Null)));
         Ok(())
     }
 

@@ -223,7 +223,7 @@ impl IntervalRow {
             began_earlier: interval.began_before_log,
             ongoing: interval.is_ongoing,
             cause: cause.map(ClusterEvent::kind_name),
-            cause_object: cause.and_then(ClusterEvent::notation),
+            cause_object: cause.and_then(ClusterEvent::selector_text),
             summary: interval.title(),
         }
     }

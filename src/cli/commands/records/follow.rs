@@ -35,7 +35,7 @@ pub(super) fn follow(
             }
             LiveUpdate::Diverged(divergence) => {
                 if divergence.has_lost_records() {
-                    printer.emit(|formatter, out| formatter.divergence(&divergence, out))?;
+                    printer.emit(|formatter, out| formatter.write_divergence(&divergence, out))?;
                 }
                 session.live_state.apply_new_records(NoObserver);
                 let new = log.batches().filter(|b| !b.in_snapshot());

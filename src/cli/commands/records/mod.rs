@@ -103,7 +103,7 @@ pub(crate) fn run(args: &RecordsArgs, global: &GlobalArgs, console: &mut Console
         when => resolve(when)?,
     };
     let filter = RecordFilter { types, object: args.object.clone(), from, to: resolve(args.to)? };
-    let files = files(&log);
+    let files = files_to_print(&log);
     print_sources(&log, &files, console)?;
     let transactions = match args.format {
         RecordsFormat::DumpLog => Transactions::default(),
@@ -137,7 +137,7 @@ pub(crate) fn run(args: &RecordsArgs, global: &GlobalArgs, console: &mut Console
 }
 
 /// The files to print. The snapshot is included only if the log does not cover it.
-fn files(log: &Log) -> Vec<&LogFile> {
+fn files_to_print(log: &Log) -> Vec<&LogFile> {
     let covered = log.dir().is_some()
         && log.snapshot().and_then(|file| file.kind.snapshot_end()).is_some_and(|end| covers_offsets_below(log, end));
     let files = if covered { log.segments() } else { log.files() };

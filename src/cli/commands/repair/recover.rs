@@ -112,7 +112,7 @@ pub(crate) fn run(args: &RecoverArgs, global: &GlobalArgs, console: &mut Console
     }
     let options = RecoverOptions {
         undelete: args.undelete.clone(),
-        keep: args.keep.clone(),
+        keep_topic_ids: args.keep.clone(),
         drop_configs: args.drop_config.clone(),
         release: args.release.clone(),
         lost_nodes: args.lost.clone(),

@@ -73,7 +73,7 @@ pub(crate) fn run(args: &ReportArgs, global: &GlobalArgs, console: &mut Console<
             assessment,
             server_properties,
             bounds,
-            histories: histories(cluster, &options, global)?,
+            histories: replay_histories(cluster, &options, global)?,
         });
         outcome.defects.extend(cluster.best_node().state().defects().clone());
     }
@@ -82,7 +82,7 @@ pub(crate) fn run(args: &ReportArgs, global: &GlobalArgs, console: &mut Console<
         collisions: describe_collisions(&assessed.clusters, &assessed.collisions),
         paths: &args.paths,
         read_errors: assessed.unreadable.iter().map(ToString::to_string).collect(),
-        has_checksums: args.checksums,
+        shows_checksums: args.checksums,
     };
     if args.out == Path::new("-") {
         console.out.write_all(report.to_html().as_bytes())?;
@@ -101,7 +101,7 @@ pub(crate) fn run(args: &ReportArgs, global: &GlobalArgs, console: &mut Console<
 }
 
 /// One history for each group of copies that agree. In each group, the copy that it is read from comes first.
-fn histories(
+fn replay_histories(
     cluster: &Cluster,
     options: &HistoryOptions,
     global: &GlobalArgs,

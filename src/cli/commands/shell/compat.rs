@@ -195,7 +195,7 @@ impl Interpreter for KafkaShell<'_> {
             CompletionTarget::Command(prefix) => {
                 complete::matching_names(COMMANDS.iter().map(|c| c.name), prefix, from)
             }
-            CompletionTarget::Path(path) => {
+            CompletionTarget::TreePath(path) => {
                 let (dir, name) = path.split_at(path.rfind('/').map_or(0, |slash| slash + 1));
                 let mut entries = self.tree.find(&self.cwd, dir);
                 let node = match (entries.pop(), entries.pop()) {
@@ -206,7 +206,7 @@ impl Interpreter for KafkaShell<'_> {
                 let dir = complete::escape_for_kafka_shell(dir);
                 complete::entry_candidates(matching, &dir, from, complete::escape_for_kafka_shell)
             }
-            CompletionTarget::File | CompletionTarget::Nothing => Candidates::default(),
+            CompletionTarget::File | CompletionTarget::Other => Candidates::default(),
         }
     }
 }

@@ -21,10 +21,10 @@ pub(crate) struct Candidates {
 pub(super) enum CompletionTarget<'w> {
     /// A command, by its beginning.
     Command(&'w str),
-    Path(&'w str),
+    TreePath(&'w str),
     /// A file on disk.
     File,
-    Nothing,
+    Other,
 }
 
 /// The tokens before the one that is completed, the byte where that starts, and its text.
@@ -50,10 +50,10 @@ pub(super) fn target<'w>(before: &[String], last: &'w str) -> CompletionTarget<'
     match before {
         [] => CompletionTarget::Command(last),
         [man] if man == "man" => CompletionTarget::Command(last),
-        [cd] if cd == "cd" => CompletionTarget::Path(last),
-        [first, ..] if matches!(first.as_str(), "cat" | "find" | "ls" | "tree") => CompletionTarget::Path(last),
+        [cd] if cd == "cd" => CompletionTarget::TreePath(last),
+        [first, ..] if matches!(first.as_str(), "cat" | "find" | "ls" | "tree") => CompletionTarget::TreePath(last),
         [first, ..] if matches!(first.as_str(), "diff" | "compare") => CompletionTarget::File,
-        _ => CompletionTarget::Nothing,
+        _ => CompletionTarget::Other,
     }
 }
 

@@ -187,11 +187,11 @@ impl Interpreter for NativeShell<'_> {
             CompletionTarget::Command(prefix) => {
                 complete::matching_names(self.command_names().into_iter(), prefix, from)
             }
-            CompletionTarget::Path(path) => {
+            CompletionTarget::TreePath(path) => {
                 complete::tree_entries(WorkingDir { tree: self.tree(), path: &self.cwd }, path, from)
             }
             CompletionTarget::File => complete::files(line),
-            CompletionTarget::Nothing => complete::arguments(&self.command, &before, &last, from),
+            CompletionTarget::Other => complete::arguments(&self.command, &before, &last, from),
         }
     }
 }

@@ -91,7 +91,8 @@ fn run_interactive(
         let lines: Vec<String> = editor.history().iter().cloned().collect();
         interrupted.store(false, Ordering::Relaxed);
         let mut out = InterruptibleWriter { out: &mut *console.out, interrupted };
-        let mut line_console = Console { out: &mut out, err: &mut *console.err, listing_width: width(), ..*console };
+        let mut line_console =
+            Console { out: &mut out, err: &mut *console.err, listing_width: terminal_width(), ..*console };
         let status = run_line(&mut **shell.borrow_mut(), &line, &lines, &mut line_console);
         let is_stopped = interrupted.swap(false, Ordering::Relaxed);
         match status {
@@ -116,7 +117,7 @@ fn create_private_dir(dir: &Path) -> bool {
 }
 
 /// The current width of the terminal; None for a dumb one.
-fn width() -> Option<usize> {
+fn terminal_width() -> Option<usize> {
     if std::env::var_os("TERM").is_none_or(|term| term == "dumb") {
         return None;
     }

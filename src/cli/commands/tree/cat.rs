@@ -70,7 +70,7 @@ pub(super) fn show(args: &CatArgs, cwd: WorkingDir<'_>, console: &mut Console<'_
             writeln!(console.out, "{separator}{}", console.paint.text(Tone::Heading, &path))?;
             separator = "\n";
             // The fields of topics and nodes say more than their note.
-            let is_described = matches!(node.object(), Some(Id::Topic(_) | Id::Broker(_) | Id::Controller(_)));
+            let is_described = matches!(node.object_id(), Some(Id::Topic(_) | Id::Broker(_) | Id::Controller(_)));
             if let Some((tone, note)) = note(tree, node).filter(|_| !is_described) {
                 let reason = tree.offline_reason(node).map_or_else(String::new, |reason| format!(": {reason}"));
                 writeln!(console.out, "  {}", console.paint.text(tone, format_args!("{}{reason}", escape(&note))))?;

@@ -61,7 +61,7 @@ impl<'a> NodeJson<'a> {
     pub(crate) fn new(tree: &Tree<'_>, node: &Node, path: &'a str) -> Self {
         Self {
             path,
-            kind: node.object().map(|id| id.kind().name()),
+            kind: node.object_id().map(|id| id.kind().name()),
             directory: node.is_directory(),
             note: note(tree, node).map(|(_, note)| note),
             fields: None,
@@ -146,7 +146,7 @@ impl<'a> WorkingDir<'a> {
 /// problem.
 pub(crate) fn note(tree: &Tree<'_>, node: &Node) -> Option<(Tone, String)> {
     // Skip plain directories, whose notes only count their contents.
-    node.object()?;
+    node.object_id()?;
     let note = tree.annotation(node);
     let tone = match note.status {
         Some(StatusMark::Error) => Tone::Error,

@@ -140,7 +140,7 @@ impl<'a> TextWriter<'a> {
                     text.push('\n');
                     break;
                 }
-                self.write_object(child, depth, &mut text);
+                self.write_child(child, depth, &mut text);
                 if text.len() > CHUNK_BYTES {
                     break;
                 }
@@ -170,7 +170,7 @@ impl<'a> TextWriter<'a> {
         }
     }
 
-    fn write_object(&self, child: &Child, depth: usize, out: &mut String) {
+    fn write_child(&self, child: &Child, depth: usize, out: &mut String) {
         let line_start = out.len();
         self.write_heading(child, depth, out);
         let depth = depth + 1;
@@ -185,7 +185,7 @@ impl<'a> TextWriter<'a> {
             return self.write_topic(by, topic, depth, out);
         }
         for child in self.tree.children(&child.node) {
-            self.write_object(&child, depth, out);
+            self.write_child(&child, depth, out);
         }
     }
 
@@ -214,7 +214,7 @@ impl<'a> TextWriter<'a> {
         }
         for field in topic_field_names(topic) {
             let node = Node::TopicField(by, topic.id(), field);
-            self.write_object(&Child { name: (*field).to_owned(), node }, depth, out);
+            self.write_child(&Child { name: (*field).to_owned(), node }, depth, out);
         }
     }
 

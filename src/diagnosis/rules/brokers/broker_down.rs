@@ -40,7 +40,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let is_moving = down.iter().any(|(_, placement, _)| placement.reassigning > 0);
     let stalled = if is_moving { find_stalled_reassignments(context) } else { Vec::new() };
     for (broker, placement, (verb, state)) in &down {
-        let waits = stalled.first().map(|first| format!(", and the move of {} waits for it", first.name));
+        let waits = stalled.first().map(|first| format!(", and the move of {} waits for it", first.partition));
         violations.set_summary_and_hide_detail(format!(
             "broker {} {verb}{state}{}",
             broker.id,
@@ -68,7 +68,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     // A snapshot in which all brokers are fenced could show either an outage or a start.
     let is_only_in_snapshot = |broker: &Broker| {
         let origin = context.log().origin(broker.fencing_record);
-        origin.is_some_and(|o| o.in_snapshot && context.cluster_uptime_since(broker.fencing_record) < RESTART_GRACE_MS)
+        origin.is_some_and(|o| o.in_snapshot && context.uptime_ms_since(broker.fencing_record) < RESTART_GRACE_MS)
     };
     if is_expected || brokers.clone().all(|broker| broker.fenced && is_only_in_snapshot(broker)) {
         let is_outage =
@@ -81,7 +81,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     add_fixes(context, &ids, offline, violations);
     if let Some(first) = stalled.first() {
         let kind = ConsequenceKind::Custom("moves that wait");
-        violations.add_consequence(kind, stalled.len() as u64, Some(first.name.clone()));
+        violations.add_consequence(kind, stalled.len() as u64, Some(first.partition.clone()));
         // A cancel covers all partitions of a file, so one that is refused matters most.
         violations.add_fix(stalled.iter().find(|stalled| !stalled.can_cancel).unwrap_or(first).fix());
     }
@@ -152,7 +152,7 @@ fn is_starting(context: &Context<'_>, broker: &Broker) -> bool {
     let Some(registered) = context.log().origin(broker.registration) else { return false };
     let is_still_fenced =
         context.log().origin(broker.fencing_record).is_none_or(|fenced| fenced.offset <= registered.offset);
-    !registered.in_snapshot && context.cluster_uptime_since(broker.registration) < MAX_STARTUP_MS && is_still_fenced
+    !registered.in_snapshot && context.uptime_ms_since(broker.registration) < MAX_STARTUP_MS && is_still_fenced
 }
 
 /// For each leader epoch in which running brokers registered, the one that has been up longest. If that one has just
@@ -191,7 +191,7 @@ fn is_restarting(
     let cause = |other_epoch| if other_epoch > epoch { broker.registration } else { broker.fencing_record };
     let all_restarted = !longest_up.is_empty()
         && longest_up.iter().all(|(epoch, other)| context.was_just_unfenced_after(other.id, cause(*epoch)));
-    context.cluster_uptime_since(broker.fencing_record) < RESTART_GRACE_MS
+    context.uptime_ms_since(broker.fencing_record) < RESTART_GRACE_MS
         && (broker.in_controlled_shutdown && has_quorum || is_back || all_restarted)
 }
 

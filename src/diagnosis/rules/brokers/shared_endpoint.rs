@@ -35,7 +35,7 @@ impl AddressOwners {
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
     violations.add_replica_shortage(context.shared_address_impact);
-    if context.shared_address_impact.out_of_sync > 0 {
+    if context.shared_address_impact.under_replicated > 0 {
         violations.set_severity(Severity::Error);
     }
     let mut brokers: Vec<_> = image.cluster().brokers().values().collect();

@@ -44,7 +44,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 
 /// Whether a broker has been down for a long time and no partition depends on it.
 pub(super) fn is_stale_broker(context: &Context<'_>, broker: &Broker, placement: &BrokerPlacement<'_>) -> bool {
-    let downtime = || context.cluster_uptime_since(broker.fencing_record);
+    let downtime = || context.uptime_ms_since(broker.fencing_record);
     broker.fenced && !placement.is_in_isr_or_elr() && downtime() >= MIN_DOWNTIME_MS
 }
 

@@ -14,8 +14,8 @@ pub(crate) const RULE: Rule = rule!("stopping-broker", Severity::Info, Check::St
 pub(super) const STUCK_AFTER_MS: i64 = 600_000;
 
 /// Milliseconds that the broker has been in controlled shutdown; `None` if it is not shutting down.
-pub(super) fn shutdown_ms(context: &Context<'_>, broker: &Broker) -> Option<i64> {
-    (broker.in_controlled_shutdown && !broker.fenced).then(|| context.cluster_uptime_since(broker.shutdown_record))
+pub(super) fn ms_in_shutdown(context: &Context<'_>, broker: &Broker) -> Option<i64> {
+    (broker.in_controlled_shutdown && !broker.fenced).then(|| context.uptime_ms_since(broker.shutdown_record))
 }
 
 /// Describes how many partitions the broker still leads.
@@ -32,13 +32,13 @@ pub(super) fn describe_leaderships(placement: &BrokerPlacement<'_>) -> String {
 pub(super) fn stops_while_others_serve(context: &Context<'_>, broker: &Broker) -> bool {
     const MIN_OUTAGE_MS: i64 = 60_000;
     broker.in_controlled_shutdown
-        && context.cluster_uptime_since(broker.shutdown_record) >= MIN_OUTAGE_MS
+        && context.uptime_ms_since(broker.shutdown_record) >= MIN_OUTAGE_MS
         && context.registered_brokers().any(|other| !other.fenced && !other.in_controlled_shutdown)
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for broker in context.registered_brokers() {
-        if shutdown_ms(context, broker).is_some_and(|shutdown_ms| shutdown_ms < STUCK_AFTER_MS) {
+        if ms_in_shutdown(context, broker).is_some_and(|ms_in_shutdown| ms_in_shutdown < STUCK_AFTER_MS) {
             let detail = describe_leaderships(&context.placement(broker.id));
             violations.add(Id::Broker(broker.id), broker.shutdown_record, detail);
         }

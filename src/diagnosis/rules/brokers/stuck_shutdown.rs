@@ -1,4 +1,4 @@
-use super::stopping_broker::{STUCK_AFTER_MS, describe_leaderships, shutdown_ms};
+use super::stopping_broker::{STUCK_AFTER_MS, describe_leaderships, ms_in_shutdown};
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("stuck-shutdown", Severity::Warning, Check::State(check), {
@@ -15,7 +15,7 @@ pub(crate) const RULE: Rule = rule!("stuck-shutdown", Severity::Warning, Check::
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for broker in context.registered_brokers() {
-        let Some(duration) = shutdown_ms(context, broker).filter(|duration| *duration >= STUCK_AFTER_MS) else {
+        let Some(duration) = ms_in_shutdown(context, broker).filter(|duration| *duration >= STUCK_AFTER_MS) else {
             continue;
         };
         let placement = context.placement(broker.id);

@@ -19,7 +19,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             violations.add_lazy(|| {
                 let known = Scope::from_resource_type(kind).and_then(|scope| config(scope, key));
                 let detail = match known {
-                    Some(known) => format!("gone after {}", known.last),
+                    Some(known) => format!("gone after {}", known.last_release),
                     None => "Kafka has no such key for this resource".to_owned(),
                 };
                 (Id::Config(resource.clone(), key.clone()), Some(*record), detail)

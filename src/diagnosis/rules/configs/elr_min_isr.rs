@@ -32,7 +32,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.add(Id::Config(resource.clone(), MIN_ISR.into()), record, detail);
     }
     if default.is_none() {
-        let resource = Resource { kind: ConfigResourceType::BROKER.0, name: "".into() };
+        let resource = ConfigResource { kind: ConfigResourceType::BROKER.0, name: "".into() };
         let detail = "not set, so every node uses its own value";
         let record = image.features().record(ELR_VERSION);
         violations.add(Id::Config(resource, MIN_ISR.into()), record, detail);

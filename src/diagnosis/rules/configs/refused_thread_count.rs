@@ -37,7 +37,7 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
             ConfigSource::ClusterDefault => String::new(),
             _ => continue,
         };
-        let resource = Resource { kind: ConfigResourceType::BROKER.0, name: name.into() };
+        let resource = ConfigResource { kind: ConfigResourceType::BROKER.0, name: name.into() };
         let saved = value_in_snapshot(context, kept, &resource, key)
             .filter(|_| context.brokers.max_metadata_version(broker) >= levels::HIGHEST_LEVEL_IN_4_1);
         let is_known = saved.is_some() || context.configs.knows_static_configs(broker);
@@ -60,7 +60,12 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
 }
 
 /// The value of a config in the newest snapshot.
-fn value_in_snapshot(context: &Context<'_>, kept: &CollectedChanges, owner: &Resource, name: &str) -> Option<String> {
+fn value_in_snapshot(
+    context: &Context<'_>,
+    kept: &CollectedChanges,
+    owner: &ConfigResource,
+    name: &str,
+) -> Option<String> {
     let end = context.activity().snapshots.last().map(|snapshot| snapshot.end);
     let (record, _) = kept.changes.iter().rfind(|(record, change)| {
         matches!(change, Change::Config { resource, key, .. } if resource == owner && **key == *name)

@@ -13,8 +13,7 @@ pub(crate) const RULE: Rule = rule!("returned-controller", Severity::Info, Check
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (id, decommission) in context.decommissions.iter() {
         // Unregistration is the expected end of a decommission.
-        let Some(end) =
-            decommission.end_record.filter(|end| context.image().records().controller_record(*end).is_some())
+        let Some(end) = decommission.ended_by.filter(|end| context.image().records().controller_record(*end).is_some())
         else {
             continue;
         };

@@ -11,8 +11,8 @@ pub(crate) struct BrokerMap<T> {
 
 impl<T> Default for BrokerMap<T> {
     fn default() -> Self {
-        const DIRECT_IDS: usize = 1024;
-        Self { low_ids: std::iter::repeat_with(|| None).take(DIRECT_IDS).collect(), other_ids: HashMap::default() }
+        const LOW_ID_COUNT: usize = 1024;
+        Self { low_ids: std::iter::repeat_with(|| None).take(LOW_ID_COUNT).collect(), other_ids: HashMap::default() }
     }
 }
 

@@ -177,7 +177,7 @@ impl<'a> Context<'a> {
     /// Our own command that shows the history of an object in this log.
     pub(crate) fn history_command(&self, object: &Id) -> Command {
         let path = self.log().dir().unwrap_or(self.log().path()).to_string_lossy();
-        Command::local(["kraftlens", "history", &path, &object.notation(object.topic_name(self.image()))])
+        Command::local(["kraftlens", "history", &path, &object.selector_text(object.topic_name(self.image()))])
     }
 
     /// Whether any broker is fenced. If so, the rule that reports it also counts the partitions in
@@ -206,14 +206,13 @@ impl<'a> Context<'a> {
     }
 
     /// Milliseconds that the cluster has run since a record was written. Time in which it was off does not count.
-    pub(crate) fn cluster_uptime_since(&self, record: RecordRef) -> i64 {
+    pub(crate) fn uptime_ms_since(&self, record: RecordRef) -> i64 {
         self.log().origin(record).map_or(0, |origin| self.activity().uptime_ms(origin.time, self.now))
     }
 
     /// Whether a record is less than two minutes old, which is too early to know what follows from it.
     pub(crate) fn is_recent(&self, record: RecordRef) -> bool {
-        self.log().origin(record).is_some_and(|origin| !origin.in_snapshot)
-            && self.cluster_uptime_since(record) < 120_000
+        self.log().origin(record).is_some_and(|origin| !origin.in_snapshot) && self.uptime_ms_since(record) < 120_000
     }
 
     /// Whether the broker came up recently, and after `record` was written.

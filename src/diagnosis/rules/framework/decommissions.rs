@@ -15,7 +15,7 @@ pub(crate) struct Decommission {
     /// The last consecutive registration with the entry.
     pub last_record: RecordRef,
     /// The record that ended the period: a registration without the entry, or an unregistration.
-    pub end_record: Option<RecordRef>,
+    pub ended_by: Option<RecordRef>,
 }
 
 /// How many of the most recent periods are kept per controller.
@@ -44,10 +44,10 @@ impl DecommissionHistory {
 
     fn on_registration(&mut self, id: i32, record: RecordRef, is_decommissioned: bool) {
         let existing = self.by_controller.get_mut(&id);
-        let open = existing.and_then(|periods| periods.back_mut().filter(|last| last.end_record.is_none()));
+        let open = existing.and_then(|periods| periods.back_mut().filter(|last| last.ended_by.is_none()));
         match (open, is_decommissioned) {
             (Some(open), true) => open.last_record = record,
-            (Some(open), false) => open.end_record = Some(record),
+            (Some(open), false) => open.ended_by = Some(record),
             (None, true) => {
                 let periods = self.by_controller.entry(id).or_default();
                 if periods.len() == MAX_PERIODS {
@@ -57,7 +57,7 @@ impl DecommissionHistory {
                     first_record: record,
                     metadata_version: self.metadata_version,
                     last_record: record,
-                    end_record: None,
+                    ended_by: None,
                 });
             }
             (None, false) => {}
@@ -72,6 +72,6 @@ impl DecommissionHistory {
 
     /// The periods that have not ended.
     pub(crate) fn current(&self) -> impl Iterator<Item = (i32, &Decommission)> {
-        self.iter().filter(|(_, period)| period.end_record.is_none())
+        self.iter().filter(|(_, period)| period.ended_by.is_none())
     }
 }

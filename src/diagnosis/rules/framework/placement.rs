@@ -74,13 +74,13 @@ pub struct PartitionImpact {
     /// Partitions that refuse producers with acks=all.
     pub under_min_isr: u64,
     /// Online partitions with out-of-sync replicas, including `under_min_isr`.
-    pub out_of_sync: u64,
+    pub under_replicated: u64,
 }
 
 impl PartitionImpact {
     pub(crate) fn merge(&mut self, next: Self) {
         self.offline += next.offline;
         self.under_min_isr += next.under_min_isr;
-        self.out_of_sync += next.out_of_sync;
+        self.under_replicated += next.under_replicated;
     }
 }

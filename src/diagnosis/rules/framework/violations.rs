@@ -239,7 +239,7 @@ impl<'a> Violations<'a> {
     /// Records what brokers that are down or unreachable do to partitions that still have a leader.
     pub(crate) fn add_replica_shortage(&mut self, impact: PartitionImpact) {
         self.add_consequence(ConsequenceKind::UnderMinIsr, impact.under_min_isr, None);
-        self.add_consequence(ConsequenceKind::UnderReplicated, impact.out_of_sync, None);
+        self.add_consequence(ConsequenceKind::UnderReplicated, impact.under_replicated, None);
     }
 
     /// The first few objects.

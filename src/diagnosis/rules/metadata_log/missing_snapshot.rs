@@ -26,7 +26,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let since = snapshots.map(|s| s.end).max().unwrap_or(Offset(0));
     let after = log.batches().filter(|batch| {
         let base = batch.header.base_offset;
-        !batch.in_snapshot() && batch.may_be_applied() && base >= since && log.includes_offset(base)
+        !batch.in_snapshot() && batch.may_be_applied() && base >= since && log.is_within_cutoff(base)
     });
     let (mut bytes, mut batches) = (0u64, 0u64);
     // Find the longest time that one process ran. A restart resets the snapshot interval, and a pause stops it.

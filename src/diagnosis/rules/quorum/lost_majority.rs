@@ -24,13 +24,12 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     };
     let brokers = down.iter().filter_map(|id| context.image().cluster().brokers().get(id));
-    let Some(last) = brokers.map(|broker| broker.fencing_record).min_by_key(|r| context.cluster_uptime_since(*r))
-    else {
+    let Some(last) = brokers.map(|broker| broker.fencing_record).min_by_key(|r| context.uptime_ms_since(*r)) else {
         return;
     };
     // From 4.0 on a follower keeps its last leader in quorum-state while it asks for pre-votes.
     let has_no_leader = file.leader_id.0 < 0
-        || down.contains(&file.leader_id.0) && context.cluster_uptime_since(last) <= Shutdown::MAX_NODE_STOP_MS;
+        || down.contains(&file.leader_id.0) && context.uptime_ms_since(last) <= Shutdown::MAX_NODE_STOP_MS;
     if has_no_leader && !down.contains(&own.0) && NodeExit::detect(context.log()) == NodeExit::RunningOrKilled {
         let (nodes, time) = (join_and(&down), context.format_time(last));
         let nodes = if down.len() == 1 { format!("node {nodes}") } else { format!("nodes {nodes}") };

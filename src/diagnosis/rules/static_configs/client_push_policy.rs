@@ -13,7 +13,7 @@ pub(super) const PUSH_POLICY_KEY: &str = "client.configs.policy.class.name";
 pub(super) const PUSH_SIZE_KEY: &str = "client.configs.max.bytes";
 
 /// The policy of each broker whose config is known; `None` if the feature is off.
-pub(super) fn push_policies(context: &Context<'_>) -> Vec<(i32, Option<String>)> {
+pub(super) fn client_push_policies(context: &Context<'_>) -> Vec<(i32, Option<String>)> {
     let policy = |id: i32| match context.broker_config_value(id, PUSH_POLICY_KEY) {
         Some((class, _)) => Some((id, class.filter(|class| !class.is_empty()))),
         None => (context.static_configs.knows_static_configs(id) || context.server_properties.is_some())
@@ -45,5 +45,5 @@ pub(super) fn format_others_have(count: usize) -> String {
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    report_outliers(context, violations, &push_policies(context));
+    report_outliers(context, violations, &client_push_policies(context));
 }

@@ -1,4 +1,4 @@
-use super::client_push_policy::{PUSH_SIZE_KEY, push_policies, report_outliers};
+use super::client_push_policy::{PUSH_SIZE_KEY, client_push_policies, report_outliers};
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("client-push-size", Severity::Warning, Check::State(check), {
@@ -11,7 +11,7 @@ pub(crate) const RULE: Rule = rule!("client-push-size", Severity::Warning, Check
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let with_policy = push_policies(context).into_iter().filter(|(_, policy)| policy.is_some());
+    let with_policy = client_push_policies(context).into_iter().filter(|(_, policy)| policy.is_some());
     let size =
         |broker| Some((broker, Some(format!("{} bytes", context.broker_config_value(broker, PUSH_SIZE_KEY)?.0?))));
     let sizes: Vec<_> = with_policy.filter_map(|(broker, _)| size(broker)).collect();

@@ -72,7 +72,7 @@ fn check_node_id(context: &Context<'_>, file: &ServerProperties) -> Option<Misco
 fn check_roles(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     let voters = file.static_voters().ok().filter(|voters| !voters.is_empty())?;
     let node = unambiguous_node_id(context, file)?;
-    let is_controller = list_value(file, "process.roles")?.contains(&"controller");
+    let is_controller = get_list(file, "process.roles")?.contains(&"controller");
     match (is_controller, voters.contains(&node)) {
         (true, false) => Some(Misconfiguration {
             detail: format!(
@@ -123,7 +123,7 @@ fn check_static_voters(context: &Context<'_>, file: &ServerProperties) -> Option
 fn check_voter_addresses(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     // A single voter needs nobody else, and brokers may bootstrap through any name.
     let voters = context.image().quorum().voters().filter(|set| set.voters.len() > 1)?;
-    if list_value(file, "process.roles").is_some_and(|roles| !roles.contains(&"controller")) {
+    if get_list(file, "process.roles").is_some_and(|roles| !roles.contains(&"controller")) {
         return None;
     }
     let listed =
@@ -167,7 +167,7 @@ fn check_scram_login(context: &Context<'_>, file: &ServerProperties) -> Option<M
 fn check_super_users(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     file.get("authorizer.class.name").filter(|class| class.trim().ends_with(".StandardAuthorizer"))?;
     let is_custom = |key: &str| key.ends_with("principal.builder.class");
-    if !list_value(file, "process.roles")?.contains(&"controller")
+    if !get_list(file, "process.roles")?.contains(&"controller")
         || !has_other_voters(context, file)
         || file.keys().any(is_custom)
     {
@@ -196,8 +196,8 @@ fn check_super_users(context: &Context<'_>, file: &ServerProperties) -> Option<M
 
 /// The listener on which controllers reach each other, and its protocol if the file maps it.
 fn controller_listener(file: &ServerProperties) -> Option<(&str, Option<&str>)> {
-    let listener = *list_value(file, "controller.listener.names")?.first()?;
-    let protocols = list_value(file, "listener.security.protocol.map").unwrap_or_default();
+    let listener = *get_list(file, "controller.listener.names")?.first()?;
+    let protocols = get_list(file, "listener.security.protocol.map").unwrap_or_default();
     let mut protocols = protocols.into_iter().filter_map(|entry| entry.split_once(':'));
     Some((listener, protocols.find(|(name, _)| name.eq_ignore_ascii_case(listener)).map(|(_, protocol)| protocol)))
 }
@@ -207,13 +207,13 @@ fn has_other_voters(context: &Context<'_>, file: &ServerProperties) -> bool {
 }
 
 /// The entries of a comma-separated setting.
-fn list_value<'a>(file: &'a ServerProperties, key: &str) -> Option<Vec<&'a str>> {
+fn get_list<'a>(file: &'a ServerProperties, key: &str) -> Option<Vec<&'a str>> {
     Some(file.get(key)?.split(',').map(str::trim).filter(|entry| !entry.is_empty()).collect())
 }
 
 /// A role that the node has in the log but not in the file.
 fn check_missing_role(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
-    let (node, roles) = (unambiguous_node_id(context, file)?, list_value(file, "process.roles")?);
+    let (node, roles) = (unambiguous_node_id(context, file)?, get_list(file, "process.roles")?);
     let needed = [
         ("controller", "is a voter", context.image().quorum().voter_ids().contains(&NodeId(node))),
         ("broker", "has replicas", context.placements.contains_key(&node)),
@@ -229,7 +229,7 @@ fn check_missing_role(context: &Context<'_>, file: &ServerProperties) -> Option<
 /// their last components.
 // Kafka: KafkaRaftServer.initializeLogDirs.
 fn check_metadata_dir(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
-    let dirs = list_value(file, "log.dirs").or_else(|| list_value(file, "log.dir"))?;
+    let dirs = get_list(file, "log.dirs").or_else(|| get_list(file, "log.dir"))?;
     let configured = file.get("metadata.log.dir").map(str::trim).or(dirs.first().copied())?;
     let dir = std::path::absolute(context.log().dir()?).ok()?;
     let log_dir = dir.parent()?;
@@ -246,7 +246,7 @@ fn check_metadata_dir(context: &Context<'_>, file: &ServerProperties) -> Option<
 /// The file has fewer log directories than the broker keeps replicas in.
 fn check_log_dir_count(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     let (image, node) = (context.image(), file.node_id()?);
-    let listed = list_value(file, "log.dirs").or_else(|| list_value(file, "log.dir"))?.len();
+    let listed = get_list(file, "log.dirs").or_else(|| get_list(file, "log.dir"))?.len();
     let views = image.topics().iter().flat_map(|topic| topic.partitions()).map(|p| image.partition_view(p));
     let own = views.filter_map(|view| view.replicas.iter().zip(view.directories.iter()).find(|(id, _)| *id == node));
     let used = own.map(|(_, dir)| dir).filter(|dir| !dir.is_reserved()).collect::<BTreeSet<_>>().len();
@@ -273,7 +273,7 @@ fn check_required_keys(file: &ServerProperties) -> Option<Misconfiguration> {
 fn check_voter_listener(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     let (set, node) = (context.image().quorum().voters().filter(|set| set.voters.len() > 1)?, file.node_id()?);
     let endpoints = &set.voters.iter().find(|voter| voter.id.0 == node)?.endpoints;
-    let own = [list_value(file, "listeners")?, list_value(file, "advertised.listeners").unwrap_or_default()].concat();
+    let own = [get_list(file, "listeners")?, get_list(file, "advertised.listeners").unwrap_or_default()].concat();
     let is_served = endpoints.iter().any(|endpoint| {
         own.iter().filter_map(|own| own.split_once("://")).any(|(name, address)| {
             name.eq_ignore_ascii_case(&endpoint.name) && address.ends_with(&format!(":{}", endpoint.port))
@@ -299,7 +299,7 @@ fn check_quorum_addresses(context: &Context<'_>, file: &ServerProperties) -> Opt
         owners.extend(records.addresses(registration).iter().map(|(host, port)| (format!("{host}:{port}"), role, id)));
     }
     [STATIC_VOTERS_KEY, "controller.quorum.bootstrap.servers"].into_iter().find_map(|key| {
-        list_value(file, key)?.into_iter().find_map(|entry| {
+        get_list(file, key)?.into_iter().find_map(|entry| {
             let (wanted, address) =
                 entry.split_once('@').map_or((None, entry), |(id, address)| (id.parse().ok(), address));
             let mut at_address = owners.iter().filter(|(known, ..)| known == address);
@@ -317,10 +317,10 @@ fn check_quorum_addresses(context: &Context<'_>, file: &ServerProperties) -> Opt
 
 /// meta.properties is missing from the very directory that the file names, so this is not a partial copy.
 fn check_meta_properties(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
-    let dirs = ["metadata.log.dir", "log.dirs", "log.dir"].into_iter().find_map(|key| list_value(file, key))?;
+    let dirs = ["metadata.log.dir", "log.dirs", "log.dir"].into_iter().find_map(|key| get_list(file, key))?;
     let (log_dir, log) = (Path::new(dirs.first()?), context.log());
     let is_here = std::path::absolute(log.dir()?).ok()?.parent() == Some(log_dir);
-    let is_reported = log.defects().counts().any(|(code, ..)| code == Code::NoIdentity);
+    let is_reported = log.defects().counts().any(|(code, ..)| code == Code::NoMetaProperties);
     (is_here && !is_reported && !log.storage().is_file(&log_dir.join("meta.properties"))).then(|| Misconfiguration {
         detail: format!("{} has no meta.properties: the node refuses to start", log_dir.display()),
         fix: "recreate it with version=1 and the node's old node.id, cluster.id and directory.id".to_owned(),

@@ -43,7 +43,7 @@ pub(super) fn differing_keys(context: &Context<'_>) -> Vec<(Arc<str>, ValuesByRe
 }
 
 fn split_by_release(context: &Context<'_>, comparison: &KeyComparison) -> ValuesByRelease {
-    let overridden: BTreeSet<&i32> = comparison.dynamic_brokers.values().flatten().collect();
+    let overridden: BTreeSet<&i32> = comparison.dynamic_overrides.values().flatten().collect();
     let mut releases = ValuesByRelease::new();
     for ValueGroup { value, brokers } in &comparison.static_groups {
         for &broker in brokers.iter().filter(|broker| !overridden.contains(broker)) {

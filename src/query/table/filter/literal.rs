@@ -22,10 +22,10 @@ pub(super) fn describe_type(kind: FieldType) -> &'static str {
         FieldType::Text | FieldType::LevelRange | FieldType::Fields => "text",
         FieldType::Bool => "yes or no",
         FieldType::Time => "a time",
-        FieldType::Id => "an id",
+        FieldType::Uuid => "an id",
         FieldType::Numbers => "a list of numbers",
         FieldType::Texts | FieldType::Endpoints | FieldType::FeatureRanges => "a list of texts",
-        FieldType::Ids => "a list of ids",
+        FieldType::Uuids => "a list of ids",
     }
 }
 
@@ -58,7 +58,7 @@ pub(super) fn parse_literal(word: &str, kind: FieldType) -> Option<Value> {
             _ => None,
         },
         FieldType::Time => word.parse().ok().map(Timestamp).or_else(|| parse_time(word).ok()).map(Value::Time),
-        FieldType::Id => {
+        FieldType::Uuid => {
             let reserved =
                 || [Uuid::ZERO, Uuid::UNASSIGNED, Uuid::LOST].into_iter().find(|id| directory_name(*id) == Some(word));
             word.parse().ok().or_else(reserved).map(Value::Uuid)

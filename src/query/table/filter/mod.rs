@@ -46,7 +46,7 @@ impl Filter {
     /// A substring search: in the topic name for topics and partitions, otherwise in all default columns. It ignores
     /// case unless `text` contains an uppercase letter. `topic-3` also finds a partition. A glob must match the whole
     /// value.
-    pub(crate) fn from_substring(text: &str, kind: Kind) -> Self {
+    pub(crate) fn from_search(text: &str, kind: Kind) -> Self {
         let fields = searched_fields(kind);
         if let Some(glob) = GlobPattern::new(text) {
             let matches = |field| Expression::Predicate(Predicate::Matches(field, Matcher::Glob(glob.clone())));
@@ -64,7 +64,7 @@ impl Filter {
         Self(Expression::Any([anywhere].into_iter().chain(one_partition).collect()))
     }
 
-    /// A search for a regular expression, in the same columns as [`Filter::from_substring`].
+    /// A search for a regular expression, in the same columns as [`Filter::from_search`].
     pub(crate) fn from_regex(regex: &regex::Regex, kind: Kind) -> Self {
         let matches = |field| Expression::Predicate(Predicate::Matches(field, Matcher::Regex(regex.clone())));
         Self(Expression::Any(searched_fields(kind).into_iter().map(matches).collect()))
@@ -295,7 +295,7 @@ impl Comparison {
             (Self::Equal, ..) => equal(left, right),
             (Self::NotEqual, ..) => !equal(left, right),
             (_, Value::Null, _) | (_, _, Value::Null) => false,
-            (_, Value::Text(a), Value::Text(b)) => text_order(a, b).is_some_and(|order| self.accepts(order)),
+            (_, Value::Text(a), Value::Text(b)) => compare_text_values(a, b).is_some_and(|order| self.accepts(order)),
             _ => self.accepts(value_order(left, right)),
         }
     }
@@ -323,7 +323,7 @@ impl Comparison {
 }
 
 /// Compares text such as config values: numerically if both are numbers, and `None` if only one is.
-fn text_order(left: &str, right: &str) -> Option<Ordering> {
+fn compare_text_values(left: &str, right: &str) -> Option<Ordering> {
     if let (Ok(left), Ok(right)) = (left.parse::<i64>(), right.parse::<i64>()) {
         return Some(left.cmp(&right));
     }

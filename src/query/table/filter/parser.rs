@@ -208,7 +208,7 @@ impl Parser {
     /// Parses the right-hand side. For text and ids a bare word is always a literal, so `status = fenced` works even
     /// though there is a `fenced` field.
     fn parse_right_term(&mut self, left_type: Option<FieldType>) -> Result<Term> {
-        if let (TokenKind::Word(word), Some(FieldType::Text | FieldType::Id)) = (&self.peek().kind, left_type) {
+        if let (TokenKind::Word(word), Some(FieldType::Text | FieldType::Uuid)) = (&self.peek().kind, left_type) {
             return Ok(Term { kind: TermKind::Word(word.clone()), span: self.next().span });
         }
         self.parse_term()
@@ -248,7 +248,7 @@ impl Parser {
 
     fn parse_match(&mut self, left: &Term) -> Result<Predicate> {
         let (field, operator) = (self.expect_field(left)?, self.next());
-        if !matches!(field.value_type.element().unwrap_or(filter_type(field)), FieldType::Text | FieldType::Id) {
+        if !matches!(field.value_type.element().unwrap_or(filter_type(field)), FieldType::Text | FieldType::Uuid) {
             return Err(wrong_type(field, &operator.span, ", but patterns match only text"));
         }
         let Token { kind, span } = self.next();
@@ -317,7 +317,7 @@ impl Parser {
                 FieldType::Time => Some("write times as 2026-01-01T00:00:00Z"),
                 FieldType::Size => Some("write sizes as 1467392, 10K, 1.4M or 2GiB; units are powers of 1024"),
                 FieldType::Bool => Some("use true, false, yes or no"),
-                FieldType::Id => Some("ids have 22 base64url characters; LOST, MIGRATING and UNASSIGNED are ids too"),
+                FieldType::Uuid => Some("ids have 22 base64url characters; LOST, MIGRATING and UNASSIGNED are ids too"),
                 _ => wanted.element().map(|_| "write a list as (1, 2, 3); `contains` searches one"),
             };
             let hint = hint.map(str::to_owned).or_else(|| self.suggest_field(word));

@@ -18,7 +18,7 @@ impl RecordFormatter for CsvFormatter {
         Box::new(Self { ..*self })
     }
 
-    fn record(&self, context: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
+    fn write_record(&self, context: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
         let value = RecordLine { context, reveal: self.reveal, paint: Paint::new(false), omits_type_and_subject: true }
             .to_string();
         let cells = [
@@ -27,13 +27,13 @@ impl RecordFormatter for CsvFormatter {
             if context.log_time.0 < 0 { String::new() } else { Rfc3339(context.log_time).to_string() },
             context.batch.may_be_applied().to_string(),
             record_type_label(context),
-            escape(&context.subject().notation()).into_owned(),
+            escape(&context.subject().selector_text()).into_owned(),
             value.trim().trim_start_matches("= ").to_owned(),
         ];
         add_csv_row(cells, out);
     }
 
-    fn divergence(&mut self, divergence: &Divergence, out: &mut String) {
+    fn write_divergence(&mut self, divergence: &Divergence, out: &mut String) {
         add_csv_row(["", "", "", "", "", "", &escape(&describe_divergence(divergence))], out);
     }
 }

@@ -73,7 +73,7 @@ impl DumpLogFormatter {
                     out.push_str(redaction::REDACTED);
                 } else {
                     let json = JsonWriter { is_lossless: false, redact: redaction::redactor(self.reveal, key) };
-                    self.write_json(out, |out| json.record(&record, out));
+                    self.write_json(out, |out| json.write_record(&record, out));
                 }
             }
             Err(refusal) => out.push_str(&format!("Error at {offset}, skipping. {refusal}")),
@@ -104,7 +104,7 @@ impl DumpLogFormatter {
         match dynamic::decode_control(Schemas::builtin(), key, value) {
             Ok(Some(control)) => {
                 out.add(" ").add(name).add(" ");
-                self.write_json(out, |out| JsonWriter::default().fields(&control.data, out));
+                self.write_json(out, |out| JsonWriter::default().write_fields(&control.data, out));
                 out.push('\n');
             }
             Ok(None) => out.push('\n'),
@@ -138,7 +138,7 @@ impl RecordFormatter for DumpLogFormatter {
         Box::new(Self::new(self.reveal, self.is_terminal))
     }
 
-    fn file(&mut self, file: &LogFile, out: &mut String) {
+    fn begin_file(&mut self, file: &LogFile, out: &mut String) {
         let path = &file.path;
         out.add("Dumping ").add(&self.display_path(path)).add("\n");
         // Kafka uses the name alone.
@@ -159,7 +159,7 @@ impl RecordFormatter for DumpLogFormatter {
         }
     }
 
-    fn batch(&mut self, batch: &Batch<'_>, out: &mut String) {
+    fn begin_batch(&mut self, batch: &Batch<'_>, out: &mut String) {
         let header = &batch.header;
         if header.magic < 2 {
             // Kafka: the offset of a compressed message is that of its last record.
@@ -204,7 +204,7 @@ impl RecordFormatter for DumpLogFormatter {
         }
     }
 
-    fn record(&self, context: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
+    fn write_record(&self, context: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
         let (batch, record) = (context.batch, context.record);
         out.add("| offset: ").number(record.offset.0).add(" ").add(timestamp_type_name(batch));
         out.add(": ").number(record.timestamp.0).add(" keySize: ").number(length_or_minus_one(record.key));
@@ -225,7 +225,7 @@ impl RecordFormatter for DumpLogFormatter {
         }
     }
 
-    fn record_error(&mut self, batch: &Batch<'_>, fault: &RecordError, out: &mut String) {
+    fn write_error(&mut self, batch: &Batch<'_>, fault: &RecordError, out: &mut String) {
         match fault.kind {
             // Already reported with the batch.
             _ if matches!(batch.header.codec(), Codec::Unknown(_)) => {}
@@ -235,7 +235,7 @@ impl RecordFormatter for DumpLogFormatter {
         }
     }
 
-    fn file_end(&mut self, file: &LogFile, tail: &[u8], out: &mut String) {
+    fn end_file(&mut self, file: &LogFile, tail: &[u8], out: &mut String) {
         if tail.is_empty() {
             return;
         }
@@ -252,7 +252,7 @@ impl RecordFormatter for DumpLogFormatter {
         out.push_str(&format!("Found {} invalid bytes at the end of {name}\n", tail.len()));
     }
 
-    fn divergence(&mut self, divergence: &Divergence, out: &mut String) {
+    fn write_divergence(&mut self, divergence: &Divergence, out: &mut String) {
         out.add(NOTE_PREFIX).add(&describe_divergence(divergence)).add("\n");
     }
 }

@@ -58,7 +58,7 @@ impl RecordType {
 }
 
 /// Normalizes a type name so that `TOPIC_RECORD`, `TopicRecord` and `topic` are equal.
-fn normalize(name: &str) -> String {
+fn normalize_type_name(name: &str) -> String {
     let mut name: String = name.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_lowercase()).collect();
     for end in ["record", "message"] {
         if let Some(short) = name.strip_suffix(end).filter(|short| !short.is_empty()) {
@@ -85,12 +85,12 @@ pub(crate) fn parse_type(text: &str, schemas: &Schemas) -> Result<RecordType, St
     if let Some(Ok(kind)) = text.strip_prefix("control:").map(str::parse) {
         return Ok(RecordType::Control(kind));
     }
-    let wanted = normalize(text);
-    if let Some((_, record_type)) = known_types(schemas).find(|(name, _)| normalize(name) == wanted) {
+    let wanted = normalize_type_name(text);
+    if let Some((_, record_type)) = known_types(schemas).find(|(name, _)| normalize_type_name(name) == wanted) {
         return Ok(record_type);
     }
     let nearest = known_types(schemas)
-        .filter_map(|(name, _)| Some((distance_if_similar(&normalize(name), &wanted)?, name)))
+        .filter_map(|(name, _)| Some((distance_if_similar(&normalize_type_name(name), &wanted)?, name)))
         .min();
     Err(match nearest {
         Some((_, name)) => format!("unknown record type; did you mean {name}?"),

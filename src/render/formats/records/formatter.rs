@@ -14,11 +14,11 @@ pub(crate) trait RecordFormatter: Sync {
     /// A copy with which other threads format metadata records while this one prints.
     fn clone_for_thread(&self) -> Box<dyn RecordFormatter>;
     /// Called at the start of a file.
-    fn file(&mut self, _: &LogFile, _: &mut String) {}
+    fn begin_file(&mut self, _: &LogFile, _: &mut String) {}
     /// Called at the start of a batch that is shown.
-    fn batch(&mut self, _: &Batch<'_>, _: &mut String) {}
+    fn begin_batch(&mut self, _: &Batch<'_>, _: &mut String) {}
     /// Formats a record. Called from many threads, so it must not depend on the previous record.
-    fn record(&self, context: &RecordContext<'_, '_>, cache: &mut LineCache, out: &mut String);
+    fn write_record(&self, context: &RecordContext<'_, '_>, cache: &mut LineCache, out: &mut String);
     /// Whether a record is folded into a count instead of getting its own line.
     fn is_folded(&self, _: &RecordContext<'_, '_>) -> bool {
         false
@@ -28,13 +28,13 @@ pub(crate) trait RecordFormatter: Sync {
     /// Called before a run of record lines.
     fn flush_folded(&mut self, _: &mut String) {}
     /// Called for an unreadable record, or records that do not match the batch header.
-    fn record_error(&mut self, _: &Batch<'_>, _: &RecordError, _: &mut String) {}
+    fn write_error(&mut self, _: &Batch<'_>, _: &RecordError, _: &mut String) {}
     /// Called for a byte-level defect, at its position between batches.
-    fn defect(&mut self, _: &Defect, _: &mut String) {}
+    fn write_defect(&mut self, _: &Defect, _: &mut String) {}
     /// Called at the end of a file, with the bytes after its last batch.
-    fn file_end(&mut self, _: &LogFile, _tail: &[u8], _: &mut String) {}
+    fn end_file(&mut self, _: &LogFile, _tail: &[u8], _: &mut String) {}
     /// Called when the followed log is truncated or replaced, which invalidates the output from that offset on.
-    fn divergence(&mut self, divergence: &Divergence, out: &mut String);
+    fn write_divergence(&mut self, divergence: &Divergence, out: &mut String);
     /// Called after the last item.
     fn finish(&mut self, _: &mut String) {}
 }
@@ -68,12 +68,12 @@ impl<K: PartialEq> CachedText<K> {
 /// Describes a truncated or replaced log.
 pub(crate) fn describe_divergence(divergence: &Divergence) -> String {
     let offset = divergence.diverges_at;
-    match divergence.new_start {
+    match divergence.start_after_gap {
         None => format!("the node truncated its log at offset {offset}: ignore the records shown from there on"),
-        Some(new_start) => format!(
+        Some(start_after_gap) => format!(
             "the node replaced its log, probably after fetching a snapshot: offsets {offset} to {} are only in the \
              snapshot",
-            new_start.plus(-1)
+            start_after_gap.plus(-1)
         ),
     }
 }

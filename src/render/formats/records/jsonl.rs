@@ -34,12 +34,12 @@ impl RecordFormatter for JsonlFormatter {
         Box::new(Self { file_json: self.file_json.clone(), ..*self })
     }
 
-    fn file(&mut self, file: &LogFile, _: &mut String) {
+    fn begin_file(&mut self, file: &LogFile, _: &mut String) {
         self.file_json.clear();
         add_string(&mut self.file_json, &file.path.to_string_lossy());
     }
 
-    fn batch(&mut self, batch: &Batch<'_>, out: &mut String) {
+    fn begin_batch(&mut self, batch: &Batch<'_>, out: &mut String) {
         let header = &batch.header;
         let is_crc_wrong = !batch.has_valid_crc();
         out.add("{\"kind\":\"batch\",\"file\":").add(&self.file_json).add(",\"position\":").number(batch.position().0);
@@ -75,12 +75,12 @@ impl RecordFormatter for JsonlFormatter {
         out.push_str("}\n");
     }
 
-    fn record(&self, context: &RecordContext<'_, '_>, cache: &mut LineCache, out: &mut String) {
+    fn write_record(&self, context: &RecordContext<'_, '_>, cache: &mut LineCache, out: &mut String) {
         RecordJson { context, reveal: self.reveal }.write(&self.file_json, cache, out);
         out.push_str("}\n");
     }
 
-    fn record_error(&mut self, batch: &Batch<'_>, fault: &RecordError, out: &mut String) {
+    fn write_error(&mut self, batch: &Batch<'_>, fault: &RecordError, out: &mut String) {
         let position = if batch.is_decompressed() { batch.position() } else { fault.position };
         out.push_str(&format!(
             "{{\"kind\":\"fault\",\"file\":{},\"position\":{position},\"batchPosition\":{},\"index\":{},\
@@ -94,14 +94,14 @@ impl RecordFormatter for JsonlFormatter {
         out.push_str("}\n");
     }
 
-    fn defect(&mut self, defect: &Defect, out: &mut String) {
+    fn write_defect(&mut self, defect: &Defect, out: &mut String) {
         let fields = Fields::new().with("kind", "problem").chain(problem_fields(defect, None));
         // Fields always serialize.
         out.add(&serde_json::to_string(&fields).unwrap_or_default()).add("\n");
     }
 
-    fn divergence(&mut self, divergence: &Divergence, out: &mut String) {
-        let (offset, begins) = (divergence.diverges_at, or_null(divergence.new_start));
+    fn write_divergence(&mut self, divergence: &Divergence, out: &mut String) {
+        let (offset, begins) = (divergence.diverges_at, or_null(divergence.start_after_gap));
         out.push_str(&format!("{{\"kind\":\"cut\",\"offset\":{offset},\"begins\":{begins}}}\n"));
     }
 }
@@ -199,7 +199,7 @@ impl RecordJson<'_, '_, '_> {
     }
 
     fn write_object(&self, out: &mut String) {
-        let object = self.context.subject().notation();
+        let object = self.context.subject().selector_text();
         if !object.is_empty() {
             add_string(out.add(",\"object\":"), &object);
         }
@@ -269,9 +269,9 @@ impl RecordJson<'_, '_, '_> {
         for (key, value) in headers {
             out.add(separator).push_str("{\"key\":");
             separator = ",";
-            UNREDACTED.value(Value::Text(Text::new(key)), out);
+            UNREDACTED.write_value(Value::Text(Text::new(key)), out);
             out.push_str(",\"value\":");
-            UNREDACTED.value(value.map_or(Value::Null, Value::Bytes), out);
+            UNREDACTED.write_value(value.map_or(Value::Null, Value::Bytes), out);
             out.push('}');
         }
         out.push(']');
@@ -300,7 +300,7 @@ impl RecordJson<'_, '_, '_> {
         match dynamic::decode(Schemas::builtin(), self.context.record.value.unwrap_or_default()) {
             Ok(record) => {
                 let hide = redaction::redactor(self.reveal, record.frame.api_key);
-                JsonWriter { is_lossless: true, redact: hide }.fields(&record.data, out.add(",\"data\":"));
+                JsonWriter { is_lossless: true, redact: hide }.write_fields(&record.data, out.add(",\"data\":"));
                 write_absent_fields(record.data.layout(), record.data.version(), record.data.known_tag_mask(), out);
                 if !matches!(content, Ok(parsed) if parsed.unknown_tag_count == 0) {
                     write_unknown_tags(&record.data, self.redacts_unparsed_bytes(), out);
@@ -358,7 +358,7 @@ impl RecordJson<'_, '_, '_> {
 
     fn write_fields(&self, out: &mut String, data: &Struct<'_>) {
         let writer = JsonWriter { is_lossless: true, redact: (!self.reveal).then_some(should_redact_field) };
-        writer.fields(data, out.add(",\"data\":"));
+        writer.write_fields(data, out.add(",\"data\":"));
         write_absent_fields(data.layout(), data.version(), data.known_tag_mask(), out);
         write_unknown_tags(data, self.redacts_unparsed_bytes(), out);
     }
@@ -384,7 +384,7 @@ fn write_absent_fields(layout: &schema::Struct, version: i16, tags: u32, out: &m
         out.add(separator).add(&field.json_name).add("\":");
         separator = ",\"";
         // Schema defaults are not secret.
-        UNREDACTED.value(dynamic::default_value(field), out);
+        UNREDACTED.write_value(dynamic::default_value(field), out);
     }
     out.push_str(if separator == ",\"" { "}" } else { "" });
     let mut separator = ",\"notInVersion\":[\"";
@@ -415,7 +415,7 @@ fn add_number(out: &mut String, key: &str, number: Option<i16>) {
 
 /// Appends bytes in base64, or the redaction placeholder.
 fn add_bytes(out: &mut String, bytes: &[u8], hidden: bool) {
-    if hidden { add_redacted(out) } else { UNREDACTED.value(Value::Bytes(bytes), out) }
+    if hidden { add_redacted(out) } else { UNREDACTED.write_value(Value::Bytes(bytes), out) }
 }
 
 fn add_redacted(out: &mut String) {

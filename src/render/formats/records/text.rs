@@ -125,7 +125,7 @@ impl RecordFormatter for TextFormatter {
         Box::new(Self::new(self.paint, self.reveal, self.shows_noops, self.shows_raw_bytes))
     }
 
-    fn batch(&mut self, batch: &Batch<'_>, out: &mut String) {
+    fn begin_batch(&mut self, batch: &Batch<'_>, out: &mut String) {
         self.end_batch(out);
         let line = self.batch_line(batch);
         if !self.shows_noops && is_applied_and_trusted(batch) && holds_only_noops(batch) {
@@ -139,7 +139,7 @@ impl RecordFormatter for TextFormatter {
         }
     }
 
-    fn record(&self, context: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
+    fn write_record(&self, context: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
         let last = context.batch.header.last_offset().to_string();
         let mark = match (context.batch.is_trusted(), context.batch.may_be_applied()) {
             (true, true) => " ",
@@ -180,12 +180,12 @@ impl RecordFormatter for TextFormatter {
         }
     }
 
-    fn record_error(&mut self, _: &Batch<'_>, fault: &RecordError, out: &mut String) {
+    fn write_error(&mut self, _: &Batch<'_>, fault: &RecordError, out: &mut String) {
         self.flush_folded(out);
         out.add(&self.paint.text(Tone::Error, format_args!("! {fault}"))).add("\n");
     }
 
-    fn defect(&mut self, defect: &Defect, out: &mut String) {
+    fn write_defect(&mut self, defect: &Defect, out: &mut String) {
         // The batch line already reports these.
         if matches!(defect.code, Code::CrcMismatch | Code::UnsupportedMagic) {
             return;
@@ -196,11 +196,11 @@ impl RecordFormatter for TextFormatter {
         out.add(&self.paint.text(tone, Escaped(&text))).add("\n");
     }
 
-    fn file_end(&mut self, _: &LogFile, _: &[u8], out: &mut String) {
+    fn end_file(&mut self, _: &LogFile, _: &[u8], out: &mut String) {
         self.finish(out);
     }
 
-    fn divergence(&mut self, divergence: &Divergence, out: &mut String) {
+    fn write_divergence(&mut self, divergence: &Divergence, out: &mut String) {
         self.finish(out);
         out.add(&self.paint.text(Tone::Warning, format!("! {}", describe_divergence(divergence)))).add("\n");
     }

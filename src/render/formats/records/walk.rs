@@ -92,9 +92,9 @@ pub(crate) fn walk_appended<'l>(
         let file = batch.file;
         if last.as_ref() != Some(&file.path) {
             if let Some(before) = last.as_deref().and_then(file_of) {
-                walk.printer.emit(|formatter, out| formatter.file_end(before, tail(appended.log, before), out))?;
+                walk.printer.emit(|formatter, out| formatter.end_file(before, tail(appended.log, before), out))?;
             }
-            walk.printer.emit(|formatter, out| formatter.file(file, out))?;
+            walk.printer.emit(|formatter, out| formatter.begin_file(file, out))?;
             last = Some(Arc::clone(&file.path));
         }
         let is_before_batch = |defect: &&Defect| {
@@ -153,7 +153,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
     }
 
     fn walk_file(&mut self, log: &'l Log, file: &'l LogFile, mut defects: Vec<&Defect>) -> io::Result<()> {
-        self.printer.emit(|formatter, out| formatter.file(file, out))?;
+        self.printer.emit(|formatter, out| formatter.begin_file(file, out))?;
         defects.sort_by_key(|defect| defect.location.position);
         let mut defects = defects.into_iter().peekable();
         for batch in log.file_batches(file) {
@@ -165,13 +165,13 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
         for defect in defects {
             self.print_defect(defect)?;
         }
-        self.printer.emit(|formatter, out| formatter.file_end(file, tail(log, file), out))
+        self.printer.emit(|formatter, out| formatter.end_file(file, tail(log, file), out))
     }
 
     /// Prints a byte-level defect, unless records are being filtered.
     fn print_defect(&mut self, defect: &Defect) -> io::Result<()> {
         if self.filter.matches_everything() {
-            self.printer.emit(|formatter, out| formatter.defect(defect, out))?;
+            self.printer.emit(|formatter, out| formatter.write_defect(defect, out))?;
         }
         Ok(())
     }
@@ -179,14 +179,14 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
     fn walk_batch(&mut self, batch: &Batch<'l>) -> io::Result<()> {
         let mut is_batch_printed = self.filter.matches_everything();
         if is_batch_printed {
-            self.printer.emit(|formatter, out| formatter.batch(batch, out))?;
+            self.printer.emit(|formatter, out| formatter.begin_batch(batch, out))?;
         }
         let mut pending: Vec<PendingRecord> = Vec::new();
         let mut records = batch.records();
         while let (position, Some(record)) = (records.resume_point(), &records.next()) {
             match record {
                 Ok(record) => {
-                    self.record_topic_name(batch, record);
+                    self.track_topic_name(batch, record);
                     let transaction = self.track_transaction(record);
                     pending.push((position, transaction));
                     if pending.len() == MAX_PENDING_RECORDS {
@@ -203,7 +203,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
                         self.summary.defects.push(batch.record_error_defect(fault));
                     }
                     if is_batch_printed {
-                        self.printer.emit(|formatter, out| formatter.record_error(batch, fault, out))?;
+                        self.printer.emit(|formatter, out| formatter.write_error(batch, fault, out))?;
                     }
                 }
             }
@@ -219,7 +219,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
             self.summary.shown_count += shown;
             for part in parts {
                 if !std::mem::replace(is_printed, true) {
-                    printer.emit(|formatter, out| formatter.batch(batch, out))?;
+                    printer.emit(|formatter, out| formatter.begin_batch(batch, out))?;
                 }
                 match part {
                     ChunkPart::Lines(lines) => {
@@ -246,7 +246,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
     }
 
     /// Remembers the name from a TopicRecord.
-    fn record_topic_name(&mut self, batch: &Batch<'l>, record: &Record<'l>) {
+    fn track_topic_name(&mut self, batch: &Batch<'l>, record: &Record<'l>) {
         let frame = Frame::parse(record.value.unwrap_or_default());
         if frame.is_ok_and(|frame| frame.api_key == TopicRecord::API_KEY)
             && (batch.is_trusted() || batch.may_be_applied())
@@ -352,10 +352,10 @@ impl Chunk {
         if formatter.is_folded(context) {
             self.parts.push(ChunkPart::Folded(context.record.offset, context.record.timestamp));
         } else if let Some(ChunkPart::Lines(lines)) = self.parts.last_mut() {
-            formatter.record(context, &mut self.cache, lines);
+            formatter.write_record(context, &mut self.cache, lines);
         } else {
             let mut lines = std::mem::take(&mut self.spare_buffer);
-            formatter.record(context, &mut self.cache, &mut lines);
+            formatter.write_record(context, &mut self.cache, &mut lines);
             self.parts.push(ChunkPart::Lines(lines));
         }
     }

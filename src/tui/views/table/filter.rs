@@ -73,7 +73,7 @@ impl FilterInput {
                         return Filter::parse(&self.as_condition(kind)?, kind).ok();
                     }
                     Syntax::Regex(regex) => Filter::from_regex(regex, kind),
-                    Syntax::Literal(_) | Syntax::Glob(_) => Filter::from_substring(matcher.pattern(), kind),
+                    Syntax::Literal(_) | Syntax::Glob(_) => Filter::from_search(matcher.pattern(), kind),
                 };
                 Some(if matcher.negated { !filter } else { filter })
             }

@@ -67,7 +67,7 @@ pub(crate) struct TableView {
     /// What to stay at in another state.
     saved_selection: Option<SavedSelection>,
     /// Whether the first row is to be selected, whichever that will be.
-    select_first: bool,
+    selects_first: bool,
     visible_rows: Vec<GridRow>,
 }
 
@@ -106,7 +106,7 @@ impl TableView {
             pre_filter_row: None,
             is_typing: false,
             saved_selection: None,
-            select_first: false,
+            selects_first: false,
             visible_rows: Vec::new(),
         };
         view.set_columns();
@@ -118,7 +118,7 @@ impl TableView {
         // Ids of 16 bytes and epochs take much room and say little: the details have them.
         let is_usual = |field: &Field| {
             let is_redundant = is_one_topic && field.name == "topic";
-            field.is_default_column && field.value_type != FieldType::Id && !field.is_volatile && !is_redundant
+            field.is_default_column && field.value_type != FieldType::Uuid && !field.is_volatile && !is_redundant
         };
         self.fields = self.kind.fields().filter(|field| self.shows_all_fields || is_usual(field)).collect();
         let column = |(index, field): (usize, &&Field)| match field.name {
@@ -313,7 +313,7 @@ impl View for TableView {
         let is_count = field.value_type.is_numeric() && field.unit.ends_with('s');
         let current = self.sort_order.filter(|(by, _)| *by == field);
         self.sort_order = Some((field, current.map_or(is_count, |(_, descending)| !descending)));
-        self.select_first = self.list.cursor() == 0;
+        self.selects_first = self.list.cursor() == 0;
         self.needs_query = true;
     }
 

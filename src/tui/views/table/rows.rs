@@ -28,7 +28,7 @@ impl QueryResult {
     }
 
     fn find(&self, node: &Node) -> Option<usize> {
-        self.index_of(self.owned_table.with_dependent(|_, table| table.find_row(&node.object()?))?)
+        self.index_of(self.owned_table.with_dependent(|_, table| table.find_row(&node.object_id()?))?)
     }
 }
 
@@ -92,8 +92,8 @@ impl TableView {
 
     /// Shows a result, and stays at the selected row if that is still there.
     pub(super) fn set_result(&mut self, result: QueryResult, ctx: &Context) {
-        let select_first = std::mem::take(&mut self.select_first);
-        let before = self.pre_filter_row.or_else(|| self.row(self.list.cursor())).filter(|_| !select_first);
+        let selects_first = std::mem::take(&mut self.selects_first);
+        let before = self.pre_filter_row.or_else(|| self.row(self.list.cursor())).filter(|_| !selects_first);
         let found = match &self.saved_selection {
             Some(saved) => ctx.tree().find(&saved.path).first().and_then(|node| result.find(node)),
             None => before.and_then(|row| result.index_of(row)),

@@ -33,7 +33,7 @@ pub(super) const NON_BROKER_LINES: usize = 6;
 pub(super) struct TimeWindow {
     start: i64,
     /// At least 1.
-    pub(super) length: i64,
+    pub(super) length_ms: i64,
     /// At least 1.
     columns: usize,
 }
@@ -42,33 +42,34 @@ impl TimeWindow {
     /// The range, halved `zoom` times and placed around `center`, in a pane `width` wide.
     pub(super) fn new((first, last): (LogPoint, LogPoint), zoom: u32, center: i64, width: usize) -> Self {
         let full_length = last.millis_since(first).max(1);
-        let length = (full_length >> zoom).max(1);
-        let latest = first.time.0.saturating_add(full_length - length);
-        let start = center.saturating_sub(length / 2).clamp(first.time.0, latest);
-        Self { start, length, columns: width.saturating_sub(LABEL_WIDTH + 1).max(1) }
+        let length_ms = (full_length >> zoom).max(1);
+        let latest = first.time.0.saturating_add(full_length - length_ms);
+        let start = center.saturating_sub(length_ms / 2).clamp(first.time.0, latest);
+        Self { start, length_ms, columns: width.saturating_sub(LABEL_WIDTH + 1).max(1) }
     }
 
     pub(super) fn contains(self, time: i64) -> bool {
-        (0..=self.length).contains(&time.saturating_sub(self.start))
+        (0..=self.length_ms).contains(&time.saturating_sub(self.start))
     }
 
     /// The column of a time, or the nearest one.
     pub(super) fn column(self, time: i64) -> usize {
         let passed = i128::from(time.saturating_sub(self.start).max(0));
-        (passed * self.columns as i128 / i128::from(self.length)).min(self.columns as i128 - 1) as usize
+        (passed * self.columns as i128 / i128::from(self.length_ms)).min(self.columns as i128 - 1) as usize
     }
 
     /// The last millisecond of a column, which may be outside the window.
     pub(super) fn column_end_time(self, column: isize) -> i64 {
         let (next, columns) = (column as i128 + 1, self.columns as i128);
-        let passed = (next * i128::from(self.length) + columns - 1).div_euclid(columns) - i128::from(next != columns);
+        let passed =
+            (next * i128::from(self.length_ms) + columns - 1).div_euclid(columns) - i128::from(next != columns);
         self.start.saturating_add(passed.clamp(i64::MIN.into(), i64::MAX.into()) as i64)
     }
 
     /// The columns that a stretch of time touches, so that even the shortest outage gets one.
-    fn columns(self, start: LogPoint, end: LogPoint) -> Option<RangeInclusive<usize>> {
+    fn column_range(self, start: LogPoint, end: LogPoint) -> Option<RangeInclusive<usize>> {
         let (start, end) = (start.time.0, end.time.0.max(start.time.0));
-        let is_visible = end >= self.start && start.saturating_sub(self.start) <= self.length;
+        let is_visible = end >= self.start && start.saturating_sub(self.start) <= self.length_ms;
         is_visible.then(|| self.column(start)..=self.column(end))
     }
 }
@@ -112,7 +113,7 @@ pub(super) fn draw(events: &EventHistory, window: TimeWindow, cursor: Option<i64
     let visible: Vec<(&Interval, RangeInclusive<usize>)> = events
         .intervals
         .iter()
-        .filter_map(|interval| Some((interval, window.columns(interval.start, interval.end)?)))
+        .filter_map(|interval| Some((interval, window.column_range(interval.start, interval.end)?)))
         .collect();
     let mut unknown = vec![LaneCell::Absent; window.columns];
     visible
@@ -158,7 +159,9 @@ pub(super) fn draw(events: &EventHistory, window: TimeWindow, cursor: Option<i64
                     .map(|(point, _)| *point)
                     .chain(events.range.map(|(_, last)| last));
                 for ((start, count), end) in events.offline_counts.iter().zip(ends) {
-                    window.columns(*start, end).inspect(|columns| raise_cells(&mut counts, columns, *count));
+                    window
+                        .column_range(*start, end)
+                        .inspect(|column_range| raise_cells(&mut counts, column_range, *count));
                 }
                 draw_counts("offline", &counts, theme::ERROR, &unknown, line, canvas);
             }
@@ -299,7 +302,7 @@ fn draw_counts(name: &str, counts: &[u64], style: Style, unknown: &[LaneCell], l
 fn draw_axis(window: TimeWindow, line: usize, canvas: &mut Canvas<'_>) {
     const TICK_STEPS_SECONDS: [i64; 18] =
         [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10_800, 21_600, 43_200, 86_400];
-    let min_step = (window.length / window.columns as i64).saturating_mul(10);
+    let min_step = (window.length_ms / window.columns as i64).saturating_mul(10);
     let step = TICK_STEPS_SECONDS.into_iter().map(|seconds| seconds * 1000).find(|step| *step >= min_step);
     let step = step.unwrap_or((min_step / DAY_MS).saturating_add(1).saturating_mul(DAY_MS));
     let start = ShortUtc(Timestamp(window.start)).to_string();

@@ -75,7 +75,7 @@ fn empty_message(ctx: &Context) -> &'static str {
 }
 
 /// The time of day, with as much of the date as differs from `today`.
-pub(crate) fn event_time(time: Timestamp, today: Option<Timestamp>) -> String {
+pub(crate) fn short_time(time: Timestamp, today: Option<Timestamp>) -> String {
     let (text, today) =
         (ShortUtc(time).to_string(), today.map(|today| ShortUtc(today).to_string()).unwrap_or_default());
     let shared = ["2026-03-02 ".len(), "2026-".len()]
@@ -158,7 +158,7 @@ impl TimelineView {
         let (history, (index, is_unfolded), row) =
             (self.history.as_ref()?, *self.listed_rows.get(line)?, self.row(line)?);
         let time =
-            row.unfolded_text.as_ref().map(|_| event_time(row.start.time, history.range.map(|(_, last)| last.time)));
+            row.unfolded_text.as_ref().map(|_| short_time(row.start.time, history.range.map(|(_, last)| last.time)));
         let (arrow, text) = match (&row.unfolded_text, is_unfolded) {
             (Some(title), true) => ("▾ ", title),
             _ if row.subtree_end > index + 1 => ("▸ ", &row.folded_text),
@@ -195,11 +195,11 @@ impl TimelineView {
             .take(MAX_DETAIL_ROWS)
             .partition(|row| row.unfolded_text.is_some() && end.millis_since(start) >= 1000);
         effects.iter().for_each(|row| page.line(format!("• {}", row.folded_text), None));
-        let steps = timed.iter().map(|row| Row::new(event_time(row.start.time, Some(start.time)), &row.folded_text));
+        let steps = timed.iter().map(|row| Row::new(short_time(row.start.time, Some(start.time)), &row.folded_text));
         let until = if end.millis_since(start) < 1000 {
             String::new()
         } else {
-            format!(" to {}", event_time(end.time, Some(start.time)))
+            format!(" to {}", short_time(end.time, Some(start.time)))
         };
         let offsets = if end.offset == start.offset {
             start.offset.to_string()
@@ -225,7 +225,8 @@ impl View for TimelineView {
         let (history, window) = (self.history.as_ref()?, self.window()?);
         let (first, last) = history.range?;
         let events = counted(Thousands(history.event_times_ms.len() as u64), "event", "events");
-        let zoom = if self.zoom > 0 { format!(", zoomed to {}", round_duration(window.length)) } else { String::new() };
+        let zoom =
+            if self.zoom > 0 { format!(", zoomed to {}", round_duration(window.length_ms)) } else { String::new() };
         let filter =
             if self.matcher.is_empty() { String::new() } else { format!(", with {}", escape(self.matcher.text())) };
         Some(format!("{events} in {}{zoom}{filter}", round_duration(last.millis_since(first))))
@@ -265,7 +266,7 @@ impl View for TimelineView {
             (Command::Left, Some((window, time)), _) => drop(self.move_to_column(window.column(time) as isize - 1)),
             (Command::Right, Some((window, time)), _) => drop(self.move_to_column(window.column(time) as isize + 1)),
             (Command::ZoomIn, Some((window, time)), _) => {
-                (self.zoom, self.center_ms) = (self.zoom + u32::from(window.length >= 2 * MIN_WINDOW_MS), time);
+                (self.zoom, self.center_ms) = (self.zoom + u32::from(window.length_ms >= 2 * MIN_WINDOW_MS), time);
             }
             (Command::ZoomOut, Some((_, time)), _) => (self.zoom, self.center_ms) = (self.zoom.saturating_sub(1), time),
             _ if self.list.handle(command, height) => self.lane_cursor = None,

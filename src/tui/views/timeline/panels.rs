@@ -1,7 +1,7 @@
 //! The latest events and the lanes as small panels, for the overview and for spare room. Both lead to the timeline.
 
 use super::lanes::{self, LABEL_WIDTH, NON_BROKER_LINES, TimeWindow};
-use super::{empty_message, event_time};
+use super::{empty_message, short_time};
 use crate::model::Kind;
 use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
@@ -19,10 +19,12 @@ pub(crate) fn open_latest_events(kinds: &'static [Kind]) -> Box<dyn View> {
     let title = if kinds.is_empty() { "Latest events" } else { "Related events" };
     ListView::open(title, vec![Column::number(""), Column::text("")], &[], move |ctx, _, _| {
         let events = ctx.events.iter().flat_map(|log| log.top_level().rev());
-        let events = events.filter(|event| kinds.is_empty() || event.kind.is_some_and(|kind| kinds.contains(&kind)));
+        let events = events.filter(|event| {
+            kinds.is_empty() || event.object_kind.is_some_and(|object_kind| kinds.contains(&object_kind))
+        });
         let rows = events.filter(|event| event.start.offset <= ctx.log_position.offset).take(MAX_EVENTS).map(|event| {
             let row =
-                ListRow::new(event.status, [&event_time(event.start.time, ctx.log_position.time), &event.folded_text]);
+                ListRow::new(event.status, [&short_time(event.start.time, ctx.log_position.time), &event.folded_text]);
             row.styled(0, theme::DIM).with_target(Target::TimelineEvent(event.start.offset))
         });
         // Without rows or a message the panel is hidden.

@@ -181,7 +181,7 @@ fn never_unfenced_broker_is_not_called_down() {
     let first_problem = |events: &[(i64, RecordBuilder)]| {
         assess(&audit_after(events))
             .diagnosis
-            .problems()
+            .actionable_causes()
             .next()
             .map(|cause| (cause.problem.severity, cause.problem.summary.clone()))
     };

@@ -46,9 +46,9 @@ fn records_that_stop_controller_are_reported() {
         // "this controller only supports versions 7-33".
         (Code::UnsupportedLevel, Severity::Info, vec![level_of("metadata.version", 4)]),
         // "BUG: directory ... is already assigned to broker 1".
-        (Code::SharedDirectory, Severity::Error, vec![level(), broker(1, 3, 7), broker(2, 3, 7)]),
+        (Code::SharedDirectoryId, Severity::Error, vec![level(), broker(1, 3, 7), broker(2, 3, 7)]),
         // "BUG: directory AAAAAAAAAAAAAAAAAAAAAA already assigned to broker 1", also for reserved ids.
-        (Code::SharedDirectory, Severity::Error, vec![level(), broker(1, 3, 0), broker(2, 3, 0)]),
+        (Code::SharedDirectoryId, Severity::Error, vec![level(), broker(1, 3, 0), broker(2, 3, 0)]),
         // "Unknown security protocol 42 in listener PLAINTEXT".
         (Code::InvalidValue, Severity::Error, vec![level(), broker_with_protocol(42)]),
         // "this controller only supports versions 0-1".

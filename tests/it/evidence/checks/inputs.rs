@@ -109,7 +109,7 @@ fn only_index_past_log_end_shows_missing_segment() {
     // One at the end of the log had a segment when the node ran.
     let (dir, _) = sample_log();
     dir.write_file("00000000000000000004.index", [0, 0, 0, 1, 0, 0, 0, 1]);
-    assert_codes(&dir.report(), &[(Severity::Warning, Code::MissingEnd)]);
+    assert_codes(&dir.report(), &[(Severity::Warning, Code::MissingLogEnd)]);
 }
 
 #[test]

@@ -79,7 +79,7 @@ impl NodeCopy {
 
 fn missing(report: &Report) -> &Defect {
     let mut all = report.problems.stored().iter();
-    let found = all.find(|f| f.code == Code::MissingEnd);
+    let found = all.find(|f| f.code == Code::MissingLogEnd);
     found.unwrap_or_else(|| panic!("{}", describe(report)))
 }
 

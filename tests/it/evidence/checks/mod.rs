@@ -130,7 +130,7 @@ const CASES: &[Expected] = &[
         ],
     ),
     ("copies/two-histories/one-log", &[(Severity::Error, Code::DuplicateTopicName, 3540, 163)]),
-    ("upgrades/level-raised/b-newer-record", &[(Severity::Warning, Code::VersionAheadOfLevel, 20233, 1613)]),
+    ("upgrades/level-raised/b-newer-record", &[(Severity::Warning, Code::PrematureRecordVersion, 20233, 1613)]),
     ("records/old-formats/a-release-3-0", &[(Severity::Warning, Code::NoMetadataVersion, -1, -1)]),
     (
         "records/old-formats/b-preview-2-8",

@@ -1,6 +1,6 @@
 //! Single-line formatting of values.
 
-use super::value::{Value, ValueSink, directory_name, format_version_range};
+use super::{Value, ValueSink, directory_name, format_version_range};
 use crate::base::text::{Append as _, ByteSize, JavaDouble, Thousands, escape, is_plain_ascii};
 use crate::kafka::{codes, secrets};
 use crate::record::Array;
@@ -132,7 +132,7 @@ impl ValueSink for ValueWriter<'_> {
             // Quotas are doubles, but people set whole numbers.
             Value::Real(n) if n.fract() == 0.0 && n.abs() < 1e15 && !is_machine_readable => out.add(&n.to_string()),
             Value::Real(number) => out.add(&JavaDouble(*number).to_string()),
-            Value::Range(min, max) => out.add(&format_version_range(*min, *max)),
+            Value::LevelRange(min, max) => out.add(&format_version_range(*min, *max)),
             Value::Endpoint(host, port, protocol) => {
                 let (open, close) = if host.contains(':') { ("[", "]:") } else { ("", ":") };
                 out.push_str(open);

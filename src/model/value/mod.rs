@@ -3,6 +3,8 @@
 //! A field writes its value to a [`ValueSink`], which prints or stores it. A [`Value`] is the stored form, used for
 //! comparing, sorting and showing a single object.
 
+pub(super) mod writer;
+
 use crate::base::ids::{Epoch, NodeId, Offset, Position, Timestamp, Uuid};
 use crate::base::text::{ByteSize, JavaDouble, Rfc3339};
 use crate::kafka::{codes, secrets};
@@ -35,7 +37,7 @@ pub enum Value {
     /// A log directory id. Some ids are reserved (`DirectoryId`).
     Directory(Uuid),
     /// The lowest and the highest supported level of a feature.
-    Range(i16, i16),
+    LevelRange(i16, i16),
     /// Host, port and, if known, the security protocol code.
     Endpoint(String, u16, Option<i16>),
     /// A string from the input, or a name from Kafka.
@@ -307,7 +309,7 @@ impl PartialEq for Value {
             (Self::Real(a), Self::Real(b)) => a.to_bits() == b.to_bits() || (a.is_nan() && b.is_nan()),
             (Self::Time(a), Self::Time(b)) | (Self::AtOrBefore(a), Self::AtOrBefore(b)) => a == b,
             (Self::Uuid(a), Self::Uuid(b)) | (Self::Directory(a), Self::Directory(b)) => a == b,
-            (Self::Range(a, b), Self::Range(c, d)) => (a, b) == (c, d),
+            (Self::LevelRange(a, b), Self::LevelRange(c, d)) => (a, b) == (c, d),
             (Self::Endpoint(a, b, c), Self::Endpoint(d, e, f)) => (a, b, c) == (d, e, f),
             (Self::Text(a), Self::Text(b)) | (Self::Secret(a), Self::Secret(b)) => a == b,
             (Self::List(a), Self::List(b)) => a == b,
@@ -442,7 +444,7 @@ impl Serialize for Value {
             Self::Time(time) if time.0 >= 0 => serializer.collect_str(&Rfc3339(*time)),
             Self::Null | Self::Time(_) | Self::AtOrBefore(_) => serializer.serialize_unit(),
             Self::Uuid(id) | Self::Directory(id) => id.serialize(serializer),
-            Self::Range(min, max) => serializer.collect_map([("min", min), ("max", max)]),
+            Self::LevelRange(min, max) => serializer.collect_map([("min", min), ("max", max)]),
             Self::Endpoint(host, port, protocol) => {
                 let mut map = serializer.serialize_map(None)?;
                 map.serialize_entry("host", host)?;
@@ -475,7 +477,7 @@ mod tests {
             .with("directories", Value::List(vec![Value::Directory(Uuid::LOST), Value::Directory(Uuid::ZERO)]))
             .with("incarnationId", Uuid::ZERO)
             .with("endpoints", Fields::new().with("TLS", Value::Endpoint("::1".into(), 9093, Some(1))))
-            .with("features", Fields::new().with("x", Value::Range(0, i16::MAX)));
+            .with("features", Fields::new().with("x", Value::LevelRange(0, i16::MAX)));
         let text: Vec<_> = fields.lines().iter().map(|l| format!("{}|{}|{}", l.depth, l.label, l.value)).collect();
         assert_eq!(
             text,
