@@ -3,7 +3,7 @@
 use super::rule_runner::Audit;
 use super::{Cause, format_voters};
 use crate::base::problem::Code;
-use crate::base::text::join_and;
+use crate::base::text::{join_and, join_with_noun};
 use crate::evidence::Cluster;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::secrets::{is_masked_value, should_mask_config};
@@ -18,7 +18,7 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
     let image = audit.audited_state().image();
     let mut phrases = Vec::new();
     if cluster.nodes.iter().any(|node| node.log.is_masked()) {
-        phrases.push(format!("the masked values, for which {} were not checked", join_and(&CHECKS_SKIPPED_IF_MASKED)));
+        phrases.push(format!("the masked values, for which {} were not checked", join_and(CHECKS_SKIPPED_IF_MASKED)));
     }
     // Not a secret by its key, but there was one in its value.
     let is_masked = |file: &ServerProperties, key: &str| {
@@ -27,7 +27,7 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
     let configs = cluster.nodes.iter().filter_map(|node| node.config.as_ref());
     let masked: BTreeSet<&str> = configs.flat_map(|file| file.keys().filter(|key| is_masked(file, key))).collect();
     if !masked.is_empty() {
-        phrases.push(format!("{} in server.properties", join_and(&Vec::from_iter(masked))));
+        phrases.push(format!("{} in server.properties", join_and(masked)));
     }
     if cluster.best_node().log.cutoff_offset().is_some() {
         phrases.push("the other nodes and the partition directories at that time".to_owned());
@@ -43,8 +43,7 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
     };
     let brokers: Vec<i32> = image.cluster().brokers().keys().copied().filter(|id| !has_partitions(*id)).collect();
     if !brokers.is_empty() && !image.topics().is_empty() {
-        let noun = if brokers.len() == 1 { "broker" } else { "brokers" };
-        phrases.push(format!("the partitions on {noun} {}", join_and(&brokers)));
+        phrases.push(format!("the partitions on {}", join_with_noun("broker", &brokers)));
     } else if causes.iter().any(|cause| cause.problem.code == Code::MissingLogDir) {
         phrases.push("some log directories".to_owned());
     }

@@ -33,15 +33,15 @@ named! {
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
     pub enum Action {
         /// Only the second state has it.
-Added = "added",
+        Added = "added" => "created",
         /// Only the first state has it.
-Removed = "removed",
+        Removed = "removed" => "removed",
         /// Both states have it, with different fields.
-Changed = "changed",
+        Changed = "changed" => "changed",
         /// The topic, or the topic of this partition, was deleted and created again under the same name.
-        Recreated = "recreated",
+        Recreated = "recreated" => "deleted and created again",
         /// The same ACL under another id: no permission changed.
-        IdChanged = "renumbered",
+        IdChanged = "renumbered" => "unchanged except for its id",
     }
 }
 

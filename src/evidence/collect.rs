@@ -8,6 +8,7 @@ use crate::base::problem::{Code, Defect};
 use crate::evidence::log_dirs::{LogDir, registered_dirs};
 use crate::log::{BUNDLE_MANIFEST, BUNDLED_CONFIG_FILE, DiscoveredPaths, Log, LogOptions, ServerProperties, discover};
 use crate::source::Storage;
+use itertools::Itertools as _;
 use rayon::prelude::*;
 use std::collections::BTreeSet;
 use std::io;
@@ -146,14 +147,9 @@ impl Collector<'_> {
         }
         let mut log_dirs = found.log_dirs;
         log_dirs.extend(logs.iter().filter_map(|path| self.parent_log_dir(path)));
-        let mut dirs: Vec<LogDir> = Vec::new();
         let read = self.deduplicate(log_dirs).into_par_iter().map(|path| LogDir::read(&path, self.options));
-        for result in read.collect::<Vec<_>>() {
-            match result {
-                Ok(dir) => dirs.push(dir),
-                Err(error) => self.evidence.unreadable.push(error),
-            }
-        }
+        let (mut dirs, errors): (Vec<LogDir>, Vec<Error>) = read.collect::<Vec<_>>().into_iter().partition_result();
+        self.evidence.unreadable.extend(errors);
         let mut nodes = Vec::new();
         for path in &logs {
             let index = self.parent_log_dir(path).and_then(|parent| dirs.iter().position(|dir| *dir.path == parent));

@@ -1,7 +1,7 @@
 //! What the nodes of a cluster are called in messages.
 
 use super::{Cluster, NodeIndex};
-use crate::base::text::join_and;
+use crate::base::text::{join_and, join_with_noun};
 use std::path::Path;
 
 impl Cluster {
@@ -24,10 +24,10 @@ impl Cluster {
         match nodes.iter().map(unique_id).collect::<Option<Vec<_>>>() {
             Some(mut ids) => {
                 ids.sort_unstable();
-                format!("{} {}", if ids.len() == 1 { "node" } else { "nodes" }, join_and(&ids))
+                join_with_noun("node", &ids)
             }
             None if self.nodes.len() == 1 => "this node".to_owned(),
-            None => join_and(&nodes.iter().map(|&node| self.path_label(node)).collect::<Vec<_>>()),
+            None => join_and(nodes.iter().map(|&node| self.path_label(node))),
         }
     }
 }

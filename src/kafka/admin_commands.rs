@@ -138,7 +138,7 @@ pub(crate) struct AclBinding {
     /// An address, or `*`.
     pub host: String,
     /// As the tool spells it: `DescribeConfigs`.
-    pub operation: &'static str,
+    pub operation: String,
 }
 
 impl AdminCommand {
@@ -263,7 +263,7 @@ impl Argv {
         argv.option("--resource-pattern-type", if acl.is_prefixed { "prefixed" } else { "literal" })
             .option(&format!("--{permission}-principal"), &acl.principal)
             .option(&format!("--{permission}-host"), &acl.host)
-            .option("--operation", acl.operation)
+            .option("--operation", &acl.operation)
             .args(&["--force"])
     }
 }

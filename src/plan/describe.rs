@@ -2,7 +2,7 @@
 
 use super::{Action, Condition, FileEdit, Plan, Safety, Step};
 use crate::base::problem::Command;
-use crate::base::text::{Thousands, counted, join_and, shell_quote};
+use crate::base::text::{Thousands, counted, join_and, join_with_noun, shell_quote};
 use crate::diagnosis::format_voters;
 use crate::evidence::{Cluster, NodeIndex};
 use crate::predict::{Loss, ReplicaFate};
@@ -56,9 +56,8 @@ impl Action {
                 format!("run `kraftlens audit` again, together with the metadata of {}", format_voters(voters))
             }
             Self::AuditWithBrokers { brokers } => format!(
-                "run `kraftlens audit` again, together with the metadata of {} {}, which may have newer records",
-                if brokers.len() == 1 { "broker" } else { "brokers" },
-                join_and(brokers)
+                "run `kraftlens audit` again, together with the metadata of {}, which may have newer records",
+                join_with_noun("broker", brokers)
             ),
             Self::FindCopy => {
                 "look for a complete copy of the metadata, on any broker or in a backup, and audit it together with these".to_owned()
@@ -136,16 +135,14 @@ impl Condition {
 impl Loss {
     /// One phrase for each kind of loss.
     pub(crate) fn describe(&self) -> Vec<String> {
-        let ranges = self
-            .offsets
-            .iter()
-            .map(|(first, last)| if first == last { first.to_string() } else { format!("{first} to {last}") });
-        let ranges: Vec<String> = ranges.collect();
+        let ranges = self.offsets.iter();
+        let ranges =
+            ranges.map(|(first, last)| if first == last { first.to_string() } else { format!("{first} to {last}") });
         let mut phrases = Vec::new();
-        if !ranges.is_empty() {
+        if !self.offsets.is_empty() {
             let objects =
                 if self.objects.is_empty() { String::new() } else { format!(", with {}", join_and(&self.objects)) };
-            phrases.push(format!("the metadata at offsets {}{objects}", join_and(&ranges)));
+            phrases.push(format!("the metadata at offsets {}{objects}", join_and(ranges)));
         }
         for (fate, how) in [
             (ReplicaFate::RenamedToStray, "renamed to -stray"),
@@ -156,8 +153,7 @@ impl Loss {
             ),
         ] {
             let replicas = self.replicas.iter().filter(|replica| replica.fate == fate);
-            let topics: Vec<&str> =
-                replicas.clone().map(|replica| &*replica.topic).collect::<BTreeSet<_>>().into_iter().collect();
+            let topics: BTreeSet<&str> = replicas.clone().map(|replica| &*replica.topic).collect();
             if !topics.is_empty() {
                 let count = counted(Thousands(replicas.count() as u64), "replica", "replicas");
                 phrases.push(format!("the messages in {count} of {}, {how}", join_and(&topics)));

@@ -7,7 +7,7 @@ use crate::base::ids::Offset;
 use crate::evidence::{Cluster, NodeIndex, Voters, first_difference, state_changing_records};
 use crate::history::activity::Shutdown;
 use crate::image::DecodedRecord;
-use crate::log::{FileKind, Record};
+use crate::log::Record;
 use std::cmp::Reverse;
 
 /// The nodes of a cluster as they enter an election.
@@ -74,10 +74,8 @@ impl<'a> Election<'a> {
         if from >= end {
             return None;
         }
-        let has_records_from = match log.segments().first().map(|file| file.kind) {
-            Some(FileKind::Segment { base_offset: base }) => base <= from && log.segments_end() >= Some(end),
-            _ => false,
-        };
+        let start = log.segments().first().and_then(|file| file.kind.base_offset());
+        let has_records_from = start.is_some_and(|start| start <= from) && log.segments_end() >= Some(end);
         let is_shutdown =
             !self.cluster.is_damaged(node) && Shutdown::detect(log).is_some_and(|stop| stop.start_offset <= from);
         let matters = |record: Record<'_>| {

@@ -3,7 +3,7 @@
 
 use super::StartupEvent;
 use crate::base::problem::{Code, StartupEffect};
-use crate::log::Log;
+use crate::log::{Log, file_name};
 
 /// Finds the first such segment, which prevents the node from starting.
 // Kafka: KRaftControlRecordStateMachine.handleLog reads on from the end of the last batch, and gets the rest of the
@@ -20,7 +20,7 @@ pub(super) fn find_read_loop(log: &Log) -> Option<StartupEvent> {
         let next_read = last.header.next_offset();
         let reread = log.file_batches(file).find(|batch| batch.header.next_offset() > next_read);
         let reread = reread.filter(|_| next_read < next)?;
-        let name = file.path.file_name().unwrap_or_default().to_string_lossy();
+        let name = file_name(&file.path);
         let description = format!(
             "reads the end of {name} in a loop, and does not come up: its last batch ends at offset {}, and the \
              one at byte {} at {}",
@@ -28,12 +28,6 @@ pub(super) fn find_read_loop(log: &Log) -> Option<StartupEvent> {
             reread.position(),
             reread.header.last_offset(),
         );
-        Some(StartupEvent {
-            effect: StartupEffect::FailsReading,
-            code: Code::OffsetOverlap,
-            location: last.location(),
-            description,
-            lost: None,
-        })
+        Some(StartupEvent::new(StartupEffect::FailsReading, Code::OffsetOverlap, last.location(), description))
     })
 }

@@ -73,13 +73,8 @@ pub(super) fn find_reapplied_record(log: &Log) -> Option<StartupEvent> {
             batch.header.base_offset,
             end.plus(-1),
         );
-        return Some(StartupEvent {
-            effect: StartupEffect::FailsAtRecord,
-            code: Code::SnapshotInsideBatch,
-            location: batch.record_location(&record),
-            description,
-            lost: None,
-        });
+        let location = batch.record_location(&record);
+        return Some(StartupEvent::new(StartupEffect::FailsAtRecord, Code::SnapshotInsideBatch, location, description));
     }
     None
 }

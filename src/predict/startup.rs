@@ -3,12 +3,11 @@
 use super::{read_loop, reapplied_records};
 use crate::base::error::Location;
 use crate::base::ids::{Epoch, Offset, Position};
-use crate::base::problem::{Code, DataLoss, Defect, Defects, Severity, StartupEffect};
+use crate::base::problem::{Code, DataLoss, Defect, Defects, Problem, Severity, StartupEffect};
 use crate::evidence::{LogEnd, Node};
 use crate::image::State;
 use crate::log::{Batch, FileKind, Log, file_name};
 use serde::Serialize;
-use std::borrow::Borrow;
 use std::collections::HashSet;
 use std::path::Path;
 use std::sync::Arc;
@@ -41,14 +40,12 @@ pub struct StartupEvent {
 }
 
 impl StartupEvent {
-    fn new(effect: StartupEffect, defect: &Defect, description: impl Into<String>) -> Self {
-        Self {
-            effect,
-            code: defect.code,
-            location: defect.location.clone(),
-            description: description.into(),
-            lost: None,
-        }
+    pub(super) fn new(effect: StartupEffect, code: Code, location: Location, description: String) -> Self {
+        Self { effect, code, location, description, lost: None }
+    }
+
+    fn from_defect(effect: StartupEffect, defect: &Defect, description: impl Into<String>) -> Self {
+        Self::new(effect, defect.code, defect.location.clone(), description.into())
     }
 
     /// Whether the node does not come up, or comes up without a part of its state, because of its metadata directory.
@@ -94,20 +91,16 @@ impl StartupPrediction {
         events.filter_map(|event| event.location.offset).fold(self.log_end.1, Offset::min)
     }
 
-    /// The events that keep the node from starting, or cost it records. `defects` are those of its files.
-    pub(crate) fn harmful_events<'a>(
-        &'a self,
-        defects: &'a [impl Borrow<Defect>],
-    ) -> impl Iterator<Item = &'a StartupEvent> {
+    /// The events that keep the node from starting, or cost it records. `problems` are those of its files.
+    pub(crate) fn harmful_events<'a>(&'a self, problems: &'a [Problem]) -> impl Iterator<Item = &'a StartupEvent> {
         self.events.iter().filter(|event| {
-            let mut here =
-                defects.iter().map(Borrow::borrow).filter(|defect| defect.location == event.location).peekable();
+            let mut here = problems.iter().filter(|problem| problem.location == event.location).peekable();
             match event.effect {
                 StartupEffect::Truncates => event.lost.is_some(),
-                StartupEffect::DropsLog => event.lost.is_some() || here.any(|defect| defect.lost.is_some()),
+                StartupEffect::DropsLog => event.lost.is_some() || here.any(|problem| problem.lost.is_some()),
                 // Below error severity, only some releases stop.
                 StartupEffect::FailsAtRecord => {
-                    here.peek().is_none() || here.any(|defect| defect.severity == Severity::Error)
+                    here.peek().is_none() || here.any(|problem| problem.severity == Severity::Error)
                 }
                 // The defect itself already reports this.
                 StartupEffect::StartsEmpty => false,
@@ -126,11 +119,11 @@ fn startup_events(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupE
     }
     let refusals = defects.stored().iter().filter(|defect| prevents_start(log, defect));
     let mut events: Vec<_> =
-        refusals.map(|defect| StartupEvent::new(StartupEffect::Refuses, defect, "refuses to start")).collect();
+        refusals.map(|defect| StartupEvent::from_defect(StartupEffect::Refuses, defect, "refuses to start")).collect();
     for effect in [StartupEffect::Hangs, StartupEffect::SwapsSegment] {
         events.extend(defects.stored().iter().filter(|defect| defect.effect == Some(effect)).map(|defect| {
             let description = defect.kafka_behavior.clone().unwrap_or_default();
-            StartupEvent { lost: defect.lost.clone(), ..StartupEvent::new(effect, defect, description) }
+            StartupEvent { lost: defect.lost.clone(), ..StartupEvent::from_defect(effect, defect, description) }
         }));
     }
     events.extend(predict_truncation(log, defects));
@@ -161,10 +154,8 @@ fn predict_empty_start(log: &Log, defects: &Defects) -> Option<StartupEvent> {
         }
         None => "silently starts an empty cluster".to_owned(),
     };
-    Some(StartupEvent {
-        lost: missing.lost.clone(),
-        ..StartupEvent::new(StartupEffect::StartsEmpty, missing, description)
-    })
+    let event = StartupEvent::from_defect(StartupEffect::StartsEmpty, missing, description);
+    Some(StartupEvent { lost: missing.lost.clone(), ..event })
 }
 
 fn prevents_start(log: &Log, defect: &Defect) -> bool {
@@ -208,13 +199,8 @@ fn predict_truncation(log: &Log, defects: &Defects) -> Option<StartupEvent> {
     let deletions = truncation.describe_deletions();
     let name = location.file.as_deref().map(file_name).unwrap_or_default();
     let description = format!("truncates {name} at byte {position}{deletions}{loss}{exception}");
-    Some(StartupEvent {
-        effect: StartupEffect::Truncates,
-        code: Code::CrcMismatch,
-        location: location.clone(),
-        description,
-        lost,
-    })
+    let event = StartupEvent::new(StartupEffect::Truncates, Code::CrcMismatch, location.clone(), description);
+    Some(StartupEvent { lost, ..event })
 }
 
 /// The offset range, end exclusive, of the batches found only by scanning damaged bytes.
@@ -258,16 +244,17 @@ fn predict_snapshot_load(log: &Log, path: &Arc<Path>, defects: &Defects) -> Opti
         own.find(|defect| codes.contains(&defect.code) && defect.effect != Some(StartupEffect::LoadsPartialSnapshot))
     };
     let file = file_name(path);
-    let fails = |defect| StartupEvent::new(StartupEffect::FailsLoading, defect, format!("stops while it loads {file}"));
+    let fails =
+        |defect| StartupEvent::from_defect(StartupEffect::FailsLoading, defect, format!("stops while it loads {file}"));
     if let Some(defect) = first(&[CrcMismatch, ZeroTail, NotABatch, UnsupportedMagic, UnreadableFile, NoHeader]) {
         return Some(fails(defect));
     }
     let part = first(&[EmptySnapshot, NoFooter])?;
-    let loads = |description| StartupEvent::new(StartupEffect::LoadsPartialSnapshot, part, description);
+    let loads = |description| StartupEvent::from_defect(StartupEffect::LoadsPartialSnapshot, part, description);
     let event = if part.code == NoFooter && part.location.position == Some(Position(0)) {
         fails(part)
     } else if part.effect == Some(StartupEffect::FailsLoading) {
-        StartupEvent::new(StartupEffect::FailsLoading, part, part.kafka_behavior.clone().unwrap_or_default())
+        StartupEvent::from_defect(StartupEffect::FailsLoading, part, part.kafka_behavior.clone().unwrap_or_default())
     } else if part.code == EmptySnapshot {
         loads(format!("silently loads {file} as an empty state"))
     } else {
@@ -318,10 +305,10 @@ fn predict_replay(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupE
     let mut events = Vec::new();
     if let Some(defect) = all().filter(stops_reader).min_by_key(|defect| defect.location.offset) {
         let description = format!("stops reading at {}: no node starts on this log", describe_offset(defect));
-        events.push(StartupEvent::new(StartupEffect::FailsReading, defect, description));
+        events.push(StartupEvent::from_defect(StartupEffect::FailsReading, defect, description));
     }
     if let Some(defect) = all().find(|defect| defect.code == Code::NoMetadataVersion) {
-        events.push(StartupEvent::new(StartupEffect::FailsAtRecord, defect, "stops as a controller of 4.x"));
+        events.push(StartupEvent::from_defect(StartupEffect::FailsAtRecord, defect, "stops as a controller of 4.x"));
     }
     for defect in all() {
         let is_open = defect.code == Code::OpenTransaction && defect.severity == Severity::Error;
@@ -332,14 +319,14 @@ fn predict_replay(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupE
         } else {
             continue;
         };
-        events.push(StartupEvent::new(StartupEffect::FailsAfterLoading, defect, description));
+        events.push(StartupEvent::from_defect(StartupEffect::FailsAfterLoading, defect, description));
     }
     // Report records that only some releases reject separately from those that all reject.
     let is_by_release = |defect: &&Defect| matches!(defect.code, Code::UnsupportedLevel | Code::DraftVersion);
     if let Some(defect) = all().find(is_by_release) {
         let description =
             format!("stops as a controller at {} unless its release supports it", describe_offset(defect));
-        events.push(StartupEvent::new(StartupEffect::FailsAtRecord, defect, description));
+        events.push(StartupEvent::from_defect(StartupEffect::FailsAtRecord, defect, description));
     }
     if let Some(defect) = all().find(|p| p.loads_if_record_skipped.is_some() && !is_by_release(p) && !is_undecodable(p))
     {
@@ -349,7 +336,7 @@ fn predict_replay(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupE
             "the rest does not load either"
         };
         let description = format!("stops as a controller at {}; {rest}", describe_offset(defect));
-        events.push(StartupEvent::new(StartupEffect::FailsAtRecord, defect, description));
+        events.push(StartupEvent::from_defect(StartupEffect::FailsAtRecord, defect, description));
     }
     events
 }

@@ -16,6 +16,7 @@ use crate::evidence::log_dirs::LogDir;
 use crate::kafka::levels;
 use crate::log::{
     BACKUP_DIR_PREFIX, BUNDLE_MANIFEST, BUNDLED_PARTITIONS_DIR, Log, LogOptions, METADATA_DIR, ServerProperties,
+    file_name,
 };
 use itertools::Itertools as _;
 use rustix::fs::{FlockOperation, fcntl_lock};
@@ -182,9 +183,7 @@ impl DiskRepair<'_> {
         let moved: Vec<_> = moved_in.iter().filter_map(|(name, from)| Some((from, checksums.remove(name)?))).collect();
         let renamed = moved.into_iter().filter(|(from, _)| from.parent() == Some(&self.dir));
         let mut before = if exists(&old) { read_checksums(&old)? } else { BTreeMap::new() };
-        before.extend(
-            renamed.map(|(from, sum)| (from.file_name().unwrap_or_default().to_string_lossy().into_owned(), sum)),
-        );
+        before.extend(renamed.map(|(from, sum)| (file_name(from).into_owned(), sum)));
         let count = before.len() + checksums.len();
         before.extend(checksums);
         if before.len() != count || combine_checksums(&before) != self.plan.checksum {

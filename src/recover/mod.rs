@@ -25,7 +25,7 @@ pub use refusal::{Reason, Refusal};
 use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use crate::diagnosis::{DiagnoseOptions, Scope};
 use crate::evidence::Evidence;
-use crate::plan::{Safety, assess};
+use crate::plan::{Assessment, Safety, assess};
 use nodes::NodePlanner;
 use notes::Notes;
 use serde::Serialize;
@@ -128,16 +128,14 @@ impl Recovery {
             return None;
         }
         let assessment = assess(cluster.clone(), &DiagnoseOptions::default(), &())?;
-        if assessment.needs_recovery() || assessment.plan.safety != Safety::Safe || !assessment.plan.loss.is_empty() {
+        let Assessment { diagnosis, plan, .. } = &assessment;
+        if assessment.needs_recovery() || plan.safety != Safety::Safe || !plan.loss.is_empty() {
             return None;
         }
-        match assessment.diagnosis.worst_severity() {
+        let has_file_problem = diagnosis.actionable_causes().any(|cause| cause.scope != Scope::State);
+        match diagnosis.worst_severity() {
             None => Some(SimplerRepair::PlainStart),
-            Some(_) => assessment
-                .diagnosis
-                .actionable_causes()
-                .any(|cause| cause.scope != Scope::State)
-                .then_some(SimplerRepair::ByHand),
+            Some(_) => has_file_problem.then_some(SimplerRepair::ByHand),
         }
     }
 }
@@ -164,7 +162,7 @@ pub fn recover(evidence: &Evidence, backups: &Evidence, options: &RecoverOptions
         NodePlanner::new(&disks, &copies, features.metadata_version.level, snapshot_id, options, &mut notes)?;
     let topics = topics::reconcile_with_disks(&copies, &dirs, &mut nodes, options, &mut notes)?;
     let content = snapshot::SnapshotContent { copies: &copies, nodes: &nodes, topics: &topics, features: &features };
-    let snapshot = content.write(snapshot_id, options, &mut notes)?;
+    let snapshot = content.write(snapshot_id.1, options, &mut notes)?;
     let outcome = RepairedCluster {
         metadata_version: features.metadata_version.level,
         is_dynamic: !nodes.voter_endpoints.is_empty(),

@@ -11,7 +11,7 @@ use crate::evidence::log_dirs::{DirSuffix, registered_dirs};
 use crate::evidence::normalize_cluster_id;
 use crate::image::Image;
 use crate::kafka::levels;
-use crate::log::{METADATA_DIR, STATIC_VOTERS_KEY, ServerProperties};
+use crate::log::{METADATA_DIR, STATIC_VOTERS_KEY, ServerProperties, file_name};
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -152,7 +152,7 @@ impl<'a> NodePlanner<'a> {
     /// Checks that a node's disks are all here, and only once. Returns the index of the one for the metadata.
     fn choose_metadata_disk(&self, id: i32, image: Option<&Image>) -> Result<usize, Refusal> {
         let (disks, config) = (self.disks_of(id), self.config(id));
-        let paths = join_and(&disks.iter().map(|disk| disk.dir.path.display()).collect::<Vec<_>>());
+        let paths = join_and(disks.iter().map(|disk| disk.dir.path.display()));
         if disks.iter().any(|disk| disk.node.uses_zookeeper()) {
             return Err(Reason::Unsupported.refuse(format!("node {id} uses ZooKeeper"), "only KRaft can be repaired"));
         }
@@ -214,7 +214,7 @@ impl<'a> NodePlanner<'a> {
         notes: &mut Notes,
     ) -> Result<(), Refusal> {
         let Disk { node_id, dir, summaries, .. } = &self.disks[index];
-        let name = dir.path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let name = file_name(&dir.path).into_owned();
         let old_id = dir.directory_id().filter(|id| !id.is_reserved());
         let new_id = || derive_directory_id(&format!("{} {node_id} {index} {snapshot_id:?}", self.cluster_id));
         let directory_id = old_id.or_else(|| (level >= levels::DIRECTORY_ASSIGNMENT).then(new_id));
@@ -313,22 +313,15 @@ impl<'a> NodePlanner<'a> {
 
     pub(super) fn into_plan(
         mut self,
-        (end_offset, epoch): (Offset, Epoch),
-        level: i16,
+        (Offset(end_offset), Epoch(epoch)): (Offset, Epoch),
+        metadata_version: i16,
         snapshot: Vec<u8>,
     ) -> Result<RecoveryPlan, Refusal> {
         for (disk, plan) in self.disks.iter().zip(&mut self.plans) {
             remove_checkpoints_of_replaced_dirs(disk, plan)?;
         }
         let (cluster_id, disks) = (self.cluster_id, self.plans);
-        Ok(RecoveryPlan {
-            cluster_id,
-            end_offset: end_offset.0,
-            epoch: epoch.0,
-            metadata_version: level,
-            disks,
-            snapshot,
-        })
+        Ok(RecoveryPlan { cluster_id, end_offset, epoch, metadata_version, disks, snapshot })
     }
 }
 

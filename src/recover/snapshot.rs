@@ -5,7 +5,7 @@ use super::nodes::NodePlanner;
 use super::source_selection::MetadataCopies;
 use super::topics::TopicDefinition;
 use super::{NoteCode, Notes, Reason, RecoverOptions, Refusal};
-use crate::base::ids::{Epoch, Offset, Timestamp};
+use crate::base::ids::{Epoch, Timestamp};
 use crate::image::{Image, METADATA_VERSION};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::features::ELR_VERSION;
@@ -40,12 +40,7 @@ fn config_record(kind: ConfigResourceType, name: &str, key: &str, value: &str) -
 
 impl SnapshotContent<'_> {
     // Kafka: MetadataImage.write has this order.
-    pub(super) fn write(
-        &self,
-        (_, epoch): (Offset, Epoch),
-        options: &RecoverOptions,
-        notes: &mut Notes,
-    ) -> Result<Vec<u8>, Refusal> {
+    pub(super) fn write(&self, epoch: Epoch, options: &RecoverOptions, notes: &mut Notes) -> Result<Vec<u8>, Refusal> {
         let time = self.copies.image().map_or(Timestamp(0), |image| image.provenance().time.max(Timestamp(0)));
         let control = self.quorum_records()?;
         let control: Vec<(i16, &[u8])> = control.iter().map(|(kind, value)| (*kind, value.as_slice())).collect();

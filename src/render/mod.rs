@@ -8,9 +8,7 @@ pub(crate) mod records;
 pub(crate) mod report;
 mod wrap;
 
-pub(crate) use pages::change::{
-    UNKNOWN_DELETER_NOTE, action_mark, describe_action, event_summary, event_tone, field_rows,
-};
+pub(crate) use pages::change::{UNKNOWN_DELETER_NOTE, action_mark, event_summary, event_tone, field_rows};
 pub(crate) use pages::compare_and_verify::describe_agreement;
 pub use pages::details::details;
 pub(crate) use pages::details::stopped_cluster_note;

@@ -27,15 +27,21 @@ pub(crate) fn counted(count: impl fmt::Display, singular: &str, plural: &str) ->
 }
 
 /// Formats `1, 2 and 3`. Long lists end in `and N more`.
-pub(crate) fn join_and<T: fmt::Display>(items: &[T]) -> String {
+pub(crate) fn join_and(items: impl IntoIterator<Item = impl fmt::Display>) -> String {
     const MAX_LISTED: usize = 7;
-    let join = |items: &[T]| items.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
-    match items.split_last() {
-        None => String::new(),
-        Some((last, [])) => last.to_string(),
-        Some((last, others)) if items.len() <= MAX_LISTED => format!("{} and {last}", join(others)),
-        _ => format!("{} and {} more", join(&items[..MAX_LISTED]), items.len() - MAX_LISTED),
+    let mut items = items.into_iter().fuse();
+    let listed: Vec<String> = items.by_ref().take(MAX_LISTED).map(|item| item.to_string()).collect();
+    match (listed.as_slice(), items.count()) {
+        ([], _) => String::new(),
+        ([only], _) => only.clone(),
+        ([others @ .., last], 0) => format!("{} and {last}", others.join(", ")),
+        (_, more) => format!("{} and {more} more", listed.join(", ")),
     }
+}
+
+/// `broker 1`, or `brokers 1 and 2`.
+pub(crate) fn join_with_noun(noun: &str, items: &[impl fmt::Display]) -> String {
+    format!("{noun}{} {}", if items.len() == 1 { "" } else { "s" }, join_and(items))
 }
 
 /// A number of bytes: `1.4 MiB (1,467,392 bytes)`, with `{:#}` the short form `1.4 MiB`; below 1024

@@ -18,7 +18,7 @@ mod time;
 pub(crate) mod tree_path;
 mod width;
 
-pub(crate) use amount::{ByteSize, HumanDuration, Thousands, counted, humanize_config_value, join_and};
+pub(crate) use amount::{ByteSize, HumanDuration, Thousands, counted, humanize_config_value, join_and, join_with_noun};
 pub(crate) use append::{Append, lookup_padded_digits};
 pub(crate) use encoded::{Base64, Hex};
 pub(crate) use escape::{Escaped, escape, is_plain_ascii};

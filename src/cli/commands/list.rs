@@ -1,7 +1,7 @@
 //! `list`: tables for people and scripts.
 
 use crate::base::problem::Code;
-use crate::base::text::{Escaped, Thousands, escape_keeping_commands, join_and};
+use crate::base::text::{Escaped, Thousands, escape_keeping_commands, join_with_noun};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::moment::AtArg;
 use crate::cli::args::server_properties::read_all_server_properties;
@@ -187,8 +187,8 @@ fn describe_static_sources(derived: &DerivedState<'_>, files: &[ServerProperties
     }
     let unknown: Vec<_> = brokers.keys().filter(|id| !derived.configs().knows_static_configs(**id)).collect();
     if !unknown.is_empty() {
-        let brokers = if unknown.len() == 1 { "broker" } else { "brokers" };
-        notes.push(format!("unknown for {brokers} {}; add --server-properties FILE for each", join_and(&unknown)));
+        let brokers = join_with_noun("broker", &unknown);
+        notes.push(format!("unknown for {brokers}; add --server-properties FILE for each"));
     }
     (!notes.is_empty()).then(|| format!("static configs: {}", notes.join("; ")))
 }

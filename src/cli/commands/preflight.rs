@@ -114,7 +114,7 @@ pub(crate) fn run(args: &PreflightArgs, global: &GlobalArgs, console: &mut Conso
         (true, false) => UpgradeType::SafeDowngrade,
         (true, true) => UpgradeType::UnsafeDowngrade,
     };
-    let mut request = Request::parse(&args.targets, kind).map_err(|e| usage(e.to_string()))?;
+    let mut request = Request::parse(&args.targets, kind).map_err(usage)?;
     request.retirements.extend(args.decommission.iter().map(|id| (RetirementKind::Decommission, *id)));
     request.retirements.extend(args.unregister.iter().map(|id| (RetirementKind::Unregister, *id)));
     let variants: &[KafkaVariant] = match args.kafka {

@@ -9,7 +9,7 @@ use crate::diagnosis::{PointInTime, rule_runner};
 use crate::evidence::CopyIdentity;
 use crate::model::Id;
 use crate::model::configs::{ConfigSource, EffectiveConfigs};
-use crate::predict::outage::{Component, ComponentError, FailedComponents, Impact, Outage};
+use crate::predict::outage::{Component, FailedComponents, Impact, Outage};
 use crate::render::formats::json;
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use crate::render::pages::whatif::{add_shutdown_note, each_broker_page, outage_page};
@@ -55,7 +55,7 @@ pub(crate) struct WhatifArgs {
 #[derive(Clone, Debug)]
 struct Components(Vec<Component>);
 
-fn parse_components(text: &str) -> Result<Components, ComponentError> {
+fn parse_components(text: &str) -> Result<Components, String> {
     let mut unique: Vec<Component> = Vec::new();
     for part in text.split(',') {
         let part: Component = part.parse()?;
@@ -150,7 +150,7 @@ pub(crate) fn run(args: &WhatifArgs, global: &GlobalArgs, console: &mut Console<
     let state = audit.audited_state();
     let configs = EffectiveConfigs::new(state.image(), properties.as_ref());
     let (outages, mut page, is_harmful) = if let Some(Components(parts)) = &args.parts {
-        let failed = FailedComponents::resolve(state.image(), parts).map_err(|error| usage(error.to_string()))?;
+        let failed = FailedComponents::resolve(state.image(), parts).map_err(usage)?;
         let outage = Outage::simulate(configs, failed);
         let (page, is_harmful) = (outage_page(&outage), outage.is_harmful());
         (vec![outage], page, is_harmful)

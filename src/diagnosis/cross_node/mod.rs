@@ -6,7 +6,7 @@ use super::{Cause, Scope};
 use crate::base::error::Location;
 use crate::base::ids::{NodeId, Offset};
 use crate::base::problem::{Code, DataLoss, Defect, Fix, Problem, Severity, StartupEffect};
-use crate::base::text::{Thousands, Utc, counted, join_and};
+use crate::base::text::{Thousands, Utc, counted, join_and, join_with_noun};
 use crate::diagnosis::node_files::metadata_files::lost_objects_detail;
 use crate::evidence::log_dirs::registered_dirs;
 use crate::evidence::{Cluster, Fork, ForkKind, NodeIndex, compare_snapshots, normalize_cluster_id, overlap};
@@ -60,7 +60,7 @@ fn singular_or_plural<'a>(nodes: &[NodeIndex], one: &'a str, many: &'a str) -> &
 
 /// `voter 3`, or `voters 4 and 5`.
 pub(crate) fn format_voters(ids: &[NodeId]) -> String {
-    format!("{} {}", if ids.len() == 1 { "voter" } else { "voters" }, join_and(ids))
+    join_with_noun("voter", ids)
 }
 
 fn check_partly_applied_plan(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {

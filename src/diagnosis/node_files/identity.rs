@@ -19,7 +19,7 @@ fn meta_properties_problem(code: Code, dir: &LogDir, summary: impl Into<String>)
 }
 
 fn metadata_version(image: &Image) -> Option<i16> {
-    image.features().metadata_version().map(|(metadata_version, _)| metadata_version)
+    image.features().metadata_version().map(|(level, _)| level)
 }
 
 /// Compares a node's log directories with each other and with the cluster id of its metadata.
@@ -52,10 +52,7 @@ pub(super) fn check_dir_identities(node: &Node, image: Option<&Image>, problems:
                 let problem = mismatch(format!("log directory {name} has a reserved directory.id"));
                 problems.push(problem.expected_found("a random id", format!("directory.id {id}")));
             }
-            None if image
-                .and_then(metadata_version)
-                .is_none_or(|metadata_version| metadata_version >= levels::DIRECTORY_ASSIGNMENT) =>
-            {
+            None if image.and_then(metadata_version).is_none_or(|level| level >= levels::DIRECTORY_ASSIGNMENT) => {
                 let problem =
                     meta_properties_problem(Code::NoDirectoryId, dir, "the log directory has no directory.id");
                 problems.push(problem.kafka_behavior("gives it one at start, from 3.7 on"));

@@ -138,8 +138,8 @@ pub(crate) fn rank_by_startup_effect(problems: &Problems, election: &Election<'_
 
 /// A detail row with what administrators set in a node's records from an offset on.
 pub(crate) fn lost_objects_detail(node: &Node, from: Offset, other: Option<&State>) -> Option<(String, String)> {
-    let objects: Vec<String> = lost_objects(node, from, other).into_iter().rev().collect();
-    (!objects.is_empty()).then(|| ("at risk".to_owned(), join_and(&objects)))
+    let objects = lost_objects(node, from, other);
+    (!objects.is_empty()).then(|| ("at risk".to_owned(), join_and(objects.iter().rev())))
 }
 
 /// Whether `other` is only what the damage of `problem` looks like from further on.

@@ -10,15 +10,15 @@ mod segments;
 
 use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, Fix, Problem, Problems, Severity, StartupEffect};
-use crate::base::text::{counted, join_and};
+use crate::base::text::{counted, join_with_noun};
 use crate::evidence::log_dirs::{
     DirSuffix, LogDir, METADATA_TOPIC, PartitionDir, StateWithDeletedTopics, is_controller, registered_dirs,
 };
 use crate::evidence::{Cluster, Node};
 use crate::image::Image;
 use crate::predict::partition_dirs::ReplicaInventory;
+use itertools::Itertools as _;
 use rayon::prelude::*;
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// Checks the log directories of every node against the metadata to keep, or against its own if that has diverged.
@@ -208,10 +208,9 @@ fn check_deleted_topics(node: &Node, metadata: &StateWithDeletedTopics) -> Optio
             && metadata.missing_records().is_none()
     };
     let deleted = node.log_dirs.iter().flat_map(|dir| &dir.partitions).filter(is_deleted);
-    let topics: BTreeSet<&str> = deleted.map(PartitionDir::topic).collect();
-    let topics: Vec<&str> = topics.into_iter().collect();
-    let noun = if topics.len() == 1 { "topic" } else { "topics" };
-    let summary = format!("the messages of the deleted {noun} {} are still in -delete directories", join_and(&topics));
+    let topics: Vec<&str> = deleted.map(PartitionDir::topic).sorted().dedup().collect();
+    let summary =
+        format!("the messages of the deleted {} are still in -delete directories", join_with_noun("topic", &topics));
     let problem = Problem::new(Code::DeletedTopicData, Location::file(node.path()), summary);
     let fix = Fix::new("save a copy of the -delete directories before a broker starts").when("if that was a mistake");
     (!topics.is_empty()).then(|| problem.kafka_behavior("deletes them permanently, a minute after it starts").fix(fix))

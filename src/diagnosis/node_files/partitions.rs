@@ -128,10 +128,9 @@ fn check_unassigned_dir(
             problem(Code::OrphanDirectory, format!("topic {} has no partition {partition}", dir.topic()))
         }
         (DirClass::NotAReplica, _) => {
-            let replicas: Vec<i32> =
-                image.partition_view(image.topics().by_id(id)?.partition(partition)?).replicas.iter().collect();
+            let view = image.partition_view(image.topics().by_id(id)?.partition(partition)?);
             problem(Code::NotAReplica, format!("broker {broker} has no replica of {name}"))
-                .expected_found(format!("replicas {}", join_and(&replicas)), format!("broker {broker}"))
+                .expected_found(format!("replicas {}", join_and(view.replicas.iter())), format!("broker {broker}"))
         }
         _ => return None,
     };

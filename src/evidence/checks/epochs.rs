@@ -6,7 +6,7 @@ use crate::base::ids::{Epoch, NodeId, Offset};
 use crate::base::problem::{Code, Defect, DefectDetail, Defects, Severity};
 use crate::image::State;
 use crate::log::{Batch, LeaderEpochs, Log, QuorumState};
-use crate::record::{self, ControlRecord, LeaderChangeMessage};
+use crate::record::{self, ControlRecord};
 use itertools::Itertools;
 use std::collections::BTreeSet;
 
@@ -191,11 +191,7 @@ fn leader_change(batch: &Batch<'_>) -> Option<NodeId> {
         return None;
     }
     let first = batch.records().next()?.ok()?;
-    let key = first.key?;
-    if record::control_type(key) != Ok(LeaderChangeMessage::TYPE) {
-        return None;
-    }
-    match record::read_control(key, first.value?) {
+    match record::read_control(first.key?, first.value?) {
         Ok(ControlRecord::LeaderChange(change)) => Some(NodeId(change.leader_id)),
         _ => None,
     }

@@ -6,9 +6,10 @@
 use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, DefectDetail, Defects, Severity};
 use crate::diff::{Action, Difference, Selection, diff};
-use crate::image::{RecordResolver, State};
+use crate::image::{Image, State};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs;
+use crate::kafka::features::ELR_VERSION;
 use crate::model::{FieldChange, Id, Value};
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -19,67 +20,50 @@ pub fn check_snapshot_content(replayed: &State, loaded: &State) -> Defects {
     let mut defects = Defects::default();
     let has_same_end = replayed.image().provenance().offset == loaded.image().provenance().offset;
     if let Some(snapshot) = loaded.image().log().snapshot().filter(|_| has_same_end) {
-        let (limits, location) = (SnapshotWriterLimits::new(replayed), Location::file(Arc::clone(&snapshot.path)));
+        let location = Location::file(Arc::clone(&snapshot.path));
         let Ok(()) = diff(replayed, loaded, &Selection::snapshot_contents(), &mut |difference: Difference| {
-            defects.push(difference_defect(&difference, limits.explain(&difference), replayed, location.clone()));
+            defects.push(difference_defect(&difference, replayed, location.clone()));
             Ok::<_, Infallible>(())
         });
     }
     defects
 }
 
-/// Models what Kafka's snapshot writer cannot represent at a state's feature levels.
+/// Explains a difference that is expected, because Kafka's snapshot writer cannot represent it at these feature levels.
 // Kafka: ImageWriterOptions.handleLoss, PartitionRegistration.toRecord.
-struct SnapshotWriterLimits<'a> {
-    records: RecordResolver<'a>,
-    level: i16,
-    has_elr: bool,
-}
-
-impl<'a> SnapshotWriterLimits<'a> {
-    fn new(state: &'a State) -> Self {
-        let features = state.image().features();
-        Self {
-            records: state.image().records(),
-            level: features.metadata_version().map_or(1, |(level, _)| level),
-            has_elr: features.level("eligible.leader.replicas.version") > 0,
+fn explain_difference(image: &Image, difference: &Difference) -> Option<String> {
+    let level = image.features().metadata_version().map_or(1, |(level, _)| level);
+    let has_elr = image.features().level(ELR_VERSION) > 0;
+    let is_removed = difference.action == Action::Removed;
+    let only = |names: &[&str]| {
+        difference.action == Action::Changed && difference.fields.iter().all(|field| names.contains(&&*field.name))
+    };
+    let below = |needed: i16, what: &str| {
+        (level < needed)
+            .then(|| format!("a snapshot at metadata.version {level} cannot hold {what}; that needs {needed}"))
+    };
+    match &difference.id {
+        Id::Partition(..) if !has_elr && only(&["elr", "lastKnownElr"]) => {
+            Some("Kafka's writer leaves ELR out while the feature is off".into())
         }
-    }
-
-    /// Returns the explanation if the difference is expected.
-    fn explain(&self, difference: &Difference) -> Option<String> {
-        let is_removed = difference.action == Action::Removed;
-        let only = |names: &[&str]| {
-            difference.action == Action::Changed && difference.fields.iter().all(|field| names.contains(&&*field.name))
-        };
-        let below = |level: i16, what: &str| {
-            (self.level < level).then(|| {
-                format!("a snapshot at metadata.version {} cannot hold {what}; that needs {level}", self.level)
-            })
-        };
-        match &difference.id {
-            Id::Partition(..) if !self.has_elr && only(&["elr", "lastKnownElr"]) => {
-                Some("Kafka's writer leaves ELR out while the feature is off".into())
-            }
-            Id::Partition(..) if only(&["directories"]) => below(17, "directories of replicas"),
-            Id::Broker(_) if only(&["logDirs"]) => below(17, "log directories of brokers"),
-            Id::Broker(_) if only(&["cordonedLogDirs"]) => below(30, "cordoned directories"),
-            Id::Broker(_) if only(&["isMigratingZkBroker"]) => below(8, "that a broker migrates from ZooKeeper"),
-            Id::Config(resource, key)
-                if is_removed && !configs::survives_replay(ConfigResourceType(resource.kind), key) =>
-            {
-                Some("Kafka 4.2 and later drop keys that they do not know when they load a log".into())
-            }
-            _ if is_removed => {
-                let first = self.records.min_metadata_version(difference.before_record?)?;
-                below(first.level, first.description)
-            }
-            _ => None,
+        Id::Partition(..) if only(&["directories"]) => below(17, "directories of replicas"),
+        Id::Broker(_) if only(&["logDirs"]) => below(17, "log directories of brokers"),
+        Id::Broker(_) if only(&["cordonedLogDirs"]) => below(30, "cordoned directories"),
+        Id::Broker(_) if only(&["isMigratingZkBroker"]) => below(8, "that a broker migrates from ZooKeeper"),
+        Id::Config(resource, key)
+            if is_removed && !configs::survives_replay(ConfigResourceType(resource.kind), key) =>
+        {
+            Some("Kafka 4.2 and later drop keys that they do not know when they load a log".into())
         }
+        _ if is_removed => {
+            let first = image.records().min_metadata_version(difference.before_record?)?;
+            below(first.level, first.description)
+        }
+        _ => None,
     }
 }
 
-fn difference_defect(difference: &Difference, cause: Option<String>, replayed: &State, location: Location) -> Defect {
+fn difference_defect(difference: &Difference, replayed: &State, location: Location) -> Defect {
     let (name, object) =
         (location.file.as_ref().and_then(|file| file.file_name()).unwrap_or_default().display(), difference.describe());
     let summary = match difference.action {
@@ -88,6 +72,7 @@ fn difference_defect(difference: &Difference, cause: Option<String>, replayed: &
         Action::Recreated | Action::IdChanged => format!("{name} has another id for {object} than the log"),
         Action::Changed => format!("{name} has another value for {object} than the log"),
     };
+    let cause = explain_difference(replayed.image(), difference);
     let summary = cause.iter().fold(summary, |summary, cause| format!("{summary}: {cause}"));
     let mut defect = Defect::new(Code::SnapshotDiffersFromLog, location.clone(), summary);
     if difference.action == Action::Changed {

@@ -5,8 +5,8 @@ use super::partition_summary::PartitionSummary;
 use crate::base::error::{Error, Result};
 use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::log::{
-    BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, LeaderEpochs, LogOptions, MetaProperties, PartitionMetadata,
-    SideFileError, parse_log_file_offset,
+    BACKUP_DIR_PREFIX, BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, LeaderEpochs, LogOptions, MetaProperties,
+    PartitionMetadata, SideFileError, file_name, parse_log_file_offset,
 };
 use crate::source::{DirEntry, EntryKind, Storage};
 use rayon::prelude::*;
@@ -147,7 +147,7 @@ impl PartitionDir {
         dir.leader_epoch = epochs.and_then(|file| Some(file.entries.last()?.0));
         let mut newest = None;
         for file in storage.entries(&entry.path).unwrap_or_default() {
-            let name = file.path.file_name().unwrap_or_default().to_string_lossy();
+            let name = file_name(&file.path);
             match parse_log_file_offset(&name) {
                 // Kafka: LogLoader and ProducerStateManager throw NumberFormatException, which terminates the broker.
                 Some(Err(())) if file.kind == EntryKind::File => dir.misnamed_file = Some(name.into()),
@@ -224,10 +224,8 @@ impl LogDir {
             malformed_checkpoints: Vec::new(),
         };
         for entry in &entries {
-            let name = entry.path.file_name().unwrap_or_default().to_string_lossy();
-            if let Some((plan, _)) =
-                name.strip_prefix(crate::log::BACKUP_DIR_PREFIX).and_then(|rest| rest.split_once('-'))
-            {
+            let name = file_name(&entry.path);
+            if let Some((plan, _)) = name.strip_prefix(BACKUP_DIR_PREFIX).and_then(|rest| rest.split_once('-')) {
                 dir.recovery_backups.push((plan.to_owned(), entry.path.clone()));
             }
             match DirName::parse(&name) {
@@ -242,18 +240,19 @@ impl LogDir {
         });
         dir.unexpected_dirs.sort();
         dir.recovery_backups.sort();
-        dir.read_offset_checkpoints(&storage);
+        dir.read_offset_checkpoints();
         dir.mark_lost_messages();
         Ok(dir)
     }
 
-    fn read_offset_checkpoints(&mut self, storage: &Storage) {
+    fn read_offset_checkpoints(&mut self) {
         const MAX_BYTES: u64 = 4 << 20;
         const CLEANER: &str = "cleaner-offset-checkpoint";
         let ends = ["replication-offset-checkpoint", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint"];
         for name in ends.into_iter().chain([CLEANER]) {
-            let file = Some(self.path.join(name)).filter(|file| !storage.is_link(file) && storage.is_file(file));
-            let head = file.and_then(|file| storage.head(&file, MAX_BYTES).ok());
+            let file =
+                Some(self.path.join(name)).filter(|file| !self.storage.is_link(file) && self.storage.is_file(file));
+            let head = file.and_then(|file| self.storage.head(&file, MAX_BYTES).ok());
             let Some((bytes, _)) = head.filter(|(bytes, _)| (bytes.len() as u64) < MAX_BYTES) else { continue };
             let Some(entries) = parse_offset_checkpoint(&String::from_utf8_lossy(&bytes)) else {
                 self.malformed_checkpoints.extend((name != CLEANER).then_some(name));

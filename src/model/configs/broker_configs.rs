@@ -291,7 +291,7 @@ impl KeyComparison {
                     let brokers: Vec<_> = group.brokers.iter().copied().filter(|id| own.contains(id)).collect();
                     (!brokers.is_empty()).then(|| ValueGroup { value: group.value.clone(), brokers })
                 });
-                format!("differs: dynamic {}", join_and(&dynamic.collect::<Vec<_>>()))
+                format!("differs: dynamic {}", join_and(dynamic))
             }
             (ConfigAgreement::Differs, _) => "differs".to_owned(),
             (_, groups) => join_and(groups),

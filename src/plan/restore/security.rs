@@ -2,6 +2,7 @@
 
 use super::RestorePhase::{AddAcls, Credentials, RemoveAcls, Unrestorable};
 use super::{Difference, RestorePlanner, RestoreStep};
+use crate::base::text::capitalize;
 use crate::diff::Action;
 use crate::image::Image;
 use crate::kafka::admin_commands::{AclBinding, AdminCommand, ConfigChange};
@@ -93,26 +94,9 @@ fn acl_binding(image: &Image, record: RecordRef) -> Result<AclBinding, &'static 
 
 /// The name Kafka's tools use for an operation, or `None` if the resource type does not support it.
 // Kafka: AclEntry.supportedOperations of 4.4.0, SecurityUtils.operationName.
-fn operation_name(kind: AclResourceType, operation: AclOperation) -> Option<&'static str> {
+fn operation_name(kind: AclResourceType, operation: AclOperation) -> Option<String> {
     use AclOperation as O;
     use AclResourceType as R;
-    let name = match operation {
-        O::ALL_OPERATIONS => return Some("All"),
-        O::READ => "Read",
-        O::WRITE => "Write",
-        O::CREATE => "Create",
-        O::DELETE => "Delete",
-        O::ALTER => "Alter",
-        O::DESCRIBE => "Describe",
-        O::CLUSTER_ACTION => "ClusterAction",
-        O::DESCRIBE_CONFIGS => "DescribeConfigs",
-        O::ALTER_CONFIGS => "AlterConfigs",
-        O::IDEMPOTENT_WRITE => "IdempotentWrite",
-        O::CREATE_TOKENS => "CreateTokens",
-        O::DESCRIBE_TOKENS => "DescribeTokens",
-        O::TWO_PHASE_COMMIT => "TwoPhaseCommit",
-        _ => return None,
-    };
     let supported: &[O] = match kind {
         R::TOPIC => {
             &[O::READ, O::WRITE, O::CREATE, O::DELETE, O::ALTER, O::DESCRIBE, O::DESCRIBE_CONFIGS, O::ALTER_CONFIGS]
@@ -132,5 +116,6 @@ fn operation_name(kind: AclResourceType, operation: AclOperation) -> Option<&'st
         R::USER => &[O::CREATE_TOKENS, O::DESCRIBE_TOKENS],
         _ => &[],
     };
-    supported.contains(&operation).then_some(name)
+    let name = operation.name().filter(|_| operation == O::ALL_OPERATIONS || supported.contains(&operation))?;
+    Some(name.to_lowercase().split('_').map(capitalize).collect())
 }

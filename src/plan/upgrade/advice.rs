@@ -163,7 +163,7 @@ impl Adviser<'_> {
     }
 
     fn task_fixes(&self, task: NodeTask, nodes: &[BlockingNode], release: &str) -> Vec<Fix> {
-        let names = format_nodes(nodes);
+        let names = format_nodes(nodes.iter().copied());
         let registers = if nodes.len() == 1 { "it registers" } else { "they register" };
         let action = match task {
             NodeTask::Upgrade => format!("upgrade {names} to {release}"),
@@ -197,7 +197,7 @@ impl Adviser<'_> {
         });
         let more = (!others.is_empty()).then(|| {
             let replicas = if task == NodeTask::UnregisterBroker { ", after moving any replicas away" } else { "" };
-            Fix::new(format!("do the same for {}{replicas}", format_nodes(others)))
+            Fix::new(format!("do the same for {}{replicas}", format_nodes(others.iter().copied())))
         });
         fixes.chain(more).collect()
     }

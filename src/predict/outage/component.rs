@@ -1,6 +1,7 @@
 //! Parses the parts whose failure is simulated, and resolves them to nodes and directories.
 
 use crate::base::ids::Uuid;
+use crate::evidence::log_dirs::registered_dirs;
 use crate::image::Image;
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -22,17 +23,12 @@ pub enum Component {
     Directory(Uuid),
 }
 
-/// The error for an invalid or unknown part.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0}")]
-pub struct ComponentError(String);
-
 impl FromStr for Component {
-    type Err = ComponentError;
+    type Err = String;
 
     /// Parses `3` (a node), `broker:3`, `controller:3001`, `rack:a` or `directory:ID`.
-    fn from_str(text: &str) -> Result<Self, ComponentError> {
-        let invalid = || ComponentError("expected ID, broker:ID, controller:ID, rack:NAME or directory:ID".to_owned());
+    fn from_str(text: &str) -> Result<Self, String> {
+        let invalid = || "expected ID, broker:ID, controller:ID, rack:NAME or directory:ID".to_owned();
         let id = |text: &str| text.parse().ok().filter(|id| *id >= 0).ok_or_else(invalid);
         match text.split_once(':') {
             None => id(text).map(Self::Node),
@@ -83,7 +79,7 @@ impl FailedComponents {
     ///
     /// # Errors
     /// If a part does not exist. The message lists those that do.
-    pub fn resolve(image: &Image, components: &[Component]) -> Result<Self, ComponentError> {
+    pub fn resolve(image: &Image, components: &[Component]) -> Result<Self, String> {
         let mut failed = Self { components: components.iter().map(ToString::to_string).collect(), ..Self::default() };
         let voters: BTreeSet<i32> = voters(image).into_iter().collect();
         let cluster = image.cluster();
@@ -124,10 +120,7 @@ impl FailedComponents {
                 }
             };
             if !found {
-                return Err(ComponentError(format!(
-                    "there is no {component}{}",
-                    list_known_components(image, component)
-                )));
+                return Err(format!("there is no {component}{}", list_known_components(image, component)));
             }
         }
         // Kafka: LogManager.handleLogDirFailure halts a broker without any log directory.
@@ -161,10 +154,7 @@ fn broker_racks(image: &Image) -> impl Iterator<Item = (i32, Option<String>)> {
 }
 
 fn broker_log_dirs(image: &Image) -> impl Iterator<Item = (i32, Vec<Uuid>)> {
-    image.cluster().brokers().values().map(|broker| {
-        let view = image.broker_view(broker);
-        (broker.id, view.map_or_else(Vec::new, |view| view.log_dirs.iter().collect()))
-    })
+    image.cluster().brokers().keys().map(|&id| (id, registered_dirs(image, id)))
 }
 
 /// The voter that has its metadata log in a directory.

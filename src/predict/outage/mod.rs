@@ -6,7 +6,6 @@
 
 mod component;
 
-pub(crate) use component::ComponentError;
 pub use component::{Component, FailedComponents};
 
 use crate::image::{Image, Partition, PartitionView, Topic};

@@ -22,35 +22,35 @@ named! {
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
     pub enum DirClass {
         /// A replica that belongs here.
-        Expected = "expected",
+        Expected = "expected" => "as expected",
         /// A replica of this broker that is assigned to another of its log directories.
-        WrongLogDir = "wrong-directory",
+        WrongLogDir = "wrong-directory" => "in another log directory",
         /// One of several directories of one partition.
-        Duplicate = "duplicate",
+        Duplicate = "duplicate" => "there twice",
         /// Its name and its topic id refer to different topics.
-        Misnamed = "misnamed",
+        Misnamed = "misnamed" => "misnamed",
         /// Belongs to an older topic of the same name, which was deleted and recreated.
-        Recreated = "recreated",
+        Recreated = "recreated" => "of an older topic with the same name",
         /// The topic is not in the metadata.
-        UnknownTopic = "unknown-topic",
+        UnknownTopic = "unknown-topic" => "of an unknown topic",
         /// The topic has no such partition.
-        UnknownPartition = "unknown-partition",
+        UnknownPartition = "unknown-partition" => "of an unknown partition",
         /// The partition's replicas are on other brokers.
-        NotAReplica = "not-a-replica",
+        NotAReplica = "not-a-replica" => "of other brokers' partitions",
         /// Has no `partition.metadata`.
-        NoTopicId = "no-topic-id",
+        NoTopicId = "no-topic-id" => "without a topic id",
         /// Its `partition.metadata` cannot be parsed.
-        BadTopicId = "bad-topic-id",
+        BadTopicId = "bad-topic-id" => "with an unreadable topic id",
         /// A symlink, or an unreadable directory.
-        Unreadable = "unread",
+        Unreadable = "unread" => "not read",
         /// A future replica, for a move between disks.
-        Future = "future",
+        Future = "future" => "being copied (-future)",
         /// Renamed to `-stray` by a broker.
-        Stray = "stray",
+        Stray = "stray" => "stray",
         /// Renamed to `-delete` by a broker.
-        Delete = "delete",
+        Delete = "delete" => "to be deleted",
         /// There is no metadata to compare it with, or its node is unknown.
-        Unclassified = "unclassified",
+        Unclassified = "unclassified" => "without metadata to compare with",
     }
 }
 

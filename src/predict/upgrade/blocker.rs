@@ -94,14 +94,10 @@ pub(crate) fn find_blockers(
             continue;
         }
         let registered = cluster.registered_node(node).filter(|_| cause != BlockerCause::Software);
-        let (ranges, release) = match (refused_by, registered) {
-            (BlockingNode::ActiveController, _) => {
-                (Some(&cluster.active_controller.ranges), cluster.active_controller.release)
-            }
-            (_, registered) => (
-                registered.map(|registered| &registered.ranges),
-                registered.and_then(|registered| registered.release()),
-            ),
+        let (ranges, release) = if refused_by == BlockingNode::ActiveController {
+            (Some(&cluster.active_controller.ranges), cluster.active_controller.release)
+        } else {
+            (registered.map(|own| &own.ranges), registered.and_then(|own| own.release()))
         };
         let status = match (node, registered) {
             (BlockingNode::Broker(id), _) if down.contains(&id) => Some(NodeStatus::Down),

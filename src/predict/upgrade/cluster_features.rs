@@ -77,30 +77,21 @@ impl ActiveController {
 }
 
 /// How the static voters were determined.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum VoterSource {
     /// Named on the command line.
+    #[serde(rename = "named")]
     CommandLine,
     /// `controller.quorum.voters` of a file.
-    Config(Arc<Path>),
+    Config(#[serde(skip)] Arc<Path>),
     /// The last leader change, which in a static quorum lists the static voters.
     LeaderChange,
     /// `quorum-state` of a static quorum.
     QuorumState,
     /// Unknown.
+    #[serde(rename = "nowhere")]
     Unknown,
-}
-
-impl Serialize for VoterSource {
-    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(match self {
-            Self::CommandLine => "named",
-            Self::Config(_) => "config",
-            Self::LeaderChange => "leader-change",
-            Self::QuorumState => "quorum-state",
-            Self::Unknown => "nowhere",
-        })
-    }
 }
 
 impl VoterSource {

@@ -1,6 +1,6 @@
 //! Brokers and controllers as a feature update sees them: by the ranges that they registered.
 
-use crate::base::text::{Thousands, join_and};
+use crate::base::text::{Thousands, join_with_noun};
 use crate::kafka::decommission::DECOMMISSIONED_FEATURE;
 use crate::kafka::features;
 use crate::kafka::levels::{self, METADATA_VERSION};
@@ -68,31 +68,25 @@ pub(super) fn parse_registration<'a>(
     fenced: bool,
     listed: impl Iterator<Item = (Text<'a>, i16, i16)>,
 ) -> RegisteredNode {
-    let (mut ranges, mut repeated, mut decommissioned) = (SupportedRanges::new(), Vec::new(), false);
+    let mut node = RegisteredNode { id, fenced, registration: Some(registration), ..RegisteredNode::default() };
+    let mut ranges = SupportedRanges::new();
     for (name, min, max) in listed {
         if name.bytes() == DECOMMISSIONED_FEATURE.as_bytes() {
-            if decommissioned {
-                repeated.push(DECOMMISSIONED_FEATURE.into());
+            if node.decommissioned {
+                node.repeated_features.push(DECOMMISSIONED_FEATURE.into());
             }
-            decommissioned = true;
+            node.decommissioned = true;
             continue;
         }
         let name: Arc<str> = name.to_str().into();
         if ranges.len() >= MAX_FEATURES && !ranges.contains_key(&name) {
             continue;
         }
-        if ranges.insert(name.clone(), (min, max)).is_some() && repeated.len() < MAX_FEATURES {
-            repeated.push(name);
+        if ranges.insert(name.clone(), (min, max)).is_some() && node.repeated_features.len() < MAX_FEATURES {
+            node.repeated_features.push(name);
         }
     }
-    RegisteredNode {
-        id,
-        ranges: Arc::new(ranges),
-        decommissioned,
-        fenced,
-        repeated_features: repeated,
-        registration: Some(registration),
-    }
+    RegisteredNode { ranges: Arc::new(ranges), ..node }
 }
 
 /// The ranges that a release registers.
@@ -125,22 +119,20 @@ impl BlockingNode {
 }
 
 /// `broker 1 and controllers 3, 4 and 5`, or `1,000 brokers`.
-pub(crate) fn format_nodes(nodes: &[BlockingNode]) -> String {
-    let (mut brokers, mut controllers) = (Vec::new(), Vec::new());
-    for node in nodes.iter().collect::<BTreeSet<_>>() {
+pub(crate) fn format_nodes(nodes: impl IntoIterator<Item = BlockingNode>) -> String {
+    let (mut active, mut brokers, mut controllers) = (None, Vec::new(), Vec::new());
+    for node in BTreeSet::from_iter(nodes) {
         match node {
-            BlockingNode::Broker(id) => brokers.push(*id),
-            BlockingNode::Controller(id) => controllers.push(*id),
-            BlockingNode::ActiveController => {}
+            BlockingNode::Broker(id) => brokers.push(id),
+            BlockingNode::Controller(id) => controllers.push(id),
+            BlockingNode::ActiveController => active = Some("the active controller".to_owned()),
         }
     }
     let name = |role: &str, ids: Vec<i32>| match ids.len() {
         0 => None,
-        1 => Some(format!("{role} {}", join_and(&ids))),
-        2..=7 => Some(format!("{role}s {}", join_and(&ids))),
+        1..=7 => Some(join_with_noun(role, &ids)),
         many => Some(format!("{} {role}s", Thousands(many as u64))),
     };
-    let active = nodes.contains(&BlockingNode::ActiveController).then(|| "the active controller".to_owned());
     let all = [active, name("broker", brokers), name("controller", controllers)];
     all.into_iter().flatten().collect::<Vec<_>>().join(" and ")
 }

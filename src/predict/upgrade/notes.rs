@@ -82,18 +82,14 @@ pub(crate) fn collect_notes(
             );
             add("open-ranges", message);
         }
-        if !controller.decommissioned {
-            continue;
-        }
-        if is_live(&id) {
+        if controller.decommissioned && is_live(&id) {
             let message = format!(
                 "controller {id} is decommissioned but still a voter: patched Kafka may accept a level that it can't \
                  read"
             );
             add("decommissioned-voter", message);
         }
-
-        if controller.ranges.is_empty() {
+        if controller.decommissioned && controller.ranges.is_empty() {
             let message = format!(
                 "controller {id} is decommissioned and lists no levels, so stock Kafka treats every feature as 0 to 0"
             );

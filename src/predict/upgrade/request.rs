@@ -60,11 +60,6 @@ pub struct Request {
     pub candidate_levels: &'static [i16],
 }
 
-/// The error for an invalid request.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0}")]
-pub(crate) struct InvalidRequest(String);
-
 impl Request {
     /// Parses one release (`4.4`, `4.3.1`) or level of metadata.version (`4.4-IV2`), or any number of `FEATURE=LEVEL`.
     /// The level of metadata.version may be a number, a name or a release.
@@ -72,12 +67,10 @@ impl Request {
     /// # Errors
     /// If an argument is invalid, a feature is repeated, or a release is combined with other arguments.
     // Kafka: FeatureCommand.handleUpgradeOrDowngrade.
-    pub(crate) fn parse(args: &[String], kind: UpgradeType) -> Result<Self, InvalidRequest> {
+    pub(crate) fn parse(args: &[String], kind: UpgradeType) -> Result<Self, String> {
         if let Some(arg) = args.iter().find(|arg| !arg.contains('=')) {
             if args.len() > 1 {
-                return Err(InvalidRequest(format!(
-                    "the release {arg} sets all features and cannot be combined with other arguments"
-                )));
+                return Err(format!("the release {arg} sets all features and cannot be combined with other arguments"));
             }
             let mut request = parse_release(arg).map(|level| Self::for_release(level, kind))?;
             request.release_as_typed = Some(arg.clone());
@@ -90,7 +83,7 @@ impl Request {
         for arg in args {
             let change = parse_change(arg, kind)?;
             if changes.iter().any(|c| c.feature == change.feature) {
-                return Err(InvalidRequest(format!("{} is given two levels", change.feature)));
+                return Err(format!("{} is given two levels", change.feature));
             }
             changes.push(change);
         }
@@ -132,22 +125,20 @@ impl Request {
     }
 }
 
-fn parse_release(arg: &str) -> Result<&'static Level, InvalidRequest> {
+fn parse_release(arg: &str) -> Result<&'static Level, String> {
     let level = levels::level_by_name(arg).or_else(|| levels::level_of_release(arg).and_then(levels::level));
-    level.ok_or_else(|| {
-        InvalidRequest(format!("{arg}: expected FEATURE=LEVEL or a known release, such as 4.4 or 4.4-IV2"))
-    })
+    level.ok_or_else(|| format!("{arg}: expected FEATURE=LEVEL or a known release, such as 4.4 or 4.4-IV2"))
 }
 
-fn parse_change(arg: &str, kind: UpgradeType) -> Result<FeatureChange, InvalidRequest> {
+fn parse_change(arg: &str, kind: UpgradeType) -> Result<FeatureChange, String> {
     let (feature, value) = arg.split_once('=').unwrap_or((arg, ""));
     let level = match value.parse() {
         Ok(level) => level,
         Err(_) if feature == METADATA_VERSION => parse_release(value)?.level,
-        Err(_) => return Err(InvalidRequest(format!("{arg}: a level is a number, as in group.version=1"))),
+        Err(_) => return Err(format!("{arg}: a level is a number, as in group.version=1")),
     };
     if feature.is_empty() {
-        return Err(InvalidRequest(format!("{arg}: no feature is named")));
+        return Err(format!("{arg}: no feature is named"));
     }
     Ok(FeatureChange { feature: feature.into(), level, kind })
 }
@@ -158,7 +149,7 @@ mod tests {
 
     fn parse_to_text(args: &[&str], kind: UpgradeType) -> Result<String, String> {
         let args: Vec<String> = args.iter().map(|&w| w.to_owned()).collect();
-        let request = Request::parse(&args, kind).map_err(|e| e.to_string())?;
+        let request = Request::parse(&args, kind)?;
         let changes = request.changes.iter().map(|c| format!("{}={}", c.feature, c.level));
         Ok(changes.collect::<Vec<_>>().join(" "))
     }

@@ -14,14 +14,7 @@ pub(crate) const R43: Release = Release::new(4, 3);
 pub(crate) const R44: Release = Release::new(4, 4);
 
 pub(crate) fn node_with_ranges(id: i32, ranges: Arc<SupportedRanges>) -> RegisteredNode {
-    RegisteredNode {
-        id,
-        ranges,
-        decommissioned: false,
-        fenced: false,
-        repeated_features: Vec::new(),
-        registration: None,
-    }
+    RegisteredNode { id, ranges, ..RegisteredNode::default() }
 }
 
 pub(crate) fn decommissioned(id: i32, ranges: Arc<SupportedRanges>) -> RegisteredNode {

@@ -19,16 +19,6 @@ pub(crate) fn action_mark(action: Action) -> (&'static str, Option<Tone>) {
     }
 }
 
-pub(crate) fn describe_action(action: Action) -> &'static str {
-    match action {
-        Action::Added => "created",
-        Action::Removed => "removed",
-        Action::Changed => "changed",
-        Action::Recreated => "deleted and created again",
-        Action::IdChanged => "unchanged except for its id",
-    }
-}
-
 /// One row per field that has a value on either side: `leader  1 -> 2`.
 pub(crate) fn field_rows<'a>(
     id: Option<&Id>,

@@ -3,7 +3,6 @@
 use crate::base::text::{ByteSize, Thousands, counted, join_and};
 use crate::evidence::{Cluster, CommitProof, NodeIndex, state_changing_records};
 use crate::plan::Assessment;
-use crate::predict::partition_dirs::DirClass;
 use crate::render::{Page, Row, Tone};
 use itertools::Itertools as _;
 
@@ -73,7 +72,7 @@ impl Page {
             }
             for (dir, classifications) in node.log_dirs.iter().zip(&diagnosis.inventories[index].classifications) {
                 let counts = classifications.iter().map(|dir| dir.class).sorted().dedup_with_count();
-                let classes = counts.map(|(n, class)| format!("{} {}", Thousands(n as u64), describe_class(class)));
+                let classes = counts.map(|(n, class)| format!("{} {}", Thousands(n as u64), class.label()));
                 let classes: Vec<String> = classes.collect();
                 if classes.is_empty() && node.log_dirs.len() == 1 && node.has_records() {
                     continue;
@@ -127,24 +126,4 @@ fn log_end_row(cluster: &Cluster, index: NodeIndex) -> Row {
     ];
     parts.extend(notes.into_iter().filter(|(applies, _)| *applies).map(|(_, note)| note.to_owned()));
     Row::new(cluster.node_name(index), parts.join("; ")).with_tone(is_damaged.then_some(Tone::Error))
-}
-
-fn describe_class(class: DirClass) -> &'static str {
-    match class {
-        DirClass::Expected => "as expected",
-        DirClass::WrongLogDir => "in another log directory",
-        DirClass::Duplicate => "there twice",
-        DirClass::Misnamed => "misnamed",
-        DirClass::Recreated => "of an older topic with the same name",
-        DirClass::UnknownTopic => "of an unknown topic",
-        DirClass::UnknownPartition => "of an unknown partition",
-        DirClass::NotAReplica => "of other brokers' partitions",
-        DirClass::NoTopicId => "without a topic id",
-        DirClass::BadTopicId => "with an unreadable topic id",
-        DirClass::Unreadable => "not read",
-        DirClass::Future => "being copied (-future)",
-        DirClass::Stray => "stray",
-        DirClass::Delete => "to be deleted",
-        DirClass::Unclassified => "without metadata to compare with",
-    }
 }

@@ -3,7 +3,7 @@
 use super::plan::{fix_rows, loss_rows, step_rows};
 use super::problem::evidence_rows;
 use crate::base::problem::Severity;
-use crate::base::text::{Thousands, counted, join_and, sentence};
+use crate::base::text::{Thousands, counted, join_and, join_with_noun, sentence};
 use crate::diagnosis::{Situation, format_voters};
 use crate::evidence::log_dirs::is_controller;
 use crate::evidence::{ClusterRelation, IdCollision, Node, short_path};
@@ -122,14 +122,11 @@ fn node_label(node: &Node, all: &[Assessment]) -> String {
 
 /// What clusters that share an id or a beginning have to do with each other, in sentences.
 pub(crate) fn describe_collisions(all: &[Assessment], collisions: &[IdCollision]) -> Vec<String> {
-    let nodes = |cluster: usize| {
-        join_and(&all[cluster].cluster.nodes.iter().map(|node| node_label(node, all)).collect::<Vec<_>>())
-    };
+    let nodes = |cluster: usize| join_and(all[cluster].cluster.nodes.iter().map(|node| node_label(node, all)));
     let with = |relation| collisions.iter().filter(move |pair| pair.relation == relation);
     let clusters = |relation| {
         let indexes: BTreeSet<usize> = with(relation).flat_map(|pair| [pair.older, pair.newer]).collect();
-        (!indexes.is_empty())
-            .then(|| join_and(&indexes.into_iter().map(|index| cluster_label(&all[index], all)).collect::<Vec<_>>()))
+        (!indexes.is_empty()).then(|| join_and(indexes.into_iter().map(|index| cluster_label(&all[index], all))))
     };
     let replaced = with(ClusterRelation::Replaced).map(|pair| {
         let (newer, older) = (nodes(pair.newer), nodes(pair.older));
@@ -304,13 +301,14 @@ fn describe_quorum(image: &Image) -> String {
             "voters are in controller.quorum.voters of each node".to_owned()
         }
         [] => "voters unknown: their records are missing".to_owned(),
-        [voter] => format!("voter {voter}"),
-        all => format!("voters {}", join_and(all)),
+        all => join_with_noun("voter", all),
     }];
     parts.extend(leader.filter(|id| !voters.contains(id)).map(|id| format!("last leader {id}")));
     let decommissioned: Vec<i32> = image.decommissioned_controllers().map(|(controller, _)| controller.id).collect();
-    let noun = if decommissioned.len() == 1 { "controller" } else { "controllers" };
-    parts.extend((!decommissioned.is_empty()).then(|| format!("{noun} {} decommissioned", join_and(&decommissioned))));
+    parts.extend(
+        (!decommissioned.is_empty())
+            .then(|| format!("{} decommissioned", join_with_noun("controller", &decommissioned))),
+    );
     parts.join("; ")
 }
 

@@ -162,8 +162,8 @@ fn quorum_rows(image: &Image) -> Vec<Row> {
     let describe = |voter: &Voter| {
         let directory =
             directory_name(voter.directory_id).map_or_else(|| voter.directory_id.to_string(), str::to_owned);
-        let endpoints = voter.endpoints.iter().map(|e| format!("{} {}:{}", e.name, e.host, e.port)).collect::<Vec<_>>();
-        format!("{}  {directory}  {}", voter.id, join_and(&endpoints))
+        let endpoints = voter.endpoints.iter().map(|e| format!("{} {}:{}", e.name, e.host, e.port));
+        format!("{}  {directory}  {}", voter.id, join_and(endpoints))
     };
     let note = |voter: &Voter| if controllers.contains_key(&voter.id.0) { "" } else { ", not registered" };
     let voters = quorum.voters().into_iter().flat_map(|set| &set.voters);

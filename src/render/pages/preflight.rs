@@ -80,8 +80,7 @@ impl PreflightPage<'_> {
             format!("No: {obstacle}.")
         } else if !preflight.configs.refused.is_empty() && answer.blockers.iter().all(only_needs_upgrade) {
             let refused: Vec<_> = preflight.configs.refused.iter().collect();
-            let release = refused.iter().map(|problem| problem.release.to_string()).next().unwrap_or_default();
-            format!("No: {} would not start on Kafka {release}.", format_config_owners(&refused))
+            format!("No: {} would not start on Kafka {}.", format_config_owners(&refused), refused[0].release)
         } else if !answer.blockers.is_empty() {
             return (self.blocked_headline(), true);
         } else {
@@ -102,9 +101,7 @@ impl PreflightPage<'_> {
                 Some("the migration from ZooKeeper is not finished, and Kafka 4.x cannot finish it".to_owned())
             }
             RemedyAction::FinishMigration => {
-                let left = format_nodes(&Vec::from_iter(
-                    cluster.zk_brokers_after_migration.iter().map(|id| BlockingNode::Broker(*id)),
-                ));
+                let left = format_nodes(cluster.zk_brokers_after_migration.iter().map(|id| BlockingNode::Broker(*id)));
                 Some(format!("the migration left {left} in ZooKeeper mode, which Kafka 4.x does not have"))
             }
             RemedyAction::IntermediateUpgrade { .. } => {
@@ -141,7 +138,7 @@ impl PreflightPage<'_> {
         let retire = |kind: RetirementKind| {
             let ids: Vec<_> =
                 retirements.iter().filter(|r| r.kind == kind).map(|r| BlockingNode::Controller(r.id)).collect();
-            (!ids.is_empty()).then(|| format!("{} can {kind} {}", kafka_variant_label(kind), format_nodes(&ids)))
+            (!ids.is_empty()).then(|| format!("{} can {kind} {}", kafka_variant_label(kind), format_nodes(ids)))
         };
         let mut parts: Vec<String> = RetirementKind::ALL.into_iter().filter_map(retire).collect();
         let then = if parts.is_empty() { "" } else { "then " };
@@ -166,7 +163,7 @@ impl PreflightPage<'_> {
         // People know a release by its metadata.version.
         match verdicts.iter().find(|verdict| verdict.change.feature == METADATA_VERSION) {
             Some(main) if self.preflight.request.release_level.is_some() => format_change(main),
-            _ => join_and(&verdicts.into_iter().map(format_change).collect::<Vec<_>>()),
+            _ => join_and(verdicts.into_iter().map(format_change)),
         }
     }
 
@@ -195,8 +192,8 @@ impl PreflightPage<'_> {
                 format!("refuses it: {} {}", format_blockers(group.iter().copied()), describe_blockers(group))
             }
             None => {
-                let skipped: Vec<_> = other.skipped.iter().map(|id| BlockingNode::Controller(*id)).collect();
-                format!("accepts it: it ignores decommissioned {}", format_nodes(&skipped))
+                let skipped = other.skipped.iter().map(|id| BlockingNode::Controller(*id));
+                format!("accepts it: it ignores decommissioned {}", format_nodes(skipped))
             }
         };
         Some(Row::new(other.variant.label(), text))
@@ -259,9 +256,8 @@ impl PreflightPage<'_> {
             rows.push(Row::new("not checked", "controller.quorum.voters; add --server-properties FILE"));
         }
         if !configs.unchecked_brokers.is_empty() && !self.main_verdict.commands.is_empty() {
-            let brokers: Vec<_> = configs.unchecked_brokers.iter().map(|id| BlockingNode::Broker(*id)).collect();
-            let message =
-                format!("the static configs of {}; add --server-properties FILE for each", format_nodes(&brokers));
+            let brokers = format_nodes(configs.unchecked_brokers.iter().map(|id| BlockingNode::Broker(*id)));
+            let message = format!("the static configs of {brokers}; add --server-properties FILE for each");
             rows.push(Row::new("not checked", message));
         }
         let important = notes.iter().filter(|note| note.is_important());
@@ -348,7 +344,7 @@ fn format_config_owners(problems: &[&ConfigProblem]) -> String {
     let mut files: Vec<_> = problems.iter().filter(|p| p.node.is_none()).filter_map(|p| p.file.as_ref()).collect();
     files.dedup();
     let files = files.into_iter().map(|file| format!("the node of {file}"));
-    join_and(&(!nodes.is_empty()).then(|| format_nodes(&nodes)).into_iter().chain(files).collect::<Vec<_>>())
+    join_and((!nodes.is_empty()).then(|| format_nodes(nodes)).into_iter().chain(files))
 }
 
 /// Whether a node is in use and merely runs an older release.
@@ -358,7 +354,7 @@ fn only_needs_upgrade(blocker: &Blocker) -> bool {
 }
 
 fn format_blockers<'a>(blockers: impl IntoIterator<Item = &'a Blocker>) -> String {
-    format_nodes(&blockers.into_iter().map(|blocker| blocker.node).collect::<Vec<_>>())
+    format_nodes(blockers.into_iter().map(|blocker| blocker.node))
 }
 
 /// Groups the nodes that one sentence can describe.

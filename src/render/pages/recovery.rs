@@ -10,11 +10,13 @@ use itertools::Itertools as _;
 const MAX_LISTED: usize = 3;
 const MAX_LISTED_LOSSES: usize = 20;
 
-fn note_rows(note: &Note, label: &str, verbose: bool) -> Vec<Row> {
-    let (tone, max) = match note.section {
-        NoteSection::Lost => (Some(Tone::Error), MAX_LISTED_LOSSES),
-        NoteSection::Changed => (None, MAX_LISTED),
-        _ => (Some(Tone::Warning), MAX_LISTED),
+fn note_rows(note: &Note, verbose: bool) -> Vec<Row> {
+    let (label, tone, max) = match note.section {
+        NoteSection::Lost => ("lost", Some(Tone::Error), MAX_LISTED_LOSSES),
+        NoteSection::Unwanted => ("may return", Some(Tone::Warning), MAX_LISTED),
+        NoteSection::Guessed => ("guessed", Some(Tone::Warning), MAX_LISTED),
+        NoteSection::Changed => ("changed", None, MAX_LISTED),
+        NoteSection::Remaining => ("remains", Some(Tone::Warning), MAX_LISTED),
     };
     let shown = if verbose || note.items.len() <= max + 1 { note.items.len() } else { max };
     let items = note.items[..shown].iter().map(|item| match &*item.detail {
@@ -41,7 +43,8 @@ pub(crate) fn recovery_page(
     saved_plan_path: Option<&str>,
     verbose: bool,
 ) -> Page {
-    let (mut page, outcome) = (Page::default(), &recovery.outcome);
+    let Recovery { source, outcome, notes, plan } = recovery;
+    let mut page = Page::default();
     match simpler_repair {
         Some(SimplerRepair::PlainStart) => page.line(
             format!("No repair seems necessary: `{audit_command}` finds nothing that prevents a start."),
@@ -65,7 +68,7 @@ pub(crate) fn recovery_page(
         page.line(format!("This plan brings back {size}. No loss was found."), Tone::Heading);
     }
     page.blank_line();
-    let mut rows = match &recovery.source {
+    let mut rows = match source {
         Some(source) => vec![
             Row::new("starts from", format!("{}: {}", source.path, source.reason)),
             Row::new(
@@ -77,39 +80,23 @@ pub(crate) fn recovery_page(
     };
     let quorum = if outcome.is_dynamic { "dynamic" } else { "static" };
     let nodes = format!("voters {} ({quorum}); brokers {}", join_and(&outcome.voters), join_and(&outcome.brokers));
-    rows.push(Row::new(
-        "cluster",
-        format!("{}, metadata.version {}", recovery.plan.cluster_id, MetadataVersionText(outcome.metadata_version)),
-    ));
+    let version = MetadataVersionText(outcome.metadata_version);
+    rows.push(Row::new("cluster", format!("{}, metadata.version {version}", plan.cluster_id)));
     rows.push(Row::new("nodes", nodes));
     rows.push(Row::new(
         "writes",
-        format!("{} on every node, with higher epochs and producer ids", recovery.plan.snapshot_name()),
+        format!("{} on every node, with higher epochs and producer ids", plan.snapshot_name()),
     ));
-    for note in &recovery.notes {
-        let label = match note.section {
-            NoteSection::Lost => "lost",
-            NoteSection::Unwanted => "may return",
-            NoteSection::Guessed => "guessed",
-            NoteSection::Changed => "changed",
-            NoteSection::Remaining => "remains",
-        };
-        rows.extend(note_rows(note, label, verbose));
-    }
+    rows.extend(notes.iter().flat_map(|note| note_rows(note, verbose)));
     page.rows(rows);
     page.blank_line();
     match saved_plan_path {
         None => page.line("Nothing was changed or saved. --out PLAN saves this plan for `kraftlens apply`.", Tone::Dim),
         Some(path) => {
-            page.line(format!("Plan {} is saved. It contains secrets.", recovery.plan.id()), Tone::Heading);
+            page.line(format!("Plan {} is saved. It contains secrets.", plan.id()), Tone::Heading);
+            let nodes = format_node_ids(plan);
             page.rows(vec![
-                Row::new(
-                    "step 1",
-                    format!(
-                        "run this on each of the nodes {}, and start none of them yet",
-                        format_node_ids(&recovery.plan)
-                    ),
-                ),
+                Row::new("step 1", format!("run this on each of the nodes {nodes}, and start none of them yet")),
                 Row::command("", format!("kraftlens apply {path} --node ID LOG_DIR...")),
                 Row::new("step 2", "start all nodes together, then restart the clients"),
             ]);

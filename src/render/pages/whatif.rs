@@ -4,6 +4,7 @@ use crate::base::text::{Thousands, Utc, counted, join_and};
 use crate::diagnosis::rule_runner::Audit;
 use crate::predict::outage::{AffectedPartition, Impact, Outage, QuorumOutcome};
 use crate::render::{Page, Row, Tone};
+use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
 /// How many brokers or partitions are shown; JSON has them all.
@@ -20,14 +21,12 @@ pub(super) fn capped_rows(all: impl ExactSizeIterator<Item = Row>) -> Vec<Row> {
 pub(crate) fn add_shutdown_note(page: &mut Page, audit: &Audit) {
     let Some((shutdown, before)) = &audit.shutdown else { return };
     page.blank_line();
-    if before.image().cluster().brokers().values().all(|broker| broker.fenced) {
-        page.line("The cluster is shut down, and these files do not have its earlier state.", None);
+    let text = if before.image().cluster().brokers().values().all(|broker| broker.fenced) {
+        "The cluster is shut down, and these files do not have its earlier state.".to_owned()
     } else {
-        page.line(
-            format!("This is based on the state before the shutdown at {}.", Utc(shutdown.last_event_time)),
-            None,
-        );
-    }
+        format!("This is based on the state before the shutdown at {}.", Utc(shutdown.last_event_time))
+    };
+    page.line(text, None);
 }
 
 /// The failure of each broker in turn. `command` makes the command line that shows a single one.
@@ -111,13 +110,10 @@ pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
                      are lost: add --server-properties FILE";
         rows.push(Row::new("unknown", text).with_tone(Tone::Warning));
     }
-    let mut leaders: Vec<(i32, u64)> =
-        outage.new_leaders_by_broker.iter().map(|(broker, count)| (*broker, *count)).collect();
-    leaders.sort_by_key(|(broker, count)| (std::cmp::Reverse(*count), *broker));
-    if !leaders.is_empty() {
-        let leaders: Vec<String> =
-            leaders.iter().map(|(broker, count)| format!("{} on broker {broker}", Thousands(*count))).collect();
-        rows.push(Row::new("new leaders", join_and(&leaders)));
+    if !outage.new_leaders_by_broker.is_empty() {
+        let leaders = outage.new_leaders_by_broker.iter().sorted_by_key(|(_, count)| std::cmp::Reverse(**count));
+        let leaders = leaders.map(|(broker, count)| format!("{} on broker {broker}", Thousands(*count)));
+        rows.push(Row::new("new leaders", join_and(leaders)));
     }
     rows.push(quorum_row(&outage.voters));
     page.rows(rows);

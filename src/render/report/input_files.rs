@@ -46,7 +46,7 @@ pub(super) fn to_html(cluster: &Cluster, server_properties: &[ServerProperties],
     let partitions: usize = cluster.log_dirs().map(|dir| dir.partitions.len()).sum();
     html! {
         p.intro {
-            "Read from " (text(&join_and(&Vec::from_iter(report.paths.iter().map(|path| path.display()))))) "."
+            "Read from " (text(&join_and(report.paths.iter().map(|path| path.display())))) "."
             @if partitions > 0 {
                 " The names and ids of " (Thousands(partitions as u64)) " partition directories were checked too."
             }

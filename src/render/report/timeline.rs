@@ -3,7 +3,7 @@
 use super::is_access_change;
 use super::markup::{MAX_ROWS, table, text, truncation_note};
 use crate::base::ids::{Offset, Timestamp};
-use crate::base::text::{ShortUtc, capitalize, counted, escape};
+use crate::base::text::{DAY_MS, ShortUtc, capitalize, counted, escape, named};
 use crate::history::{BrokerPhase, ClusterHistory, HistoryBounds, Interval, IntervalKind};
 use crate::log::{Log, Moment};
 use maud::{Markup, html};
@@ -29,30 +29,16 @@ enum Lane {
     Broker(i32),
 }
 
-/// What a bar means, the least severe first. This decides its color.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum BarSeverity {
-    Up,
-    AccessChange,
-    Planned,
-    Degraded,
-    Unknown,
-    Failed,
-}
-
-impl BarSeverity {
-    const ALL: [Self; 6] = [Self::Up, Self::AccessChange, Self::Planned, Self::Degraded, Self::Unknown, Self::Failed];
-
-    /// The CSS class, and the text in the legend.
-    fn class_and_label(self) -> (&'static str, &'static str) {
-        match self {
-            Self::Up => ("good", "up"),
-            Self::AccessChange => ("change", "change of access"),
-            Self::Planned => ("planned", "shut down or starting"),
-            Self::Degraded => ("warning", "replicas out of sync"),
-            Self::Unknown => ("unknown", "unknown"),
-            Self::Failed => ("error", "down, offline or no leader"),
-        }
+named! {
+    /// What a bar means, the least severe first. Its name is the CSS class, and its label is in the legend.
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+    enum BarSeverity {
+        Up = "good" => "up",
+        AccessChange = "change" => "change of access",
+        Planned = "planned" => "shut down or starting",
+        Degraded = "warning" => "replicas out of sync",
+        Unknown = "unknown" => "unknown",
+        Failed = "error" => "down, offline or no leader",
     }
 }
 
@@ -182,7 +168,7 @@ impl Timeline {
             } }
             figcaption {
                 @for severity in BarSeverity::ALL.into_iter().filter(is_used) {
-                    span.(severity.class_and_label().0) { (severity.class_and_label().1) }
+                    span.(severity.name()) { (severity.label()) }
                 }
                 "≥ began before the log, or has not ended"
                 @if omitted > 0 { ". Not drawn: " (counted(omitted, "more broker", "more brokers")) }
@@ -198,7 +184,6 @@ impl Timeline {
     /// Up to ten round times, each with its day if that is new.
     fn draw_axis(&self, height: i64) -> Markup {
         const TICK_SECONDS: [i64; 15] = [1, 2, 5, 10, 30, 60, 120, 300, 600, 1800, 3600, 7200, 10_800, 21_600, 43_200];
-        const DAY_MS: i64 = 86_400_000;
         let shortest = (self.to - self.from) / 9;
         let step = TICK_SECONDS.iter().map(|seconds| seconds * 1000).find(|step| *step > shortest);
         let step = step.unwrap_or((shortest / DAY_MS + 1) * DAY_MS);
@@ -264,7 +249,7 @@ impl Timeline {
             text.lane x=(LANE_LABEL_WIDTH - 8) y=(baseline) { (name) }
             @for bar in bars.values().flatten() {
                 @let (span, width) = (bar.longest, bar.right - bar.left);
-                rect.(span.severity.class_and_label().0) x=(bar.left) y=(top + margin) width=(width) height=(height - 2 * margin) {
+                rect.(span.severity.name()) x=(bar.left) y=(top + margin) width=(width) height=(height - 2 * margin) {
                     title {
                         (ShortUtc(span.interval.start.time)) " " (escape(&span.title))
                         @if span.severity != BarSeverity::AccessChange { " (" (span.duration_text()) ")" }
@@ -285,7 +270,7 @@ impl Timeline {
         outages.truncate(MAX_ROWS);
         outages.sort_by_key(|span| (span.interval.start.offset, span.cause.is_some()));
         let rows = outages.iter().map(|span| {
-            html! { tr.(span.severity.class_and_label().0) {
+            html! { tr.(span.severity.name()) {
                 td.time { @if span.interval.began_before_log { "before " } (ShortUtc(span.interval.start.time)) }
                 td.number { (span.interval.start.offset) }
                 td.what { (text(&capitalize(&span.title))) @if span.interval.is_ongoing { ", until the log ends" } }

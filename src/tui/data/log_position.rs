@@ -8,7 +8,7 @@ use crate::image::{State, TimelinePoint};
 use crate::log::Record;
 use crate::model::FieldChange;
 use crate::query::tree::Secrets;
-use crate::render::{action_mark, describe_action, field_rows};
+use crate::render::{action_mark, field_rows};
 use std::sync::Arc;
 
 /// The position of a state in its log, and what happened there.
@@ -108,7 +108,7 @@ pub(crate) fn describe_change(difference: &Difference, secrets: Secrets) -> [Str
     let fields: Vec<&FieldChange> = all().filter(|field| !is_removed && field.is_volatile != has_stable).collect();
     let rows = field_rows(Some(&difference.id), fields, secrets == Secrets::Revealed);
     let fields: Vec<String> = rows.iter().map(|row| format!("{} {}", row.label, row.text)).collect();
-    let message = if fields.is_empty() { describe_action(difference.action).to_owned() } else { fields.join(", ") };
+    let message = if fields.is_empty() { difference.action.label().to_owned() } else { fields.join(", ") };
     [format!("{} {}", action_mark(difference.action).0, difference.describe()), message]
         .map(|text| escape(&text).into_owned())
 }

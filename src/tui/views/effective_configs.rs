@@ -10,7 +10,7 @@
 use super::View;
 use super::broker_configs::{ConfigLayerRenderer, setting_node};
 use super::list_view::{ListRow, ListView, Listing};
-use crate::base::text::join_and;
+use crate::base::text::join_with_noun;
 use crate::image::ConfigResource;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Scope};
@@ -108,10 +108,7 @@ fn topic_row(topic: &str, key: &str, ctx: &Context) -> ListRow {
     let mut details = Page::default();
     for (brokers, chain) in groups.values() {
         if groups.len() > 1 {
-            details.line(
-                format!("On {} {}", if brokers.len() == 1 { "broker" } else { "brokers" }, join_and(brokers)),
-                render::Tone::Heading,
-            );
+            details.line(format!("On {}", join_with_noun("broker", brokers)), render::Tone::Heading);
         }
         let row = |(index, setting): (usize, &Setting)| {
             let label = format!("{} {}", if index == 0 { "▶" } else { " " }, setting.source.label());

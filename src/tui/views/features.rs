@@ -61,7 +61,7 @@ fn summarize_verdicts(answers: &[VariantVerdict]) -> (Status, String) {
     }
     let nodes: Vec<BlockingNode> = stock.blockers.iter().map(|blocker| blocker.node).collect();
     let message =
-        if nodes.is_empty() { "refused".to_owned() } else { format!("blocked by {}", upgrade::format_nodes(&nodes)) };
+        if nodes.is_empty() { "refused".to_owned() } else { format!("blocked by {}", upgrade::format_nodes(nodes)) };
     if others.iter().any(|other| other.accepted) {
         (Status::Warning, format!("{message}; possible with patched Kafka"))
     } else {

@@ -20,7 +20,7 @@ fn state_at(sample: &str, offset: i64) -> State {
 
 fn resolve(state: &State, parts: &[&str]) -> Result<FailedComponents, String> {
     let parts: Vec<Component> = parts.iter().map(|p| p.parse().unwrap()).collect();
-    FailedComponents::resolve(state.image(), &parts).map_err(|e| e.to_string())
+    FailedComponents::resolve(state.image(), &parts)
 }
 
 fn simulate<'a>(state: &'a State, parts: &[&str]) -> Outage<'a> {

@@ -19,8 +19,7 @@ use crate::source::Storage;
 use clap::{Args, ValueEnum};
 use std::collections::BTreeSet;
 use std::fs::File;
-use std::io::Write as _;
-use std::io::{self, Read as _};
+use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, Default, Args)]

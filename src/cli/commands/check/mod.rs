@@ -51,11 +51,13 @@ struct CheckReport<'a> {
 }
 
 impl<'a> CheckRequest<'a> {
-    fn new(command: CheckCommand, check_args: &'a CheckArgs, scopes: &[Scope]) -> Self {
+    fn new(command: CheckCommand, check_args: &'a CheckArgs) -> Self {
         let options = DiagnoseOptions { is_exhaustive: command == CheckCommand::Verify, ..DiagnoseOptions::default() };
         let fail_on =
             check_args.fail_on.unwrap_or(if command == CheckCommand::Info { FailOn::Never } else { FailOn::Warning });
-        let filter = CauseFilter { scopes: scopes.to_vec(), ..CauseFilter::default() };
+        let is_about_files = matches!(command, CheckCommand::Verify | CheckCommand::Compare);
+        let scopes = if is_about_files { vec![Scope::Quorum, Scope::Files, Scope::Node] } else { Vec::new() };
+        let filter = CauseFilter { scopes, ..CauseFilter::default() };
         Self { command, check_args, options, filter, fail_on }
     }
 
@@ -216,11 +218,11 @@ pub(crate) fn read_diagnosed_state(
 }
 
 pub(crate) fn info(args: &InfoArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    CheckRequest::new(CheckCommand::Info, &args.check_args, &[]).run(global, console)
+    CheckRequest::new(CheckCommand::Info, &args.check_args).run(global, console)
 }
 
 pub(crate) fn audit(args: &AuditArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    let mut request = CheckRequest::new(CheckCommand::Audit, &args.check_args, &[]);
+    let mut request = CheckRequest::new(CheckCommand::Audit, &args.check_args);
     args.apply_to(&mut request.options.rules, &mut request.filter)?;
     let report = global.leak_on_exit(request.assess(global)?);
     args.save_baseline(&report)?;
@@ -228,13 +230,11 @@ pub(crate) fn audit(args: &AuditArgs, global: &GlobalArgs, console: &mut Console
 }
 
 pub(crate) fn verify(args: &VerifyArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    CheckRequest::new(CheckCommand::Verify, &args.check_args, &[Scope::Quorum, Scope::Files, Scope::Node])
-        .run(global, console)
+    CheckRequest::new(CheckCommand::Verify, &args.check_args).run(global, console)
 }
 
 pub(crate) fn compare(args: &CompareArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    let request =
-        CheckRequest::new(CheckCommand::Compare, &args.check_args, &[Scope::Quorum, Scope::Files, Scope::Node]);
+    let request = CheckRequest::new(CheckCommand::Compare, &args.check_args);
     let report = global.leak_on_exit(request.assess(global)?);
     if report.unreadable.is_empty()
         && report.clusters.iter().map(|assessment| assessment.cluster.nodes.len()).sum::<usize>() < 2

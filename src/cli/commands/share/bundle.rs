@@ -1,7 +1,7 @@
 //! `bundle`: the evidence of some nodes in one small file.
 
 use crate::base::ids::Timestamp;
-use crate::base::text::{ByteSize, Escaped, Thousands, counted, join_and};
+use crate::base::text::{ByteSize, Escaped, Thousands, counted, join_with_noun};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::server_properties::read_all_server_properties;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage};
@@ -108,9 +108,8 @@ fn top_dir_name(args: &BundleArgs, contents: &BundleContents) -> String {
 
 fn describe(args: &BundleArgs, contents: &BundleContents, packed: &BundleSummary, reveal: bool) -> Vec<String> {
     let nodes = match contents.nodes.iter().copied().collect::<Option<Vec<_>>>() {
-        Some(ids) if ids.len() == 1 => format!("node {}", ids[0]),
         Some(ids) if !ids.is_empty() && ids.iter().sorted().dedup().count() == ids.len() => {
-            format!("nodes {}", join_and(&ids))
+            join_with_noun("node", &ids)
         }
         _ => counted(contents.nodes.len().max(1), "copy of the metadata", "copies of the metadata"),
     };
