@@ -69,12 +69,7 @@ fn restore_terminal_on_abort() {
     let _ = signal_hook::low_level::emulate_default_handler(signal_hook::consts::SIGABRT);
 }
 
-#[expect(unsafe_code, reason = "stderr without its lock is a bare descriptor")]
+/// Writes without the lock of stderr, which the interrupted code may hold.
 fn write_stderr(message: &[u8]) {
-    use std::io::Write as _;
-    use std::mem::ManuallyDrop;
-    use std::os::fd::FromRawFd as _;
-    // SAFETY: descriptor 2 is not owned here and is not closed: the file is never dropped.
-    let mut stderr = ManuallyDrop::new(unsafe { std::fs::File::from_raw_fd(2) });
-    let _ = stderr.write_all(message);
+    let _ = rustix::io::write(std::io::stderr(), message);
 }

@@ -1,6 +1,7 @@
 //! A diff as people and scripts get it: with risks and totals, and without the artifacts of damage.
 
 use super::describe::Describer;
+use super::matching::ImagePair;
 use super::record_losses::RecordLosses;
 use super::risk::RiskAssessor;
 use super::summary::{SummaryBuilder, SummaryRow};
@@ -55,8 +56,7 @@ enum DifferenceOutcome {
 /// Two states and what to compare of them. It holds no differences: each run computes them again.
 #[derive(Debug)]
 pub struct Comparison<'a> {
-    before: &'a State,
-    after: &'a State,
+    states: ImagePair<'a>,
     selection: &'a Selection,
     assessor: RiskAssessor<'a>,
     losses: Option<RecordLosses>,
@@ -66,13 +66,8 @@ impl<'a> Comparison<'a> {
     /// Prepares a comparison. Differences that damage in either state could explain are withheld.
     pub fn new(before: &'a State, after: &'a State, selection: &'a Selection) -> Self {
         let losses = Some(RecordLosses::assess(before, after, !selection.is_cross_cluster));
-        Self {
-            before,
-            after,
-            selection,
-            assessor: RiskAssessor::new(before, after, selection.is_cross_cluster),
-            losses,
-        }
+        let assessor = RiskAssessor::new(before, after, selection.is_cross_cluster);
+        Self { states: ImagePair { before: before.image(), after: after.image() }, selection, assessor, losses }
     }
 
     /// Also reports the differences that unreadable records may have caused.
@@ -95,17 +90,10 @@ impl<'a> Comparison<'a> {
             }
         };
         let mut totals = Totals::default();
-        for_each_difference(
-            self.before,
-            self.after,
-            self.selection.is_cross_cluster,
-            |_| true,
-            assess,
-            &mut |outcome| {
-                totals.add(&outcome);
-                if let DifferenceOutcome::Change(change) = outcome { emit(change) } else { Ok(()) }
-            },
-        )?;
+        for_each_difference(self.states, self.selection.is_cross_cluster, |_| true, assess, &mut |outcome| {
+            totals.add(&outcome);
+            if let DifferenceOutcome::Change(change) = outcome { emit(change) } else { Ok(()) }
+        })?;
         Ok(totals)
     }
 
@@ -126,11 +114,7 @@ impl<'a> Comparison<'a> {
     }
 
     fn describer(&self, reveal: bool) -> Describer<'a> {
-        Describer {
-            before: self.before.image(),
-            after: self.after.image(),
-            reveals_secrets: reveal,
-            is_cross_cluster: self.selection.is_cross_cluster,
-        }
+        let ImagePair { before, after } = self.states;
+        Describer { before, after, reveals_secrets: reveal, is_cross_cluster: self.selection.is_cross_cluster }
     }
 }

@@ -19,7 +19,7 @@ pub(super) struct ObjectPair<'a> {
 }
 
 /// Two states side by side.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 pub(super) struct ImagePair<'a> {
     pub(super) before: &'a Image,
     pub(super) after: &'a Image,

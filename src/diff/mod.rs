@@ -27,6 +27,7 @@ use crate::model::{self, FieldChange, Id, Kind, Object, ObjectData, Value, for_e
 use crate::source::RecordRef;
 use matching::{ImagePair, ObjectPair};
 use rayon::prelude::*;
+use selection::compared_kinds;
 
 named! {
     /// How an object changed from the first state to the second.
@@ -123,13 +124,13 @@ pub fn diff<E>(
     emit: &mut dyn FnMut(Difference) -> Result<(), E>,
 ) -> Result<(), E> {
     let narrow = |difference, object: &Object<'_>| selection.narrow(difference, object);
-    for_each_difference(before, after, selection.is_cross_cluster, |kind| selection.can_select(kind), narrow, emit)
+    let states = ImagePair { before: before.image(), after: after.image() };
+    for_each_difference(states, selection.is_cross_cluster, |kind| selection.can_select(kind), narrow, emit)
 }
 
 /// Compares the objects of the wanted kinds. `map` runs on all cores, and `emit` gets its results in order.
 fn for_each_difference<T: Send, E>(
-    before: &State,
-    after: &State,
+    states: ImagePair<'_>,
     is_cross_cluster: bool,
     is_wanted: impl Fn(Kind) -> bool,
     map: impl Fn(Difference, &Object<'_>) -> Option<T> + Sync,
@@ -137,9 +138,7 @@ fn for_each_difference<T: Send, E>(
 ) -> Result<(), E> {
     /// Pairs per round: enough to keep all cores busy without using much memory.
     const PAIRS_PER_ROUND: usize = 1 << 10;
-    let states = ImagePair { before: before.image(), after: after.image() };
-    let mut pairs =
-        states.pairs(Kind::ALL.iter().copied().filter(|kind| kind.appears_in_diffs() && is_wanted(*kind)).collect());
+    let mut pairs = states.pairs(compared_kinds().filter(|kind| is_wanted(*kind)).collect());
     let map = |difference, object: &Object<'_>| {
         map(if is_cross_cluster { cross_cluster::strip_cluster_specific(difference)? } else { difference }, object)
     };

@@ -23,7 +23,7 @@ pub enum SelectionTerm {
     Field(String),
 }
 
-fn compared_kinds() -> impl Iterator<Item = Kind> {
+pub(super) fn compared_kinds() -> impl Iterator<Item = Kind> {
     Kind::ALL.iter().copied().filter(|kind| kind.appears_in_diffs())
 }
 

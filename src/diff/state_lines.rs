@@ -1,6 +1,7 @@
 //! A state as sorted lines, one fact each, for version control.
 
 use super::matching::is_unset_kraft_version;
+use super::selection::compared_kinds;
 use super::{Action, Difference, Selection};
 use crate::base::text::escape;
 use crate::image::Image;
@@ -26,8 +27,7 @@ pub fn write_state_lines<E>(
     write: &mut dyn FnMut(&str) -> Result<(), E>,
 ) -> Result<(), E> {
     const OBJECTS_PER_ROUND: usize = 1 << 12;
-    let mut kinds: Vec<Kind> =
-        Kind::ALL.iter().copied().filter(|kind| kind.appears_in_diffs() && selection.can_select(*kind)).collect();
+    let mut kinds: Vec<Kind> = compared_kinds().filter(|kind| selection.can_select(*kind)).collect();
     kinds.sort_by_key(|kind| kind.name());
     for kind in kinds {
         // Labels have no spaces or control characters, so their order is that of their lines.

@@ -4,6 +4,7 @@ use super::object_event::{ObjectEvent, ObjectEventKind};
 use crate::base::ids::Offset;
 use crate::base::problem::Code;
 use crate::log::{FileKind, IgnoredFile, Log};
+use itertools::Itertools as _;
 
 /// Returns events for the snapshots among the ignored `files` and for offsets missing after `after`, sorted by offset.
 pub(super) fn log_events<'a>(log: &Log, files: &[IgnoredFile], after: Offset) -> Vec<ObjectEvent<'a>> {
@@ -18,9 +19,7 @@ pub(super) fn log_events<'a>(log: &Log, files: &[IgnoredFile], after: Offset) ->
         let text = format!("offsets {first} to {last} are missing: what changed there is unknown [{code}]");
         ObjectEvent::log_event(ObjectEventKind::MissingOffsets, first, text)
     });
-    let mut events: Vec<_> = files.iter().filter_map(snapshot).chain(missing).collect();
-    events.sort_by_key(|event| event.offset);
-    events
+    files.iter().filter_map(snapshot).chain(missing).sorted_by_key(|event| event.offset).collect()
 }
 
 /// The inclusive ranges of offsets that should be replayed but cannot, in order, each with the code of its defect.
@@ -29,7 +28,5 @@ pub(super) fn missing_offsets(log: &Log) -> impl Iterator<Item = (Offset, Offset
         let (first, last) = defect.lost.as_ref()?.offsets?;
         (log.is_within_cutoff(first) && last >= log.first_applied_offset()).then_some((first, last, defect.code))
     });
-    let mut lost: Vec<_> = lost.collect();
-    lost.sort_by_key(|(first, ..)| *first);
-    lost.into_iter()
+    lost.sorted_by_key(|(first, ..)| *first)
 }

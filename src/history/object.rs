@@ -12,7 +12,7 @@ use crate::model::{
     for_each_change,
 };
 use crate::record::schema::Schemas;
-use crate::record::{self, Frame, MetadataRecord};
+use crate::record::{self, MetadataRecord};
 use crate::source::RecordRef;
 use std::collections::BTreeMap;
 use std::iter::Peekable;
@@ -297,6 +297,5 @@ pub(crate) fn record_type_name(log: &Log, record_ref: RecordRef) -> Option<&'sta
         let kind = crate::log::control_type(record.key.unwrap_or_default())?;
         return Schemas::builtin().control(kind).map(|schema| schema.name());
     }
-    let frame = Frame::parse(record.value.unwrap_or_default()).ok()?;
-    Schemas::builtin().metadata(frame.api_key).map(|schema| schema.name())
+    Schemas::builtin().metadata(record.api_key()?).map(|schema| schema.name())
 }

@@ -1,6 +1,6 @@
 //! Drives the browser without a terminal, for benchmarks, random walks and fuzzing.
 
-use super::app::{Action, Content, LoadingState, Mode, Model};
+use super::app::{Action, LoadingState, Mode, Model};
 use super::data::context::{LoadedState, Settings};
 use super::data::inputs::ReadOptions;
 use super::layout::content_area;
@@ -146,7 +146,7 @@ impl FuzzDriver {
             let mut loaded = load(path.as_ref())?;
             let mut model = Model::new(LoadingState::default(), settings(Executor::Inline), (0, 0));
             model.update(Action::Loaded(Box::new(Ok(loaded.clone()))));
-            if let Content::Ready(browser) = model.content {
+            if let Some(browser) = model.browser {
                 (loaded.diagnosis, loaded.events) = (browser.ctx.diagnosis, browser.ctx.events);
             }
             logs.push(loaded);
@@ -188,7 +188,7 @@ impl FuzzDriver {
                 b' '..=b'~' => model.action_for_key(Key::Char(byte.into())),
                 _ => self.special_keys.iter().cycle().nth(byte.into()).and_then(|key| model.action_for_key(*key)),
             };
-            if let Content::Ready(browser) = &mut model.content {
+            if let Some(browser) = &mut model.browser {
                 browser.reuses_stale_diagnosis = true;
             }
             // The search for a healthy state is many audits, and then a move like any other.
@@ -218,7 +218,7 @@ fn draw_screen(model: &Model) -> Buffer {
 
 /// Whether the cursor is in the window of its view, where there is room for one.
 fn is_cursor_visible(model: &Model) -> bool {
-    let (Content::Ready(browser), Some(layout)) = (&model.content, model.layout()) else {
+    let (Some(browser), Some(layout)) = (&model.browser, model.layout()) else {
         return true;
     };
     let list = browser.active_view().list();

@@ -128,7 +128,7 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<Exit, BrowseE
                 Event::Key(key) => model.handle_key(key),
                 Event::Action(action) => model.update(action),
                 Event::Paste(text) => paste(&mut model, &text),
-                Event::Loaded(Err(error)) if model.browser().is_none() => return Err(BrowseError::Load(error)),
+                Event::Loaded(Err(error)) if model.browser.is_none() => return Err(BrowseError::Load(error)),
                 Event::Loaded(result) => {
                     model.update(Action::Loaded(Box::new(result.map(|loaded| *loaded).map_err(describe_error))))
                 }

@@ -285,7 +285,7 @@ fn print(
         reveal: table.reveals_secrets(),
     };
     if let Some(field) = request.count_by {
-        let mut counts = count_by_field(table, &rows, field, &keep_going).unwrap_or_default();
+        let mut counts = count_by_field(table, &rows, field);
         counts.truncate(limit);
         let columns = [
             Column(field.name, field.value_type.element().unwrap_or(field.value_type)),

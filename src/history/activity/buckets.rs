@@ -3,8 +3,7 @@
 use super::LogSpan;
 use crate::base::ids::Timestamp;
 use crate::image::TypeTally;
-use crate::log::{Batch, control_type};
-use crate::record::Frame;
+use crate::log::{Batch, Record, control_type};
 use std::collections::BTreeMap;
 
 /// The type of a record.
@@ -16,6 +15,16 @@ pub enum RecordType {
     Control(i16),
     /// A record whose type cannot be read.
     Unknown,
+}
+
+impl RecordType {
+    pub(crate) fn from_record(batch: &Batch<'_>, record: &Record<'_>) -> Self {
+        if batch.header.is_control() {
+            record.key.and_then(control_type).map_or(Self::Unknown, Self::Control)
+        } else {
+            record.api_key().map_or(Self::Unknown, Self::Metadata)
+        }
+    }
 }
 
 /// What was written in one time bucket.
@@ -64,21 +73,15 @@ pub(super) fn empty_buckets(LogSpan { from, to, .. }: LogSpan) -> (Vec<TimeBucke
 
 /// Divides a batch's size on disk among its record types.
 pub(super) fn tally_batch(batch: &Batch<'_>) -> BTreeMap<RecordType, TypeTally> {
-    let header = &batch.header;
     let mut types: BTreeMap<RecordType, TypeTally> = BTreeMap::new();
 
     for record in batch.records().map_while(Result::ok) {
-        let kind = if header.is_control() {
-            control_type(record.key.unwrap_or_default()).map(RecordType::Control)
-        } else {
-            Frame::parse(record.value.unwrap_or_default()).ok().map(|frame| RecordType::Metadata(frame.api_key))
-        };
-        types.entry(kind.unwrap_or(RecordType::Unknown)).or_default().add(record.length.into());
+        types.entry(RecordType::from_record(batch, &record)).or_default().add(record.length.into());
     }
     if types.is_empty() {
         types.insert(RecordType::Unknown, TypeTally::default());
     }
-    let (on_disk, total) = (u128::from(header.length), u128::from(TypeTally::sum_of(&types).bytes));
+    let (on_disk, total) = (u128::from(batch.header.length), u128::from(TypeTally::sum_of(&types).bytes));
     let (mut seen, mut assigned) = (0, 0);
     for tally in types.values_mut() {
         seen += u128::from(tally.bytes);

@@ -118,12 +118,7 @@ impl LogActivity {
 
     /// Collects the statistics up to the offset or time at which the log was opened.
     pub fn from_log(log: &Log) -> Self {
-        let valid_batches = || {
-            log.batches().filter(|batch| {
-                let base = batch.header.base_offset;
-                !batch.in_snapshot() && batch.may_be_applied() && log.is_within_cutoff(base)
-            })
-        };
+        let valid_batches = || log.applicable_batches().filter(|batch| log.is_within_cutoff(batch.header.base_offset));
         let span = span(valid_batches());
         let (buckets, bucket_ms) = span.map(empty_buckets).unwrap_or_default();
         let mut activity = Self { span, bucket_ms, buckets, snapshots: snapshots(log), ..Self::default() };
@@ -255,8 +250,7 @@ fn snapshots(log: &Log) -> Vec<SnapshotInfo> {
     let used = log.snapshot().map(|file| &*file.path);
     let others = log.ignored_files().iter().map(|file| &*file.path);
     let snapshot = |path: &Path| {
-        let name = path.file_name()?.to_string_lossy();
-        let kind = FileKind::from_name(&name).filter(|_| name.ends_with(".checkpoint"))?;
+        let kind = FileKind::from_finished_snapshot_path(path)?;
         let FileKind::Snapshot { snapshot_end: end, epoch } = kind else { return None };
         let time = log.batch_at_offset(end.plus(-1)).map(|batch| batch.header.max_timestamp);
         let is_listed = !kind.is_bootstrap() && log.is_within_cutoff(end.plus(-1));

@@ -4,7 +4,7 @@ use crate::base::ids::{Offset, Timestamp, Uuid};
 use crate::base::text::named;
 use crate::image::DecodedRecord;
 use crate::log::{Batch, Record};
-use crate::record::{Frame, MetadataRecord, RegisterBrokerRecord, RegisterControllerRecord};
+use crate::record::{MetadataRecord, RegisterBrokerRecord, RegisterControllerRecord};
 use std::collections::BTreeMap;
 
 named! {
@@ -111,7 +111,7 @@ impl RegistrationCollector {
     /// Adds a metadata record if it is a registration. No other record is decoded.
     pub(super) fn add(&mut self, batch: &Batch<'_>, record: &Record<'_>) {
         const API_KEYS: [i16; 2] = [RegisterBrokerRecord::API_KEY, RegisterControllerRecord::API_KEY];
-        if !Frame::parse(record.value.unwrap_or_default()).is_ok_and(|frame| API_KEYS.contains(&frame.api_key)) {
+        if !record.api_key().is_some_and(|key| API_KEYS.contains(&key)) {
             return;
         }
         let decoded = DecodedRecord::decode(batch.log, record);

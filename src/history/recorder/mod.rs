@@ -149,10 +149,6 @@ impl HistoryRecorder {
         self.empty_image.log()
     }
 
-    fn selects(&self, id: Id) -> bool {
-        self.options.selection.selects(&TopicNames::default().subject(id))
-    }
-
     /// Where a record is. Everything before the history is at its origin.
     fn point(&self, record_ref: RecordRef) -> LogPoint {
         let origin = self.log().origin(record_ref).filter(|origin| !origin.in_snapshot);

@@ -108,7 +108,7 @@ impl HistoryRecorder {
         RecordSubject { kind: Some(id.kind()), id: Some(id), topic, ..RecordSubject::default() }
     }
 
-    fn selects_with_topic_name(&self, id: Id) -> bool {
+    pub(super) fn selects(&self, id: Id) -> bool {
         self.options.selection.selects(&self.subject(id))
     }
 
@@ -136,16 +136,16 @@ impl HistoryRecorder {
         if !self.is_initial_state {
             self.flush_transitions();
             let kind = self.topic_event_kind(TopicChange::Created, topic.id(), 0);
-            self.push_event(kind, record, self.selects_with_topic_name(Id::Topic(topic.id())));
+            self.push_event(kind, record, self.selects(Id::Topic(topic.id())));
         }
     }
 
     pub(super) fn topic_deleted(&mut self, record: RecordRef, topic: &Topic, change: &Change) {
         self.flush_transitions();
         let (id, point) = (topic.id(), self.point(record));
-        let mut is_selected = self.selects_with_topic_name(Id::Topic(id));
+        let mut is_selected = self.selects(Id::Topic(id));
         for partition in topic.partitions() {
-            is_selected = is_selected || self.selects_with_topic_name(Id::Partition(id, partition.id()));
+            is_selected = is_selected || self.selects(Id::Partition(id, partition.id()));
             self.mark_online(id, partition.id(), point);
             if partition.is_under_replicated() && self.selected_fields(id, partition.id()).isr {
                 self.track_out_of_sync(true, false, record);
@@ -182,9 +182,9 @@ impl HistoryRecorder {
         });
         if !continues {
             let kind = self.topic_event_kind(TopicChange::PartitionsAdded, id, 0);
-            self.push_event(kind, first, self.selects_with_topic_name(Id::Topic(id)));
+            self.push_event(kind, first, self.selects(Id::Topic(id)));
         }
-        let has_selected = partitions.iter().any(|new| self.selects_with_topic_name(Id::Partition(id, new.id())));
+        let has_selected = partitions.iter().any(|new| self.selects(Id::Partition(id, new.id())));
         let event = self.events.last_mut()?;
         if let ClusterEventKind::Topic { partitions: count, .. } = &mut event.kind {
             *count += partitions.len() as u64;

@@ -196,21 +196,27 @@ impl<'a> Batch<'a> {
         Location::new(&self.file.path, self.entry.position, self.header.base_offset)
     }
 
+    /// The [`Origin::offset`] of one of its records.
+    pub(crate) fn log_offset(&self, record: &Record<'_>) -> Offset {
+        let last_contained = || self.file.kind.snapshot_end().map_or(Offset(-1), |end| end.plus(-1));
+        if self.in_snapshot() { last_contained() } else { record.offset }
+    }
+
+    /// The [`Origin::epoch`] of its records.
+    pub(crate) fn log_epoch(&self) -> Epoch {
+        self.file.kind.epoch().filter(|_| self.in_snapshot()).unwrap_or(self.header.epoch)
+    }
+
+    /// The [`Origin::time`] of one of its records.
+    pub(crate) fn log_time(&self, record: &Record<'_>) -> Timestamp {
+        self.file.last_contained_time.filter(|_| self.in_snapshot()).unwrap_or(record.timestamp)
+    }
+
     /// The origin of one of its records.
     pub(crate) fn origin(&self, record: &Record<'_>) -> Origin {
-        let in_snapshot = self.in_snapshot();
-        let kind = self.file.kind;
         let position = if self.is_decompressed() { self.entry.position } else { record.reference.position() };
-        let (offset, epoch, time) = if in_snapshot {
-            (
-                kind.snapshot_end().map_or(Offset(-1), |end| end.plus(-1)),
-                kind.epoch().unwrap_or(self.header.epoch),
-                self.file.last_contained_time.unwrap_or(record.timestamp),
-            )
-        } else {
-            (record.offset, self.header.epoch, record.timestamp)
-        };
-        Origin { file: Arc::clone(&self.file.path), position, offset, epoch, time, in_snapshot }
+        let (offset, epoch, time) = (self.log_offset(record), self.log_epoch(), self.log_time(record));
+        Origin { file: Arc::clone(&self.file.path), position, offset, epoch, time, in_snapshot: self.in_snapshot() }
     }
 
     pub(crate) fn record_location(&self, record: &Record<'_>) -> Location {

@@ -35,10 +35,16 @@ pub struct Record<'a> {
 }
 
 impl<'a> Record<'a> {
+    /// The type of a metadata record; `None` if its value has no frame. Only meaningful outside control batches.
+    #[inline]
+    pub(crate) fn api_key(&self) -> Option<i16> {
+        Frame::parse(self.value?).ok().map(|frame| frame.api_key)
+    }
+
     /// Whether it is a NoOpRecord. Only meaningful outside control batches.
     #[inline]
     pub(crate) fn is_no_op(&self) -> bool {
-        Frame::parse(self.value.unwrap_or_default()).is_ok_and(|frame| frame.api_key == NoOpRecord::API_KEY)
+        self.api_key() == Some(NoOpRecord::API_KEY)
     }
 
     /// The headers: key, and value or null.

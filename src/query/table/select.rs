@@ -135,22 +135,15 @@ fn integer_key(value: &Value) -> Option<i64> {
 }
 
 /// Counts rows by field value, most frequent first. A list counts once per distinct element, or as null if empty.
-/// Returns `None` if cancelled.
-pub(crate) fn count_by_field(
-    table: &Table<'_>,
-    rows: &[RowIndex],
-    field: &'static Field,
-    progress: ProgressFn<'_>,
-) -> Option<Vec<(Value, u64)>> {
-    let counts = count_values(table, rows, progress, |object, add| match table.value(field, object) {
+pub(crate) fn count_by_field(table: &Table<'_>, rows: &[RowIndex], field: &'static Field) -> Vec<(Value, u64)> {
+    let counts = count_values(table, rows, &|_| true, |object, add| match table.value(field, object) {
         Value::List(list) if list.is_empty() => add(Value::Null),
         Value::List(list) => list.into_iter().sorted_by(value_order).dedup().for_each(add),
         value => add(value),
-    })?;
+    });
+    let counts = counts.unwrap_or_default().into_iter().map(|(value, count)| (value.0, count));
     // Stable: equal counts stay in the order of values.
-    Some(
-        counts.into_iter().map(|(value, count)| (value.0, count)).sorted_by_key(|(_, count)| Reverse(*count)).collect(),
-    )
+    counts.sorted_by_key(|(_, count)| Reverse(*count)).collect()
 }
 
 /// How often `values` yields each value for the objects in `rows`.

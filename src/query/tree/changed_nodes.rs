@@ -16,15 +16,8 @@ impl Tree<'_> {
                 if change.is_side_effect {
                     return;
                 }
-                for mut node in nodes_showing_object(change.id) {
-                    while node != Node::Root {
-                        let parent = self.parent(&node);
-                        // If a node is already in the set, so are its ancestors.
-                        if !seen.insert(node) {
-                            break;
-                        }
-                        node = parent;
-                    }
+                for node in nodes_showing_object(change.id) {
+                    seen.extend(self.ancestors(&node).filter(|ancestor| *ancestor != Node::Root));
                 }
             });
         }

@@ -260,6 +260,11 @@ impl<'a> Tree<'a> {
         }
     }
 
+    /// A node and the directories above it.
+    pub(crate) fn ancestors(&self, node: &Node) -> impl Iterator<Item = Node> {
+        std::iter::successors(Some(node.clone()), move |node| (*node != Node::Root).then(|| self.parent(node)))
+    }
+
     /// The node of an object. Topics are addressed by name if the name resolves to them.
     pub fn node(&self, id: Id) -> Node {
         let by = |id: Uuid| {

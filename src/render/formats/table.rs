@@ -134,12 +134,7 @@ impl TableWriter<'_> {
         out: &mut dyn Write,
     ) -> io::Result<()> {
         let names: Vec<&str> = self.columns.iter().map(|Column(name, _)| *name).collect();
-        let mut text = TextLayout {
-            columns: self.columns,
-            widths: names.iter().map(|name| name.len()).collect(),
-            screen_width: self.screen_width,
-            paint: self.paint,
-        };
+        let mut text = TextLayout { table: self, widths: names.iter().map(|name| name.len()).collect() };
         match self.format {
             RowFormat::Text | RowFormat::Jsonl => {}
             RowFormat::Csv => writeln!(out, "{}", names.join(","))?,
@@ -188,10 +183,8 @@ impl TableWriter<'_> {
 
 /// Column widths for text output. They are based on the first rows and grow if later rows need more space.
 struct TextLayout<'s> {
-    columns: &'s [Column],
+    table: &'s TableWriter<'s>,
     widths: Vec<usize>,
-    screen_width: Option<usize>,
-    paint: Paint,
 }
 
 impl TextLayout<'_> {
@@ -207,20 +200,20 @@ impl TextLayout<'_> {
         };
         let wider = |a: Vec<usize>, b: Vec<usize>| a.into_iter().zip(b).map(|(a, b)| a.max(b)).collect();
         self.widths = buffers.par_iter().map(widest).reduce(|| self.widths.clone(), wider);
-        if let Some(screen_width) = self.screen_width {
+        if let Some(screen_width) = self.table.screen_width {
             self.shrink_to_screen(screen_width);
         }
     }
 
     /// Shrinks the widest non-numeric columns until the table fits.
     fn shrink_to_screen(&mut self, screen_width: usize) {
-        let gaps = self.columns.len().saturating_sub(1) * COLUMN_GAP;
+        let gaps = self.table.columns.len().saturating_sub(1) * COLUMN_GAP;
         let available = screen_width.saturating_sub(gaps);
         for width in &mut self.widths {
             *width = (*width).min(screen_width.max(MIN_COLUMN_WIDTH));
         }
         while self.widths.iter().sum::<usize>() > available {
-            let shrinkable = self.widths.iter_mut().zip(self.columns);
+            let shrinkable = self.widths.iter_mut().zip(self.table.columns);
             let widest = shrinkable
                 .filter(|(width, Column(_, kind))| !kind.is_numeric() && **width > MIN_COLUMN_WIDTH)
                 .max_by_key(|(width, _)| **width);
@@ -235,10 +228,10 @@ impl TextLayout<'_> {
     fn print(&mut self, buffers: &[RowBuffer<'_>], is_first: bool, out: &mut dyn Write) -> io::Result<()> {
         self.widen_columns(buffers);
         if is_first {
-            let names: Vec<&str> = self.columns.iter().map(|Column(name, _)| *name).collect();
+            let names: Vec<&str> = self.table.columns.iter().map(|Column(name, _)| *name).collect();
             let mut head = String::new();
             self.line(&names, &mut head);
-            writeln!(out, "{}", self.paint.text(Tone::Heading, head.trim_end()))?;
+            writeln!(out, "{}", self.table.paint.text(Tone::Heading, head.trim_end()))?;
         }
         for lines in buffers.par_iter().map(|buffer| self.lines(buffer)).collect::<Vec<_>>() {
             out.write_all(lines.as_bytes())?;
@@ -248,15 +241,16 @@ impl TextLayout<'_> {
 
     fn lines(&self, buffer: &RowBuffer<'_>) -> String {
         let mut lines = String::new();
-        for row in buffer.cells().chunks(self.columns.len().max(1)) {
+        for row in buffer.cells().chunks(self.table.columns.len().max(1)) {
             self.line(row, &mut lines);
         }
         lines
     }
 
     fn line(&self, cells: &[&str], line: &mut String) {
-        for (n, ((&cell, &width), Column(_, kind))) in cells.iter().zip(&self.widths).zip(self.columns).enumerate() {
-            let cell = match self.screen_width {
+        let columns = self.widths.iter().zip(self.table.columns);
+        for (n, (&cell, (&width, Column(_, kind)))) in cells.iter().zip(columns).enumerate() {
+            let cell = match self.table.screen_width {
                 Some(_) => &truncate_end(cell, width),
                 None => cell,
             };

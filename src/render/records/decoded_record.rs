@@ -2,7 +2,7 @@
 
 use super::transactions::TransactionSpan;
 use crate::base::error::Location;
-use crate::base::ids::{Epoch, Offset, Timestamp};
+use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Code, Defect};
 use crate::image::{DecodedRecord, parse_error_defect, type_name, unknown_tags_defect};
 use crate::log::{Batch, Log, Record};
@@ -49,15 +49,6 @@ impl<'l> RecordContent<'l> {
         }
     }
 
-    /// The record's subject. `epoch` is the epoch of its batch.
-    pub(crate) fn subject(&self, names: &TopicNames<'l>, epoch: Epoch) -> RecordSubject<'l> {
-        match self {
-            Self::Data(Err(ParseError::TrailingBytes(_, record, _))) => names.record_subject(record),
-            Self::Control(Ok(control)) => names.control_subject(&control.record, epoch),
-            _ => self.record().map_or_else(RecordSubject::default, |record| names.record_subject(record)),
-        }
-    }
-
     /// The defect with this record, if any.
     pub(crate) fn defect(&self, location: impl FnOnce() -> Location) -> Option<Defect> {
         match self {
@@ -86,15 +77,25 @@ pub(crate) struct RecordContext<'w, 'l> {
     pub(crate) names: &'w TopicNames<'l>,
     /// The metadata transaction that it is in.
     pub(crate) transaction: Option<&'w TransactionSpan>,
-    /// The log offset. For a snapshot record, the last offset that the snapshot contains.
-    pub(crate) log_offset: Offset,
-    /// The log time. For a snapshot record, the last timestamp that the snapshot contains.
-    pub(crate) log_time: Timestamp,
 }
 
 impl<'l> RecordContext<'_, 'l> {
+    /// The log offset. For a snapshot record, the last offset that the snapshot contains.
+    pub(crate) fn log_offset(&self) -> Offset {
+        self.batch.log_offset(self.record)
+    }
+
+    /// The log time. For a snapshot record, the last timestamp that the snapshot contains.
+    pub(crate) fn log_time(&self) -> Timestamp {
+        self.batch.log_time(self.record)
+    }
+
     pub(crate) fn subject(&self) -> RecordSubject<'l> {
-        self.content.subject(self.names, self.batch.header.epoch)
+        match self.content {
+            RecordContent::Data(Err(ParseError::TrailingBytes(_, record, _))) => self.names.record_subject(record),
+            RecordContent::Control(Ok(control)) => self.names.control_subject(&control.record, self.batch.header.epoch),
+            content => content.record().map(|record| self.names.record_subject(record)).unwrap_or_default(),
+        }
     }
 
     /// Whether the record matches `selector`, including through any voter or static config that it contains.
@@ -126,14 +127,5 @@ pub(crate) fn with_record<'l, T>(
 ) -> Option<T> {
     let (batch, record) = (log.batch_of_record(handle)?, log.record(handle)?);
     let content = RecordContent::decode(&batch, &record);
-    let origin = batch.origin(&record);
-    Some(visit(&RecordContext {
-        batch: &batch,
-        record: &record,
-        content: &content,
-        names,
-        transaction: None,
-        log_offset: origin.offset,
-        log_time: origin.time,
-    }))
+    Some(visit(&RecordContext { batch: &batch, record: &record, content: &content, names, transaction: None }))
 }

@@ -12,9 +12,7 @@ use crate::kafka::{decommission, levels, secrets};
 use crate::model::{Kind, RecordSubject};
 use crate::record::dynamic::DynamicRecord;
 use crate::record::schema::{Schemas, snake_case};
-use crate::record::{
-    ControlRecord, Frame, MetadataRecord, ParseError, ParsedControlRecord, ParsedRecord, Text, dynamic,
-};
+use crate::record::{ControlRecord, MetadataRecord, ParseError, ParsedControlRecord, ParsedRecord, Text, dynamic};
 use crate::render::Tone;
 use crate::render::formats::color::Paint;
 use itertools::Itertools;
@@ -73,11 +71,10 @@ impl<'l> RecordLine<'_, '_, 'l> {
         content: &Result<ParsedRecord<'l>, ParseError<'l>>,
     ) -> fmt::Result {
         let value = self.context.record.value.unwrap_or_default();
-        let frame = Frame::parse(value).ok();
-        let key = frame.map(|frame| frame.api_key);
+        let key = self.context.record.api_key();
         let hidden = !self.reveal && redaction::redacts_entire_value(self.context.batch.has_valid_crc(), key, value);
         if !self.omits_type_and_subject {
-            f.write_str(&frame_type_label(self.context.batch.log.schemas(), frame))?;
+            f.write_str(&record_type_label(self.context))?;
         }
         let (frame, error) = match content {
             Ok(_) | Err(ParseError::TrailingBytes(..)) if hidden => return write!(f, "  {REDACTED}"),
@@ -297,23 +294,21 @@ impl<'l> RecordLine<'_, '_, 'l> {
     }
 }
 
-/// The type of a record as text: `partition change`, `leader change`; empty when it has none.
-pub(crate) fn record_type_label(context: &RecordContext<'_, '_>) -> String {
-    match context.content {
-        RecordContent::Control(Ok(parsed)) => control_name(&parsed.record).to_owned(),
-        RecordContent::Control(Err(_)) => String::new(),
-        _ => {
-            let value = context.record.value.unwrap_or_default();
-            frame_type_label(context.batch.log.schemas(), Frame::parse(value).ok())
-        }
-    }
+/// A record's line without its type, subject and colors, for a table that has those in other columns.
+pub(crate) fn describe_value(context: &RecordContext<'_, '_>, reveal: bool) -> String {
+    let line = RecordLine { context, reveal, paint: Paint::new(false), omits_type_and_subject: true };
+    line.to_string().trim_start().to_owned()
 }
 
-fn frame_type_label(schemas: &Schemas, frame: Option<Frame<'_>>) -> String {
-    let Some(frame) = frame else { return String::new() };
-    match schemas.metadata(frame.api_key) {
-        Some(schema) => type_label(schema.name()),
-        None => format!("type {}", frame.api_key),
+/// The type of a record as text: `partition change`, `leader change`; empty when it has none.
+pub(crate) fn record_type_label(context: &RecordContext<'_, '_>) -> String {
+    match (context.content, context.record.api_key()) {
+        (RecordContent::Control(Ok(parsed)), _) => control_name(&parsed.record).to_owned(),
+        (RecordContent::Control(Err(_)), _) | (_, None) => String::new(),
+        (_, Some(key)) => match context.batch.log.schemas().metadata(key) {
+            Some(schema) => type_label(schema.name()),
+            None => format!("type {key}"),
+        },
     }
 }
 

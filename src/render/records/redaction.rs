@@ -47,8 +47,7 @@ pub(crate) fn redacts_unparsed_bytes(batch: &Batch<'_>, record: &Record<'_>) -> 
         let is_known = |id| matches!(id, 0 | 1) || Schemas::builtin().control(id).is_some();
         !control_type(record.key.unwrap_or_default()).is_ok_and(is_known)
     } else {
-        let frame = Frame::parse(record.value.unwrap_or_default());
-        secrets::should_redact_raw_value(frame.ok().map(|frame| frame.api_key))
+        secrets::should_redact_raw_value(record.api_key())
     };
     may_be_secret || !batch.has_valid_crc()
 }

@@ -4,7 +4,7 @@
 use crate::base::text::named;
 use crate::image::DecodedRecord;
 use crate::log::{Batch, Log};
-use crate::record::{Frame, MetadataRecord};
+use crate::record::MetadataRecord;
 use crate::source::RecordRef;
 
 /// The extent and outcome of a transaction.
@@ -42,25 +42,18 @@ impl Transactions {
 
     /// Finds transactions by the controller's rules: a nested begin and an unmatched end are ignored.
     pub(crate) fn scan(log: &Log) -> Self {
-        Self::scan_batches(None, log.batches())
+        Self::default().scan_appended(log.batches())
     }
 
     /// Finds the transactions in subsequent batches, carrying over one that is still open.
     pub(crate) fn scan_appended<'l>(&self, batches: impl Iterator<Item = Batch<'l>>) -> Self {
-        let open = self.all.last().filter(|last| last.outcome == TransactionOutcome::Open);
-        Self::scan_batches(open.cloned(), batches)
-    }
-
-    fn scan_batches<'l>(before: Option<TransactionSpan>, batches: impl Iterator<Item = Batch<'l>>) -> Self {
-        let begins_open = before.is_some();
-        let mut spans = Vec::from_iter(before);
-
+        let carried_over = self.all.last().filter(|last| last.outcome == TransactionOutcome::Open);
+        let mut spans = Vec::from_iter(carried_over.cloned());
         let batches =
             batches.filter(|batch| batch.may_be_applied() && !batch.in_snapshot() && !batch.header.is_control());
         for (log, record) in batches.flat_map(|batch| batch.records().flatten().map(move |record| (batch.log, record)))
         {
-            let value = record.value.unwrap_or_default();
-            if !Frame::parse(value).is_ok_and(|frame| matches!(frame.api_key, 23..=25)) {
+            if !matches!(record.api_key(), Some(23..=25)) {
                 continue;
             }
             let open = spans.last_mut().filter(|last| last.outcome == TransactionOutcome::Open);
@@ -84,6 +77,6 @@ impl Transactions {
                 _ => {}
             }
         }
-        Self { all: spans, starts_in_open_transaction: begins_open }
+        Self { all: spans, starts_in_open_transaction: carried_over.is_some() }
     }
 }

@@ -105,16 +105,11 @@ pub(super) struct LoadingState {
     pub(super) progress: TaskProgress,
 }
 
-/// What is browsed.
-pub(super) enum Content {
-    /// Nothing yet.
-    Loading(LoadingState),
-    /// A state.
-    Ready(Box<Browser>),
-}
-
 pub(super) struct Model {
-    pub(super) content: Content,
+    /// None until the first state is read.
+    pub(super) browser: Option<Browser>,
+    /// What is shown until then.
+    pub(super) loading: LoadingState,
     pub(super) mode: Mode,
     /// Shown until the next key, escaped.
     pub(super) message: Option<String>,
@@ -140,7 +135,8 @@ impl Model {
     /// A model that waits for its state.
     pub(super) fn new(loading: LoadingState, settings: Settings, size: (u16, u16)) -> Self {
         Self {
-            content: Content::Loading(loading),
+            browser: None,
+            loading,
             mode: Mode::Panes,
             message: None,
             size,
@@ -162,7 +158,7 @@ impl Model {
             _ if !self.type_ahead.is_empty() => true,
             Mode::Panes => {
                 let needs_moment = matches!(command, Some(Command::Mark | Command::Diff | Command::ShowCommandLine));
-                self.browser().is_none()
+                self.browser.is_none()
                     || !self.has_loaded_rows() && command.is_some_and(needs_rows)
                     || self.is_traveling() && needs_moment
             }
@@ -179,7 +175,7 @@ impl Model {
             Some(Command::Suspend) => {}
             Some(Command::Quit | Command::Close | Command::Help) if !is_typing => {}
             // There is no prompt on the screen yet that it could cancel.
-            Some(Command::Quit) if self.browser().is_none() => {}
+            Some(Command::Quit) if self.browser.is_none() => {}
             _ => {
                 self.type_ahead.extend((self.type_ahead.len() < MAX_TYPE_AHEAD).then_some(key));
                 return None;
@@ -198,21 +194,14 @@ impl Model {
         keymap::command_for_key(is_typing, key)
     }
 
-    pub(super) fn browser(&self) -> Option<&Browser> {
-        match &self.content {
-            Content::Ready(browser) => Some(browser),
-            Content::Loading(_) => None,
-        }
-    }
-
     /// The areas of the screen; none when it is too small or nothing is read yet.
     pub(super) fn layout(&self) -> Option<Layout> {
-        self.browser()?.layout(self.size)
+        self.browser.as_ref()?.layout(self.size)
     }
 
     /// Whether something on the screen waits for a background task.
     pub(super) fn is_busy(&self) -> bool {
-        self.browser().is_none_or(Browser::is_busy) || self.search.is_busy()
+        self.browser.as_ref().is_none_or(Browser::is_busy) || self.search.is_busy()
     }
 
     /// Does an action.
@@ -250,12 +239,12 @@ impl Model {
     }
 
     fn is_traveling(&self) -> bool {
-        self.browser().is_some_and(|browser| browser.time_travel.progress().is_some())
+        self.browser.as_ref().is_some_and(|browser| browser.time_travel.progress().is_some())
     }
 
     /// Whether the pane with the focus has loaded its rows.
     fn has_loaded_rows(&self) -> bool {
-        self.browser().is_some_and(|browser| {
+        self.browser.as_ref().is_some_and(|browser| {
             let detail = browser.detail.as_ref().filter(|_| browser.focus == Focus::Detail);
             detail.is_none_or(|detail| !detail.is_loading()) && browser.active_view().is_loaded()
         })
@@ -263,7 +252,7 @@ impl Model {
 
     /// Collects background results, and fits everything to the screen.
     fn refresh(&mut self) {
-        if let Content::Ready(browser) = &mut self.content {
+        if let Some(browser) = &mut self.browser {
             self.search.update(&browser.ctx);
             // While something is typed, what it is about stays.
             if matches!(self.mode, Mode::Panes | Mode::Help { .. })
@@ -288,7 +277,7 @@ impl Model {
     }
 
     fn load_requested_copy(&mut self) -> Option<Effect> {
-        let Content::Ready(browser) = &mut self.content else { return None };
+        let browser = self.browser.as_mut()?;
         let (copy, paths) = (browser.requested_copy.take()?, browser.ctx.input.paths.clone());
         self.request_load(paths, Some(copy))
     }
@@ -301,8 +290,8 @@ impl Model {
         };
         let mut ctx = Context::new(loaded, &self.settings);
         let time = TimeTravel::new(ctx.input.timeline.clone(), ctx.log_position.clone());
-        let Content::Ready(browser) = &mut self.content else {
-            return self.content = Content::Ready(Box::new(Browser::new(ctx, time)));
+        let Some(browser) = &mut self.browser else {
+            return self.browser = Some(Browser::new(ctx, time));
         };
         // A mark survives a reload and a switch to another copy, so that D can compare them.
         ctx.mark = browser.ctx.mark.take().filter(|_| ctx.input.paths == browser.ctx.input.paths);
@@ -317,7 +306,7 @@ impl Model {
     }
 
     fn handle_command(&mut self, command: Command) -> Option<Effect> {
-        match (&mut self.mode, &mut self.content, command) {
+        match (&mut self.mode, &mut self.browser, command) {
             (.., Command::Quit) => return Some(Effect::Quit),
             (.., Command::Suspend) => return Some(Effect::Suspend),
             (Mode::Help { top, shows_all_keys }, ..) => match line_delta(command, help::height(self.size)) {
@@ -325,7 +314,7 @@ impl Model {
                 None if command == Command::Help && !*shows_all_keys => (*top, *shows_all_keys) = (0, true),
                 None => self.mode = Mode::Panes,
             },
-            (Mode::Sort { list, .. }, Content::Ready(browser), _) => {
+            (Mode::Sort { list, .. }, Some(browser), _) => {
                 if command == Command::Open {
                     browser.active_view_mut().0.sort(list.cursor());
                 }
@@ -334,7 +323,7 @@ impl Model {
                 }
             }
             (.., Command::Help) => self.mode = Mode::Help { top: 0, shows_all_keys: false },
-            (_, Content::Loading(_), _) => return (command == Command::Close).then_some(Effect::Quit),
+            (_, None, _) => return (command == Command::Close).then_some(Effect::Quit),
             (Mode::Filter { .. }, ..) => return self.handle_in_filter(command),
             (Mode::Prompt { .. }, ..) => return self.handle_in_prompt(command),
             (Mode::Panes, ..) => return self.handle_in_panes(command),
@@ -344,7 +333,7 @@ impl Model {
 
     fn handle_in_panes(&mut self, command: Command) -> Option<Effect> {
         let layout = self.layout();
-        let Content::Ready(browser) = &mut self.content else { return None };
+        let browser = self.browser.as_mut()?;
         let in_details = browser.focus == Focus::Detail;
         let message = &mut self.message;
         match command {
@@ -433,7 +422,7 @@ impl Model {
     }
 
     fn copy_selection(&mut self, command: Command) -> Option<Effect> {
-        let browser = self.browser()?;
+        let browser = self.browser.as_ref()?;
         let text = browser.detail.as_ref().map(|detail| match command {
             Command::CopyPath => detail.path.clone(),
             _ => detail.clipboard_text(browser.focus == Focus::Detail, &browser.ctx),
@@ -457,7 +446,7 @@ impl Model {
             return None;
         }
         let layout = self.layout().filter(|_| matches!(self.mode, Mode::Panes))?;
-        let Content::Ready(browser) = &mut self.content else { return None };
+        let browser = self.browser.as_mut()?;
         let relative = |area: Rect| {
             let area = content_area(area);
             area.contains(click).then(|| (usize::from(click.x - area.x), usize::from(click.y - area.y)))
@@ -489,18 +478,15 @@ impl Model {
     }
 
     fn scroll_at(&mut self, position: Position, by: isize) -> Option<()> {
-        let layout = self.layout()?;
-        match (&mut self.mode, &mut self.content) {
-            (Mode::Help { top, .. }, _) => *top = top.saturating_add_signed(by),
-            (_, Content::Ready(browser)) if layout.detail.contains(position) => {
-                browser.detail.as_mut()?.scroll(by, content_size(layout.detail).1);
-            }
-            (_, Content::Ready(browser)) => {
-                let (view, area) =
-                    browser.views_mut().0.zip(layout.panel_areas()).find(|(_, area)| area.contains(position))?;
-                view.scroll(by, content_size(area).1);
-            }
-            (_, Content::Loading(_)) => {}
+        let (layout, browser) = (self.layout()?, self.browser.as_mut()?);
+        if let Mode::Help { top, .. } = &mut self.mode {
+            *top = top.saturating_add_signed(by);
+        } else if layout.detail.contains(position) {
+            browser.detail.as_mut()?.scroll(by, content_size(layout.detail).1);
+        } else {
+            let (views, _) = browser.views_mut();
+            let (view, area) = views.zip(layout.panel_areas()).find(|(_, area)| area.contains(position))?;
+            view.scroll(by, content_size(area).1);
         }
         Some(())
     }

@@ -1,7 +1,7 @@
 //! What keys do while something is typed: a filter, or a line at `:`.
 
 use super::prompt_commands::Outcome;
-use super::{Content, Effect, Mode, Model};
+use super::{Effect, Mode, Model};
 use crate::tui::app::keymap::Command;
 use tui_input::{Input, InputRequest};
 
@@ -20,7 +20,7 @@ impl Model {
     }
 
     pub(crate) fn handle_in_filter(&mut self, command: Command) -> Option<Effect> {
-        let (Mode::Filter { line }, Content::Ready(browser)) = (&mut self.mode, &mut self.content) else {
+        let (Mode::Filter { line }, Some(browser)) = (&mut self.mode, &mut self.browser) else {
             return None;
         };
         let (view, ctx) = browser.active_view_mut();
@@ -39,8 +39,7 @@ impl Model {
     }
 
     pub(crate) fn handle_in_prompt(&mut self, command: Command) -> Option<Effect> {
-        let (Mode::Prompt { line, hint, history_index }, Content::Ready(browser)) = (&mut self.mode, &mut self.content)
-        else {
+        let (Mode::Prompt { line, hint, history_index }, Some(browser)) = (&mut self.mode, &mut self.browser) else {
             return None;
         };
         match command {

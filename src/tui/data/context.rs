@@ -8,9 +8,9 @@ use crate::base::error::Error;
 use crate::base::ids::Timestamp;
 use crate::image::{State, TimelinePoint};
 use crate::model::nodes::NodeHistory;
-use crate::model::{DerivedState, Kind};
+use crate::model::{DerivedState, Id, Kind};
 use crate::query::table::Table;
-use crate::query::tree::{Annotation, Node, Secrets, StatusMark, TopicsBy, Tree};
+use crate::query::tree::{Annotation, Node, Secrets, StatusMark, Tree};
 use crate::tui::task::{Executor, Task, TaskProgress};
 use crate::tui::theme::Status;
 use std::collections::HashSet;
@@ -176,11 +176,9 @@ impl Context {
 
     /// Prefers a topic's by-name node to its by-id node.
     pub(crate) fn prefer_by_name_node(&self, node: Node) -> Node {
-        let topics = self.state.image().topics();
-        let is_named = |id| topics.by_id(id).is_some_and(|topic| topics.is_reachable_by_name(topic));
         match node {
-            Node::Topic(_, id) if is_named(id) => Node::Topic(TopicsBy::Name, id),
-            Node::Partition(_, id, n) if is_named(id) => Node::Partition(TopicsBy::Name, id, n),
+            Node::Topic(_, id) => self.tree().node(Id::Topic(id)),
+            Node::Partition(_, id, number) => self.tree().node(Id::Partition(id, number)),
             node => node,
         }
     }

@@ -63,7 +63,7 @@ fn lines(model: &Model) -> Vec<Line<'static>> {
         LEGEND.iter().for_each(|(status, text)| add(&format!(" {}", status.symbol()), text, status.symbol_style()));
         return lines;
     }
-    let mut commands = model.browser().map(|browser| browser.available_commands()).unwrap_or_default();
+    let mut commands = model.browser.as_ref().map(|browser| browser.available_commands()).unwrap_or_default();
     commands.extend(GLOBAL_COMMANDS);
     add("1 to 9", "the tabs; again: the next panel of a tab", theme::ACCENT);
     add("↑  ↓  PgUp  PgDn", "move; g and G: first and last line", theme::ACCENT);

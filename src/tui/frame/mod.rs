@@ -7,7 +7,7 @@ mod loading;
 pub(super) mod time_bar;
 
 use super::app::browser::Browser;
-use super::app::{Content, Focus, Mode, Model};
+use super::app::{Focus, Mode, Model};
 use super::data::context::Context;
 use super::layout::{Layout, MIN_HEIGHT, MIN_WIDTH, content_area};
 use super::theme::{self, PaneFocus, Theme};
@@ -37,13 +37,13 @@ pub(super) fn draw_to_buffer(model: &Model, buffer: &mut Buffer) -> Option<(u16,
         LineWriter::new(buffer, area).write("terminal too small", theme::TEXT);
         return None;
     }
-    let cursor = match &model.content {
-        Content::Loading(state) => {
-            loading::draw(state, area, buffer);
+    let cursor = match &model.browser {
+        None => {
+            loading::draw(&model.loading, area, buffer);
             None
         }
         // The screen may have another size than the last action knew.
-        Content::Ready(browser) => draw_browser(model, browser, &browser.layout((area.width, area.height))?, buffer),
+        Some(browser) => draw_browser(model, browser, &browser.layout((area.width, area.height))?, buffer),
     };
     if let Mode::Help { top, .. } = model.mode {
         help::draw(model, top, area, buffer);
@@ -55,26 +55,19 @@ fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut 
     header::draw(browser, model.settings.now, layout, buffer);
     Paragraph::new(browser.banner.clone()).render(layout.banner.inner(Margin::new(1, 0)), buffer);
     let screen = browser.screen();
-    for (index, (view, area)) in screen.panels.iter().zip(&layout.panels).enumerate() {
+    let views = screen.panels.iter().chain(browser.filler_panels());
+    for (index, (view, area)) in views.zip(layout.panel_areas()).enumerate() {
         let focus = match browser.focus {
             _ if index != screen.active_panel => PaneFocus::Unfocused,
             Focus::View => PaneFocus::Focused,
             Focus::Detail => PaneFocus::DetailsFocused,
         };
-        let is_alone = screen.panels.len() == 1;
+        let is_alone = index == 0 && screen.panels.len() == 1;
         let title = if is_alone { browser.breadcrumbs() } else { view.title() };
         // The path of the selection is below its details, if those are shown.
         let path =
             browser.detail.as_ref().filter(|_| is_alone && layout.detail.is_empty()).map_or("", |detail| &detail.path);
-        draw_panel(view.as_ref(), (&title, path), &browser.ctx, Canvas { buffer, area: *area, focus });
-    }
-    for (view, area) in browser.filler_panels().iter().zip(&layout.filler_panels) {
-        draw_panel(
-            view.as_ref(),
-            (&view.title(), ""),
-            &browser.ctx,
-            Canvas { buffer, area: *area, focus: PaneFocus::Unfocused },
-        );
+        draw_panel(view.as_ref(), (&title, path), &browser.ctx, Canvas { buffer, area, focus });
     }
     let (area, focused) = (layout.detail, browser.focus == Focus::Detail);
     match &browser.detail {

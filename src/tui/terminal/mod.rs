@@ -35,12 +35,7 @@ impl TerminalSession {
     pub(super) fn open() -> io::Result<Self> {
         // The theme has handled NO_COLOR already.
         style::force_color_output(true);
-        enter_full_screen()?;
-        let terminal = Terminal::new(CrosstermBackend::new(io::stdout()));
-        if terminal.is_err() {
-            flush_and_restore();
-        }
-        Ok(Self(terminal?))
+        enter_full_screen().map(Self)
     }
 
     /// Columns and rows.
@@ -76,10 +71,9 @@ impl TerminalSession {
     pub(super) fn resume(&mut self) -> io::Result<Action> {
         // Else the terminal counts as raw already.
         let _ = terminal::disable_raw_mode();
-        enter_full_screen()?;
         // A new one draws all. `Terminal::clear` would ask for the cursor's position, and the thread that
         // reads the keys would take the answer.
-        self.0 = Terminal::new(CrosstermBackend::new(io::stdout()))?;
+        self.0 = enter_full_screen()?;
         self.size().map(|(columns, rows)| Action::Resize(columns, rows))
     }
 }
@@ -135,7 +129,7 @@ pub(crate) fn stop_drawing() {
     }
 }
 
-fn enter_full_screen() -> io::Result<()> {
+fn enter_full_screen() -> io::Result<Terminal<CrosstermBackend<Stdout>>> {
     IS_FULL_SCREEN.store(true, Ordering::SeqCst);
     let entered = terminal::enable_raw_mode().and_then(|()| {
         execute!(
@@ -147,10 +141,7 @@ fn enter_full_screen() -> io::Result<()> {
             cursor::Hide
         )
     });
-    if entered.is_err() {
-        flush_and_restore();
-    }
-    entered
+    entered.and_then(|()| Terminal::new(CrosstermBackend::new(io::stdout()))).inspect_err(|_| flush_and_restore())
 }
 
 /// Restores the terminal, ignoring errors.

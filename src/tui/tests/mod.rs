@@ -72,7 +72,7 @@ fn keys(model: &mut Model, text: &str) {
 }
 
 fn browser(model: &Model) -> &Browser {
-    model.browser().unwrap()
+    model.browser.as_ref().unwrap()
 }
 
 /// The path of the selected object, the row it is on, the top row.

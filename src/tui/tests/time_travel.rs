@@ -2,7 +2,7 @@
 
 use super::{DYNAMIC, browser, keys, line_with, open_tree, summary};
 use crate::base::problem::Severity;
-use crate::tui::app::{Content, Model};
+use crate::tui::app::Model;
 
 fn offset(model: &Model) -> i64 {
     browser(model).time_travel.log_position.offset.0
@@ -205,7 +205,7 @@ fn following_resumes_after_log_returns() {
     std::fs::rename(&path, &away).unwrap();
     let poll = |model: &mut Model| {
         // In a test nobody waits for news: this looks again.
-        if let Content::Ready(browser) = &mut model.content {
+        if let Some(browser) = &mut model.browser {
             let work = browser.ctx.executor.clone();
             browser.time_travel.spawn_poll(&work);
         }

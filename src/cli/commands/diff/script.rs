@@ -1,7 +1,7 @@
 //! A bash script that restores the first state.
 
 use super::inputs::DiffInputs;
-use crate::base::text::shell_comment;
+use crate::base::text::{Escaped, shell_comment};
 use crate::cli::args::global::GlobalArgs;
 use crate::diff::{Action, AssessedDifference, Comparison, Totals};
 use crate::plan::restore::{FILE_PLACEHOLDER, RestoreCommand, RestorePlanner, RestoreStep, RestoreSteps};
@@ -76,11 +76,7 @@ fn write_steps(all: &RestoreSteps, out: &mut dyn Write) -> io::Result<()> {
         writeln!(out, "\n# == {}", phase.name())?;
         for step in steps {
             match step {
-                RestoreStep::Note { path, message } => {
-                    let line = shell_comment(message);
-                    let message = line.strip_prefix("# ").unwrap_or(&line);
-                    writeln!(out, "# {path}: {message}")?;
-                }
+                RestoreStep::Note { path, message } => writeln!(out, "# {path}: {}", Escaped(message))?,
                 RestoreStep::Run(command) => write_command(command, out)?,
             }
         }

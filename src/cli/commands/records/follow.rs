@@ -4,11 +4,10 @@ use crate::base::problem::Defects;
 use crate::cli::exit_status::Failure;
 use crate::cli::follow::FollowSession;
 use crate::image::{LiveUpdate, NoObserver};
-use crate::log::Log;
+use crate::model::TopicNames;
 use crate::render::formats::records::filter::RecordFilter;
-use crate::render::formats::records::walk::{AppendedBatches, Printer, walk_appended};
+use crate::render::formats::records::walk::{Printer, Walk};
 use crate::render::records::transactions::Transactions;
-use std::ops::Range;
 use std::sync::Arc;
 
 /// Prints new records until following ends, and returns the defects found.
@@ -22,7 +21,7 @@ pub(super) fn follow(
     session.live_state.apply_new_records(NoObserver);
     printer.out.flush()?;
     while !session.has_passed_offset(filter.to) {
-        let last = last_segment_path(session.live_state.log());
+        let last = session.live_state.log().segments().last().map(|file| Arc::clone(&file.path));
         let defect_count = session.live_state.log().defects().stored().len();
         let Some(update) = session.next_update()? else { break };
         let log = Arc::clone(session.live_state.log());
@@ -30,7 +29,6 @@ pub(super) fn follow(
             LiveUpdate::Appended { batches, .. } => {
                 let before = session.live_state.image().clone();
                 session.live_state.apply_new_records(NoObserver);
-                transactions = transactions.scan_appended(batches_in(&log, &batches));
                 (batches, before, last, defect_count)
             }
             LiveUpdate::Diverged(divergence) => {
@@ -42,30 +40,16 @@ pub(super) fn follow(
                 let new = new.filter(|batch| batch.header.base_offset >= divergence.diverges_at);
                 let first = new.map(|batch| batch.index).next();
                 let batches = first.unwrap_or(log.batch_count())..log.batch_count();
-                transactions = Transactions::default().scan_appended(batches_in(&log, &batches));
+                transactions = Transactions::default();
                 (batches, session.live_state.image().clone(), None, 0)
             }
         };
-        let appended = AppendedBatches {
-            log: &log,
-            image_before: &before,
-            batches,
-            last_shown_file: last,
-            defects: log.defects().stored().get(defect_count..).unwrap_or_default(),
-        };
-        defects.extend(walk_appended(&appended, filter, &transactions, printer)?.defects);
+        transactions = transactions.scan_appended(batches.clone().filter_map(|index| log.batch(index)));
+        let new_defects = log.defects().stored().get(defect_count..).unwrap_or_default();
+        let walk = Walk::new(TopicNames::from_image(&before), filter, &transactions, printer);
+        defects.extend(walk.print_appended(&log, batches, new_defects, last)?.defects);
         printer.out.flush()?;
     }
     defects.extend(session.live_state.log().defects().clone());
     Ok(defects)
-}
-
-fn batches_in<'l>(log: &'l Log, batches: &Range<usize>) -> impl Iterator<Item = crate::log::Batch<'l>> {
-    batches.clone().filter_map(|index| log.batch(index))
-}
-
-/// The path of the last segment.
-fn last_segment_path(log: &Log) -> Option<Arc<std::path::Path>> {
-    let file = log.segments().last()?;
-    Some(Arc::clone(&file.path))
 }

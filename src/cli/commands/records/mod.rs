@@ -10,10 +10,10 @@ use crate::cli::exit_status::{CommandResult, Outcome, usage};
 use crate::cli::follow::FollowSession;
 use crate::cli::output::console::Console;
 use crate::log::{BaseSnapshot, Log, LogFile, Moment, file_name};
-use crate::model::Selector;
+use crate::model::{Selector, TopicNames};
 use crate::render::formats::records::filter::{RecordFilter, parse_type};
 use crate::render::formats::records::formatter::RecordFormatter;
-use crate::render::formats::records::walk::{Printer, walk};
+use crate::render::formats::records::walk::{Printer, Walk};
 use crate::render::formats::records::{csv, dump_log, jsonl, text};
 use crate::render::records::transactions::Transactions;
 use clap::{Args, ValueEnum};
@@ -104,7 +104,7 @@ pub(crate) fn run(args: &RecordsArgs, global: &GlobalArgs, console: &mut Console
     };
     let filter = RecordFilter { types, object: args.object.clone(), from, to: resolve(args.to)? };
     let files = files_to_print(&log);
-    print_sources(&log, &files, console)?;
+    print_sources(&log, files, console)?;
     let transactions = match args.format {
         RecordsFormat::DumpLog => Transactions::default(),
         RecordsFormat::Text | RecordsFormat::Jsonl | RecordsFormat::Csv => Transactions::scan(&log),
@@ -122,7 +122,7 @@ pub(crate) fn run(args: &RecordsArgs, global: &GlobalArgs, console: &mut Console
     };
     let mut printer = Printer { formatter, out: console.out };
     let mut defects = log.defects().clone();
-    let summary = walk(&log, &files, &filter, &transactions, &mut printer)?;
+    let summary = Walk::new(TopicNames::default(), &filter, &transactions, &mut printer).print_files(&log, files)?;
     if let Some(session) = &mut session {
         defects = follow::follow(session, &filter, transactions, &mut printer)?;
     }
@@ -137,11 +137,10 @@ pub(crate) fn run(args: &RecordsArgs, global: &GlobalArgs, console: &mut Console
 }
 
 /// The files to print. The snapshot is included only if the log does not cover it.
-fn files_to_print(log: &Log) -> Vec<&LogFile> {
+fn files_to_print(log: &Log) -> &[LogFile] {
     let covered = log.dir().is_some()
         && log.snapshot().and_then(|file| file.kind.snapshot_end()).is_some_and(|end| covers_offsets_below(log, end));
-    let files = if covered { log.segments() } else { log.files() };
-    files.iter().collect()
+    if covered { log.segments() } else { log.files() }
 }
 
 /// Whether applied batches cover every offset in `0..end`.
@@ -160,7 +159,7 @@ fn covers_offsets_below(log: &Log, end: Offset) -> bool {
     end.0 > 0 && next >= end
 }
 
-fn print_sources(log: &Log, files: &[&LogFile], console: &mut Console<'_>) -> std::io::Result<()> {
+fn print_sources(log: &Log, files: &[LogFile], console: &mut Console<'_>) -> std::io::Result<()> {
     let Some(dir) = log.dir() else {
         return Ok(());
     };

@@ -191,12 +191,10 @@ impl Interpreter for KafkaShell<'_> {
 
     fn complete(&self, line: &str) -> Candidates {
         let (before, from, last) = complete::split_last_token(&tokens::split_kafka(line), line);
-        match complete::target(&before, &last) {
-            CompletionTarget::Command(prefix) => {
-                complete::matching_names(COMMANDS.iter().map(|c| c.name), prefix, from)
-            }
-            CompletionTarget::TreePath(path) => {
-                let (dir, name) = path.split_at(path.rfind('/').map_or(0, |slash| slash + 1));
+        match complete::target(&before) {
+            CompletionTarget::Command => complete::matching_names(COMMANDS.iter().map(|c| c.name), &last, from),
+            CompletionTarget::TreePath => {
+                let (dir, name) = last.split_at(last.rfind('/').map_or(0, |slash| slash + 1));
                 let mut entries = self.tree.find(&self.cwd, dir);
                 let node = match (entries.pop(), entries.pop()) {
                     (Some(entry), None) if self.tree.is_directory(&entry.node) => entry.node,

@@ -18,10 +18,9 @@ pub(crate) struct Candidates {
 }
 
 /// What is completed.
-pub(super) enum CompletionTarget<'w> {
-    /// A command, by its beginning.
-    Command(&'w str),
-    TreePath(&'w str),
+pub(super) enum CompletionTarget {
+    Command,
+    TreePath,
     /// A file on disk.
     File,
     Other,
@@ -45,13 +44,13 @@ fn is_ended_by_space(line: &str, token: &Token) -> bool {
     typed.ends_with(char::is_whitespace) && !token.text.ends_with(char::is_whitespace)
 }
 
-/// What the last word of a line of these commands is.
-pub(super) fn target<'w>(before: &[String], last: &'w str) -> CompletionTarget<'w> {
+/// What the word after these tokens is.
+pub(super) fn target(before: &[String]) -> CompletionTarget {
     match before {
-        [] => CompletionTarget::Command(last),
-        [man] if man == "man" => CompletionTarget::Command(last),
-        [cd] if cd == "cd" => CompletionTarget::TreePath(last),
-        [first, ..] if matches!(first.as_str(), "cat" | "find" | "ls" | "tree") => CompletionTarget::TreePath(last),
+        [] => CompletionTarget::Command,
+        [man] if man == "man" => CompletionTarget::Command,
+        [cd] if cd == "cd" => CompletionTarget::TreePath,
+        [first, ..] if matches!(first.as_str(), "cat" | "find" | "ls" | "tree") => CompletionTarget::TreePath,
         [first, ..] if matches!(first.as_str(), "diff" | "compare") => CompletionTarget::File,
         _ => CompletionTarget::Other,
     }

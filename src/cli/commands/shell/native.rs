@@ -183,12 +183,10 @@ impl Interpreter for NativeShell<'_> {
 
     fn complete(&self, line: &str) -> Candidates {
         let (before, from, last) = complete::split_last_token(&tokens::split_keeping_quotes(line), line);
-        match complete::target(&before, &last) {
-            CompletionTarget::Command(prefix) => {
-                complete::matching_names(self.command_names().into_iter(), prefix, from)
-            }
-            CompletionTarget::TreePath(path) => {
-                complete::tree_entries(WorkingDir { tree: self.tree(), path: &self.cwd }, path, from)
+        match complete::target(&before) {
+            CompletionTarget::Command => complete::matching_names(self.command_names().into_iter(), &last, from),
+            CompletionTarget::TreePath => {
+                complete::tree_entries(WorkingDir { tree: self.tree(), path: &self.cwd }, &last, from)
             }
             CompletionTarget::File => complete::files(line),
             CompletionTarget::Other => complete::arguments(&self.command, &before, &last, from),

@@ -3,9 +3,8 @@
 use super::formatter::{LineCache, RecordFormatter, describe_divergence};
 use crate::base::text::{Rfc3339, escape};
 use crate::log::Divergence;
-use crate::render::formats::color::Paint;
 use crate::render::formats::csv::add_csv_row;
-use crate::render::records::{RecordContext, RecordLine, record_type_label};
+use crate::render::records::{RecordContext, describe_value, record_type_label};
 
 pub(crate) const HEADER: &str = "offset,epoch,time,applied,type,object,value";
 
@@ -19,16 +18,14 @@ impl RecordFormatter for CsvFormatter {
     }
 
     fn write_record(&self, context: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
-        let value = RecordLine { context, reveal: self.reveal, paint: Paint::new(false), omits_type_and_subject: true }
-            .to_string();
         let cells = [
-            context.log_offset.to_string(),
+            context.log_offset().to_string(),
             context.batch.header.epoch.to_string(),
-            if context.log_time.0 < 0 { String::new() } else { Rfc3339(context.log_time).to_string() },
+            if context.log_time().0 < 0 { String::new() } else { Rfc3339(context.log_time()).to_string() },
             context.batch.may_be_applied().to_string(),
             record_type_label(context),
             escape(&context.subject().selector_text()).into_owned(),
-            value.trim().trim_start_matches("= ").to_owned(),
+            describe_value(context, self.reveal).trim_end().trim_start_matches("= ").to_owned(),
         ];
         add_csv_row(cells, out);
     }

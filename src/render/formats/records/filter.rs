@@ -3,11 +3,11 @@
 use super::formatter::CONTROL_TYPE_NAMES;
 use crate::base::text::distance_if_similar;
 use crate::history::HistoryBounds;
+use crate::history::activity::RecordType;
 use crate::log::Moment;
 use crate::model::Selector;
-use crate::record::Frame;
 use crate::record::schema::Schemas;
-use crate::render::records::{RecordContent, RecordContext};
+use crate::render::records::RecordContext;
 
 /// A record filter. All given conditions must match.
 #[derive(Clone, Debug, Default)]
@@ -26,34 +26,9 @@ impl RecordFilter {
     }
 
     pub(crate) fn matches(&self, context: &RecordContext<'_, '_>) -> bool {
-        HistoryBounds { from: self.from, to: self.to }.contains(context.log_offset, Some(context.log_time))
-            && (self.types.is_empty() || self.types.iter().any(|t| t.matches(context)))
+        HistoryBounds { from: self.from, to: self.to }.contains(context.log_offset(), Some(context.log_time()))
+            && (self.types.is_empty() || self.types.contains(&RecordType::from_record(context.batch, context.record)))
             && self.object.as_ref().is_none_or(|query| context.matches(query))
-    }
-}
-
-/// A type of record.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum RecordType {
-    /// A metadata record by its apiKey.
-    Metadata(i16),
-    /// A control record by its type.
-    Control(i16),
-}
-
-impl RecordType {
-    fn matches(self, context: &RecordContext<'_, '_>) -> bool {
-        match (self, context.content) {
-            (Self::Metadata(key), RecordContent::Data(_) | RecordContent::SuppliedSchema(_)) => {
-                let value = context.record.value.unwrap_or_default();
-                Frame::parse(value).is_ok_and(|frame| frame.api_key == key)
-            }
-            (Self::Control(kind), RecordContent::Control(_)) => {
-                let key = context.record.key.unwrap_or_default();
-                crate::record::control_type(key) == Ok(kind)
-            }
-            _ => false,
-        }
     }
 }
 

@@ -134,7 +134,7 @@ fn control_name(parsed: &ParsedControlRecord<'_>) -> Option<&'static str> {
 
 impl RecordJson<'_, '_, '_> {
     fn write(&self, file: &str, cache: &mut LineCache, out: &mut String) {
-        let RecordContext { batch, record, content, transaction, log_offset, .. } = self.context;
+        let RecordContext { batch, record, content, transaction, .. } = self.context;
         let position = if batch.is_decompressed() { batch.position() } else { record.reference.position() };
         let value = record.value.unwrap_or_default();
         let frame = Frame::parse(value).ok();
@@ -150,7 +150,7 @@ impl RecordJson<'_, '_, '_> {
                 RecordContent::Control(_) => false,
             };
         out.add("{\"kind\":\"record\",\"file\":").add(file).add(",\"position\":").number(position.0);
-        out.add(",\"offset\":").number(log_offset.0).add(",\"offsetInFile\":").number(record.offset.0);
+        out.add(",\"offset\":").number(batch.log_offset(record).0).add(",\"offsetInFile\":").number(record.offset.0);
         let cache_key = frame.filter(|_| !is_control).map(|frame| (record.timestamp, frame.api_key, frame.version));
         out.push_str(cache.common_keys_json.get_or_write(cache_key, |out| self.write_common_keys(frame, out)));
         match content.record() {
@@ -207,14 +207,10 @@ impl RecordJson<'_, '_, '_> {
 
     /// Writes the keys from `epoch` to `version`.
     fn write_common_keys(&self, frame: Option<Frame<'_>>, out: &mut String) {
-        let RecordContext { batch, record, content, log_time, .. } = self.context;
+        let RecordContext { batch, record, content, .. } = self.context;
         let (key, is_control) = (frame.map(|frame| frame.api_key), batch.header.is_control());
-        let epoch = match batch.file.kind.epoch() {
-            Some(epoch) if batch.in_snapshot() => epoch,
-            _ => batch.header.epoch,
-        };
-        out.add(",\"epoch\":").number(epoch.0).add(",\"time\":");
-        add_time(out, *log_time);
+        out.add(",\"epoch\":").number(batch.log_epoch().0).add(",\"time\":");
+        add_time(out, batch.log_time(record));
         out.add(",\"timestamp\":").number(record.timestamp.0);
         add_bool(out, ",\"inSnapshot\":", batch.in_snapshot());
         add_bool(out, ",\"control\":", is_control);

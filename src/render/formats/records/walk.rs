@@ -6,10 +6,9 @@ use super::formatter::{LineCache, RecordFormatter};
 use crate::base::error::Location;
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Defect, Defects};
-use crate::image::Image;
 use crate::log::{Batch, Log, LogFile, Record};
 use crate::model::TopicNames;
-use crate::record::{Frame, TopicRecord};
+use crate::record::TopicRecord;
 use crate::render::formats::parallel::{CHUNK_BYTES, chunk_buffer, format_chunks_in_parallel};
 use crate::render::records::transactions::Transactions;
 use crate::render::records::{RecordContent, RecordContext};
@@ -46,71 +45,6 @@ pub(crate) struct WalkSummary {
     pub(crate) shown_count: u64,
 }
 
-/// Prints the selected records of `files`. Returns their count and the defects found.
-pub(crate) fn walk<'l>(
-    log: &'l Log,
-    files: &[&'l LogFile],
-    filter: &RecordFilter,
-    transactions: &Transactions,
-    printer: &mut Printer<'_>,
-) -> io::Result<WalkSummary> {
-    let mut walk = Walk::new(TopicNames::default(), filter, transactions, printer);
-    let mut by_file = log.defects().by_file();
-    for file in files {
-        let defects = by_file.remove(&Some(&*file.path));
-        walk.walk_file(log, file, defects.unwrap_or_default())?;
-    }
-    Ok(walk.summary)
-}
-
-/// The newly appended part of a log.
-pub(crate) struct AppendedBatches<'l> {
-    pub(crate) log: &'l Log,
-    /// The image before the new batches.
-    pub(crate) image_before: &'l Image,
-    /// The indexes of the new batches.
-    pub(crate) batches: Range<usize>,
-    /// The file that was shown last.
-    pub(crate) last_shown_file: Option<Arc<Path>>,
-    /// The new byte-level defects.
-    pub(crate) defects: &'l [Defect],
-}
-
-/// Continues a walk over the newly appended batches.
-pub(crate) fn walk_appended<'l>(
-    appended: &AppendedBatches<'l>,
-    filter: &RecordFilter,
-    transactions: &Transactions,
-    printer: &mut Printer<'_>,
-) -> io::Result<WalkSummary> {
-    let mut walk = Walk::new(TopicNames::from_image(appended.image_before), filter, transactions, printer);
-    let files = appended.log.segments().iter();
-    let file_of = |path: &Path| files.clone().find(|file| *file.path == *path);
-    let mut last = appended.last_shown_file.clone();
-    let mut defects = appended.defects.iter().peekable();
-    for batch in appended.batches.clone().filter_map(|index| appended.log.batch(index)) {
-        let file = batch.file;
-        if last.as_ref() != Some(&file.path) {
-            if let Some(before) = last.as_deref().and_then(file_of) {
-                walk.printer.emit(|formatter, out| formatter.end_file(before, tail(appended.log, before), out))?;
-            }
-            walk.printer.emit(|formatter, out| formatter.begin_file(file, out))?;
-            last = Some(Arc::clone(&file.path));
-        }
-        let is_before_batch = |defect: &&Defect| {
-            defect.location.file.as_ref() == Some(&file.path) && defect.location.position <= Some(batch.position())
-        };
-        while let Some(defect) = defects.next_if(is_before_batch) {
-            walk.print_defect(defect)?;
-        }
-        walk.walk_batch(&batch)?;
-    }
-    for defect in defects {
-        walk.print_defect(defect)?;
-    }
-    Ok(walk.summary)
-}
-
 /// The bytes after the last batch of a file.
 fn tail<'l>(log: &'l Log, file: &LogFile) -> &'l [u8] {
     let bytes = log.source().bytes(file.buffer);
@@ -122,7 +56,8 @@ fn tail<'l>(log: &'l Log, file: &LogFile) -> &'l [u8] {
 /// A record's byte position and index in its batch, and the index of its transaction.
 type PendingRecord = ((usize, u32), Option<usize>);
 
-struct Walk<'w, 'l, 'o> {
+/// One pass over batches, which prints the selected records.
+pub(crate) struct Walk<'w, 'l, 'o> {
     names: TopicNames<'l>,
     transactions: &'w Transactions,
     next_transaction: usize,
@@ -133,7 +68,7 @@ struct Walk<'w, 'l, 'o> {
 }
 
 impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
-    fn new(
+    pub(crate) fn new(
         names: TopicNames<'l>,
         filter: &'w RecordFilter,
         transactions: &'w Transactions,
@@ -150,6 +85,49 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
             printer,
             summary: WalkSummary::default(),
         }
+    }
+
+    /// Prints whole files.
+    pub(crate) fn print_files(mut self, log: &'l Log, files: &'l [LogFile]) -> io::Result<WalkSummary> {
+        let mut by_file = log.defects().by_file();
+        for file in files {
+            let defects = by_file.remove(&Some(&*file.path));
+            self.walk_file(log, file, defects.unwrap_or_default())?;
+        }
+        Ok(self.summary)
+    }
+
+    /// Prints the newly appended batches, given by their indexes, and the new byte-level defects.
+    pub(crate) fn print_appended(
+        mut self,
+        log: &'l Log,
+        batches: Range<usize>,
+        defects: &[Defect],
+        mut last_shown_file: Option<Arc<Path>>,
+    ) -> io::Result<WalkSummary> {
+        let file_of = |path: &Path| log.segments().iter().find(|file| *file.path == *path);
+        let mut defects = defects.iter().peekable();
+        for batch in batches.filter_map(|index| log.batch(index)) {
+            let file = batch.file;
+            if last_shown_file.as_ref() != Some(&file.path) {
+                if let Some(before) = last_shown_file.as_deref().and_then(file_of) {
+                    self.printer.emit(|formatter, out| formatter.end_file(before, tail(log, before), out))?;
+                }
+                self.printer.emit(|formatter, out| formatter.begin_file(file, out))?;
+                last_shown_file = Some(Arc::clone(&file.path));
+            }
+            let is_before_batch = |defect: &&Defect| {
+                defect.location.file.as_ref() == Some(&file.path) && defect.location.position <= Some(batch.position())
+            };
+            while let Some(defect) = defects.next_if(is_before_batch) {
+                self.print_defect(defect)?;
+            }
+            self.walk_batch(&batch)?;
+        }
+        for defect in defects {
+            self.print_defect(defect)?;
+        }
+        Ok(self.summary)
     }
 
     fn walk_file(&mut self, log: &'l Log, file: &'l LogFile, mut defects: Vec<&Defect>) -> io::Result<()> {
@@ -247,8 +225,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
 
     /// Remembers the name from a TopicRecord.
     fn track_topic_name(&mut self, batch: &Batch<'l>, record: &Record<'l>) {
-        let frame = Frame::parse(record.value.unwrap_or_default());
-        if frame.is_ok_and(|frame| frame.api_key == TopicRecord::API_KEY)
+        if record.api_key() == Some(TopicRecord::API_KEY)
             && (batch.is_trusted() || batch.may_be_applied())
             && let Some(record) = RecordContent::decode(batch, record).record()
         {
@@ -306,11 +283,6 @@ impl<'l> FormatContext<'_, 'l> {
     ) -> (Chunk, usize) {
         let pending = &all[rows.clone()];
         let mut chunk = Chunk { spare_buffer: chunk_buffer(&rows), ..Chunk::default() };
-        let snapshot_end = batch.in_snapshot().then(|| {
-            let file = batch.file;
-            let end = file.kind.snapshot_end().map_or(Offset(-1), |end| end.plus(-1));
-            (end, file.last_contained_time)
-        });
         let (position, index) = pending.first().map(|(position, _)| *position).unwrap_or_default();
         let mut records = batch.records().resume_at(position, index);
         for (row, (_, transaction)) in rows.clone().zip(pending) {
@@ -325,19 +297,8 @@ impl<'l> FormatContext<'_, 'l> {
                     chunk.defects.push(defect);
                 }
             }
-            let (log_offset, log_time) = match snapshot_end {
-                Some((end, time)) => (end, time.unwrap_or(record.timestamp)),
-                None => (record.offset, record.timestamp),
-            };
-            let context = RecordContext {
-                batch,
-                record,
-                content: &content,
-                names: self.names,
-                transaction: transaction.and_then(|n| self.transactions.get(n)),
-                log_offset,
-                log_time,
-            };
+            let transaction = transaction.and_then(|n| self.transactions.get(n));
+            let context = RecordContext { batch, record, content: &content, names: self.names, transaction };
             if self.filter.matches(&context) {
                 chunk.add(&context, formatter);
             }

@@ -5,9 +5,8 @@ use crate::image::{Progress as _, State};
 use crate::log::{Batch, Log, Record};
 use crate::model::TopicNames;
 use crate::query::tree::Secrets;
-use crate::record::{Frame, MetadataRecord, TopicRecord};
-use crate::render::formats::color::Paint;
-use crate::render::records::{RecordContent, RecordContext, RecordLine, record_type_label, with_record};
+use crate::record::{MetadataRecord, TopicRecord};
+use crate::render::records::{RecordContent, RecordContext, describe_value, record_type_label, with_record};
 use crate::source::RecordRef;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
@@ -34,7 +33,8 @@ impl AllTopicNames {
             let (image, mut names) = (state.image(), TopicNames::from_image(state.image()));
             for batch in image.log().batches().filter(|batch| !batch.header.is_control()) {
                 progress.check_canceled().ok_or(())?;
-                for record in batch.records().flatten().filter(|record| api_key(record) == Some(TopicRecord::API_KEY)) {
+                let is_topic = |record: &Record<'_>| record.api_key() == Some(TopicRecord::API_KEY);
+                for record in batch.records().flatten().filter(is_topic) {
                     if let Some(topic @ MetadataRecord::Topic(_)) = image.records().read(record.reference) {
                         names.insert_if_absent(&topic);
                     }
@@ -44,10 +44,6 @@ impl AllTopicNames {
         });
         names.ok()
     }
-}
-
-fn api_key(record: &Record<'_>) -> Option<i16> {
-    Frame::parse(record.value?).ok().map(|frame| frame.api_key)
 }
 
 /// A place between two records of a log: before the `nth` one of a batch.
@@ -199,14 +195,14 @@ pub(super) fn is_noop(batch: &Batch<'_>, record: &Record<'_>) -> bool {
 /// The texts of a record, escaped: offset, time, type, subject, value and epoch.
 pub(super) fn cells(record: &RecordContext<'_, '_>, secrets: Secrets) -> [String; 6] {
     let in_snapshot = record.batch.in_snapshot();
-    let offset = match (in_snapshot, record.log_offset.0) {
+    let offset = match (in_snapshot, record.log_offset().0) {
         (false, offset) => offset.to_string(),
         // What a snapshot holds was set at its last offset or before.
-        (true, 0..) => format!("≤{}", record.log_offset),
+        (true, 0..) => format!("≤{}", record.log_offset()),
         (true, _) => "-".to_owned(),
     };
-    let time = match record.log_time.0 {
-        0.. => ShortUtc(record.log_time).to_string(),
+    let time = match record.log_time().0 {
+        0.. => ShortUtc(record.log_time()).to_string(),
         _ => "-".to_owned(),
     };
     let type_name = record_type_label(record);
@@ -217,14 +213,8 @@ pub(super) fn cells(record: &RecordContext<'_, '_>, secrets: Secrets) -> [String
         Some(kind) if type_name.contains(kind.name()) => escape(&subject.name()).into_owned(),
         Some(_) => escape(&subject.describe()).into_owned(),
     };
-    let line = RecordLine {
-        context: record,
-        reveal: secrets == Secrets::Revealed,
-        paint: Paint::new(false),
-        omits_type_and_subject: true,
-    };
     let epoch = record.batch.header.epoch.to_string();
-    let value = line.to_string().trim_start().to_owned();
+    let value = describe_value(record, secrets == Secrets::Revealed);
     match subject.acl_pattern {
         // The id of an ACL says nothing, but a filter needs it to find the removal.
         Some(pattern) => {

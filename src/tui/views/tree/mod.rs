@@ -21,7 +21,7 @@ use crate::tui::theme::{self, Status};
 use crate::tui::widgets::canvas::{Canvas, LineWriter};
 use crate::tui::widgets::cursor::ListCursor;
 use crate::tui::widgets::matcher::Matcher;
-use rows::{TreeQuery, TreeRow, TreeRows, ancestors};
+use rows::{TreeQuery, TreeRow, TreeRows};
 
 #[derive(Default)]
 struct TreeView {
@@ -256,7 +256,7 @@ impl View for TreeView {
     fn select_target(&mut self, target: &Target, ctx: &Context) {
         if let Target::Node(node) = target {
             self.set_filter("");
-            self.query.open_dirs.extend(ancestors(&ctx.tree(), node).skip(1));
+            self.query.open_dirs.extend(ctx.tree().ancestors(node).skip(1));
             self.rebuild_and_select(node.clone());
             if std::mem::take(&mut self.is_stale) {
                 (self.listed, self.list) = Default::default();

@@ -36,11 +36,6 @@ pub(super) struct TreeQuery {
     pub(super) unfiltered_dirs: HashSet<Node>,
 }
 
-/// A node and the directories above it.
-pub(super) fn ancestors<'t>(tree: &'t Tree<'_>, node: &Node) -> impl Iterator<Item = Node> + 't {
-    std::iter::successors(Some(node.clone()), |node| (*node != Node::Root).then(|| tree.parent(node)))
-}
-
 impl TreeQuery {
     /// Selects `node` or its nearest ancestor, or with `seek_match` the first match from there on. None if canceled.
     pub(super) fn run(
@@ -54,7 +49,7 @@ impl TreeQuery {
         self.add_subtree(tree, ("/".to_owned(), Node::Root), 0, self.filter.is_empty(), &mut rows);
         progress.check_canceled()?;
         let total = rows.len();
-        let index = ancestors(tree, node).find_map(|node| rows.iter().position(|row| row.node == node)).unwrap_or(0);
+        let index = tree.ancestors(node).find_map(|node| rows.iter().position(|row| row.node == node)).unwrap_or(0);
         let index = (index..total).chain(0..index).find(|index| seek_match && rows[*index].is_match).unwrap_or(index);
         let cursor = rows[..index].iter().filter(|row| row.is_shown).count();
         rows.retain(|row| row.is_shown);
