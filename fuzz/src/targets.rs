@@ -539,7 +539,7 @@ pub fn properties(data: &[u8]) {
 
 /// A server log: what is recognized is in the line that it names.
 pub fn server_log(data: &[u8]) {
-    for message in kraftlens::internal::diagnosis::rule_runner::find_known_messages(data).expect("memory can be read") {
+    for message in kraftlens::internal::diagnosis::explain::find_known_messages(data).expect("memory can be read") {
         let line = data.split(|byte| *byte == b'\n').nth(message.line as usize - 1).expect("the line exists");
         let start: String = message.text.chars().take_while(char::is_ascii).collect();
         assert!(String::from_utf8_lossy(line).contains(&start), "{message:?}");

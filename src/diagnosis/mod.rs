@@ -5,6 +5,7 @@
 mod backup;
 mod causes;
 mod cross_node;
+pub mod explain;
 mod headline;
 #[cfg(test)]
 mod json_schema;

@@ -1,25 +1,30 @@
-//! The cluster image: the only place that knows what a metadata record does (`replay/apply.rs`).
+//! The cluster image: the only place that knows what a metadata record does (`apply.rs`).
 //!
 //! An image is self-contained (`Send + Sync + 'static`): it holds an `Arc` of its log, and 8-byte handles into it
 //! instead of copies. Clones share topics and registrations. It has the parts of Kafka's `MetadataImage`, plus what
 //! Kafka keeps elsewhere or not at all: the quorum, the ZooKeeper migration, decommissioned controllers, static configs
 //! and transactions.
 
+mod apply;
 mod change;
 mod checks;
+mod conflict;
 mod decoded;
 pub(crate) mod entity_names;
 mod live;
+mod loader;
 mod objects;
 mod progress;
 mod record_resolver;
-mod replay;
 mod retired_records;
 mod timeline;
 
 pub use change::Change;
+pub(crate) use conflict::{Conflict, record_location};
 pub(crate) use decoded::{DecodedRecord, parse_error_defect, type_name, unknown_tags_defect};
 pub use live::{LiveState, LiveUpdate};
+pub(crate) use loader::observer::EventFilter;
+pub use loader::observer::{NoObserver, Observer};
 pub use objects::broker_lists::BrokerList;
 pub use objects::cluster::{Broker, Cluster, Controller};
 pub(crate) use objects::cluster::{BrokerState, BrokerView, Decommission};
@@ -36,16 +41,13 @@ pub(crate) use objects::record_map::RecordMap;
 pub(crate) use objects::static_configs::StaticConfigs;
 pub use objects::topics::{Topic, Topics};
 pub(crate) use record_resolver::RecordResolver;
-pub(crate) use replay::conflict::{Conflict, record_location};
-pub(crate) use replay::observer::EventFilter;
-pub use replay::observer::{NoObserver, Observer};
 
+pub(crate) use loader::state::ReplayPass;
+pub use loader::state::State;
+pub use loader::tally::TypeTally;
+pub(crate) use loader::transactions::Replay;
 pub(crate) use objects::transaction::{Transaction, TransactionEnd};
 pub use progress::Progress;
-pub(crate) use replay::state::ReplayPass;
-pub use replay::state::State;
-pub use replay::tally::TypeTally;
-pub(crate) use replay::transactions::Replay;
 pub use timeline::{StepSize, Timeline, TimelinePoint};
 
 use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};

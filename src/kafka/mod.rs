@@ -7,8 +7,15 @@
 pub(crate) mod admin_commands;
 pub mod codes;
 pub mod configs;
-pub mod decommission;
+pub mod decommission_marker;
 pub mod features;
 pub mod levels;
 pub mod releases;
 pub(crate) mod secrets;
+
+// Kafka: Topic.validate.
+pub(crate) fn is_legal_topic_name(name: &str) -> bool {
+    !matches!(name, "" | "." | "..")
+        && name.len() <= 249
+        && name.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'_' | b'-'))
+}

@@ -7,15 +7,14 @@
 mod available_offsets;
 mod batch;
 mod checks;
+mod damage;
 mod directory;
 mod file;
 mod follow;
-mod kafka_startup;
 mod moment;
 mod open;
 mod record_at_location;
 mod reencoded;
-mod salvage;
 pub mod writer;
 
 #[cfg(test)]
@@ -28,6 +27,9 @@ pub use batch::header::{BatchHeader, Codec};
 pub(crate) use batch::header::{HEADER_SIZE, LOG_OVERHEAD, MASKED_ATTRIBUTE, TimestampType};
 pub(crate) use batch::records::{Record, RecordError, RecordErrorKind, Records};
 pub(crate) use batch::scan::{ScannedFile, Tail, control_type};
+pub use damage::kafka_recovery::simulate_dir_recovery;
+pub(crate) use damage::kafka_truncation::Truncation;
+pub use damage::trust_mode::TrustMode;
 pub(crate) use directory::discovery::{
     BUNDLE_MANIFEST, BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, DiscoveredPaths, LOG_DIR_FILES, discover,
     is_reserved_name,
@@ -44,11 +46,8 @@ pub(crate) use file::{BACKUP_DIR_PREFIX, MASKED_MARKER_FILE, METADATA_DIR, file_
 pub use file::{FileKind, LogFile};
 pub use follow::Divergence;
 pub(crate) use follow::{LogFollower, LogUpdate};
-pub use kafka_startup::recovery::simulate_dir_recovery;
-pub(crate) use kafka_startup::truncation::Truncation;
 pub use moment::Moment;
 pub(crate) use open::scan_file;
-pub use salvage::trust_mode::TrustMode;
 
 use crate::base::error::Result;
 use crate::base::ids::{Offset, Position};

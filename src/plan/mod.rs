@@ -7,7 +7,7 @@
 mod describe;
 mod node_repair;
 mod planner;
-pub mod restore;
+pub mod revert;
 mod simulation;
 pub(crate) mod upgrade;
 

@@ -358,12 +358,9 @@ fn check_supported(all: &[CandidateTopic<'_>], nodes: &NodePlanner<'_>) -> Resul
     for CandidateTopic { topic, dirs, .. } in all {
         let numbers: BTreeSet<i32> = topic.partitions.keys().chain(dirs.keys()).copied().collect();
         gaps += numbers.last().map_or(0, |last| (*last as usize).saturating_add(1).saturating_sub(numbers.len()));
-        // Kafka: Topic.validate.
-        let is_legal = topic.name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte));
         if gaps > MAX_MISSING_PARTITIONS
             || numbers.first() < Some(&0) && !numbers.is_empty()
-            || !is_legal
-            || topic.name.len() > 249
+            || !crate::kafka::is_legal_topic_name(&topic.name)
         {
             let message =
                 format!("Kafka cannot have written the name or the partition numbers of topic {}", topic.name);

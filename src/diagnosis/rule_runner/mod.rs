@@ -4,19 +4,14 @@
 //! the first few. All rules share a single pass over the partitions.
 
 mod baseline;
-mod explanation;
 mod options;
 mod partition_scan;
-mod server_log;
 
 pub use super::rules::RULES;
 pub(crate) use super::rules::framework::Acls;
 pub(crate) use super::rules::{means_no_quorum_leader, rule};
 pub(crate) use baseline::Baseline;
-pub(crate) use explanation::Explanation;
 pub use options::AuditOptions;
-pub(crate) use server_log::KnownMessage;
-pub use server_log::find_known_messages;
 
 use super::rules::framework::{Check, CollectedChanges, Context, DecommissionHistory, Rule, Violations};
 use super::rules::{LOG_DIR_RULES, RULES_RELYING_ON_ABSENCE, SERVER_PROPERTIES_RULE};

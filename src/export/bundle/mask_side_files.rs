@@ -87,7 +87,7 @@ fn find_comment_start(key: &str, kind: Option<Type>, value: &str) -> Option<usiz
         let (before, after) = (&value[..index], &value[index + c.len_utf8()..]);
         let is_after_space = before.ends_with(char::is_whitespace);
         match kind.filter(|_| !value.starts_with("${")) {
-            Some(Type::Int | Type::Short | Type::Long) => !c.is_ascii_digit() && !(index == 0 && "+-".contains(c)),
+            Some(Type::Int | Type::Short | Type::Long) => !(c.is_ascii_digit() || index == 0 && "+-".contains(c)),
             Some(Type::Double | Type::Boolean) => !is_word_char(c),
             _ if c == '#' || is_after_space && (c == '!' || c == '/' && after.starts_with('/')) => true,
             _ if c == '=' => before[before.trim_end_matches(is_word_char).len()..].contains('.'),

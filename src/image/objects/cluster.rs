@@ -5,9 +5,9 @@ use super::static_configs::StaticConfigIndex;
 use crate::base::ids::Uuid;
 use crate::base::problem::Code;
 use crate::image::change::Change;
+use crate::image::conflict::Conflict;
 use crate::image::record_resolver::RecordResolver;
-use crate::image::replay::conflict::Conflict;
-use crate::kafka::decommission;
+use crate::kafka::decommission_marker;
 use crate::record::{Array, BrokerRegistrationChangeRecord, RegisterBrokerRecord, RegisterControllerRecord};
 use crate::source::RecordRef;
 use std::collections::BTreeMap;
@@ -298,7 +298,7 @@ impl Cluster {
         }
         let old = self.controllers.get(&record.controller_id);
         let is_decommissioned =
-            record.features.iter().any(|f| f.name.bytes() == decommission::DECOMMISSIONED_FEATURE.as_bytes());
+            record.features.iter().any(|f| f.name.bytes() == decommission_marker::DECOMMISSIONED_FEATURE.as_bytes());
         let decommission = is_decommissioned
             .then(|| old.and_then(|c| c.decommission).unwrap_or(Decommission { first_record: handle }));
         let controller = Arc::new(Controller {

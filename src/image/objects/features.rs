@@ -2,7 +2,7 @@
 
 use crate::base::problem::{Code, Severity};
 use crate::image::change::Change;
-use crate::image::replay::conflict::Conflict;
+use crate::image::conflict::Conflict;
 use crate::kafka::features;
 use crate::kafka::levels::{self, MetadataVersionText};
 use crate::record::FeatureLevelRecord;

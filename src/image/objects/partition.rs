@@ -5,8 +5,8 @@
 use super::broker_lists::{self, BrokerFilter, BrokerList};
 use crate::base::ids::{Epoch, NodeId, Uuid};
 use crate::base::problem::Code;
+use crate::image::conflict::Conflict;
 use crate::image::record_resolver::RecordResolver;
-use crate::image::replay::conflict::Conflict;
 use crate::record::{self, Array, Field, MetadataRecord, PartitionChangeRecord, PartitionRecord};
 use crate::source::RecordRef;
 

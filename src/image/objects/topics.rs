@@ -6,8 +6,8 @@ use crate::base::ids::Uuid;
 use crate::base::problem::Code;
 use crate::base::text::{Quoted, counted, java_cmp};
 use crate::image::change::Change;
+use crate::image::conflict::Conflict;
 use crate::image::record_resolver::RecordResolver;
-use crate::image::replay::conflict::Conflict;
 use crate::kafka::codes::MirrorState;
 use crate::record::{
     self, ClearElrRecord, MirrorTopicStateChangeRecord, PartitionChangeRecord, RemoveTopicRecord, TopicRecord,

@@ -7,7 +7,7 @@ use crate::base::ids::{Epoch, Offset, Position};
 use crate::base::problem::{Code, DataLoss, Defect, Defects, Severity, StartupEffect};
 use crate::log::batch::entry::BatchEntry;
 use crate::log::batch::scan::{ScannedFile, Tail};
-use crate::log::salvage::tail::tail_defect;
+use crate::log::damage::tail::tail_defect;
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

@@ -7,11 +7,11 @@ pub(super) mod loader;
 mod snapshot_selection;
 
 use super::checks::{file_names, missing_end};
+use super::damage::trust_mode;
 use super::directory::discovery::{DiscoveredPaths, discover};
 use super::directory::file_type::{FileContent, may_be_log_file, sniff_content};
 use super::directory::listing::DirListing;
 use super::directory::side_files::{MetaProperties, SideFiles};
-use super::salvage::trust_mode;
 use super::{Log, LogOptions, ScannedFile, TrustMode};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Position;

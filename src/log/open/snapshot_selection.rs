@@ -10,10 +10,10 @@ use crate::base::problem::StartupEffect;
 use crate::log::batch::entry::BatchEntry;
 use crate::log::batch::scan::{ScannedFile, Tail};
 use crate::log::checks::snapshot::{check_snapshot, no_footer_defect, snapshot_ahead_defect};
+use crate::log::damage::trust_mode::mark_applicable_in_file;
 use crate::log::directory::file_type::FileContent;
 use crate::log::directory::snapshot_probe::probe_snapshot;
 use crate::log::file::file_name;
-use crate::log::salvage::trust_mode::mark_applicable_in_file;
 use crate::log::{BaseSnapshot, FileKind, IgnoredFile, LogOptions, TrustMode};
 use std::path::{Path, PathBuf};
 

@@ -4,7 +4,7 @@ use super::{Field, FieldType as T};
 use crate::base::ids::{NodeId, Uuid};
 use crate::base::text::ByteSize;
 use crate::image::{Broker, Controller, METADATA_VERSION};
-use crate::kafka::decommission::{DECOMMISSIONED_FEATURE, DECOMMISSIONED_VERSIONS};
+use crate::kafka::decommission_marker::{DECOMMISSIONED_FEATURE, DECOMMISSIONED_VERSIONS};
 use crate::kafka::levels;
 use crate::model::nodes::{ControllerLifecycle, ControllerState, EventTime, FeatureRangeForm};
 use crate::model::value::DirectoryId;

@@ -3,7 +3,7 @@
 use crate::base::ids::NodeId;
 use crate::base::text::named;
 use crate::image::Image;
-use crate::kafka::decommission::DECOMMISSIONED_FEATURE;
+use crate::kafka::decommission_marker::DECOMMISSIONED_FEATURE;
 use crate::kafka::levels::{self, CONTROLLER_UNREGISTRATION};
 use crate::kafka::releases::Release;
 use crate::model::nodes::node_history::max_metadata_version;

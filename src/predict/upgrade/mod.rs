@@ -10,11 +10,11 @@
 mod blocker;
 mod capabilities;
 mod cluster_features;
+mod decommission;
 mod feature_verdict;
 mod node;
 mod notes;
 mod request;
-mod retirement;
 mod static_configs;
 #[cfg(test)]
 pub(crate) mod tests;
@@ -24,6 +24,7 @@ pub(crate) use blocker::{Blocker, BlockerCause, NodeStatus, find_blockers};
 pub(crate) use capabilities::{DowngradeLoss, find_downgrade_losses, gained_capabilities};
 pub(crate) use cluster_features::FIRST_KRAFT_UPGRADE_RELEASE;
 pub use cluster_features::{ClusterFeatures, ClusterOverrides, RangeSource, VoterSource};
+pub(crate) use decommission::{Retirement, RetirementOutcome};
 pub(crate) use feature_verdict::Condition;
 pub use feature_verdict::{FeatureVerdict, KafkaVariant, Refusal, decide_updates};
 pub use node::BlockingNode;
@@ -31,5 +32,4 @@ pub(crate) use node::{RegisteredNode, format_nodes, release_ranges};
 pub(crate) use notes::{Note, collect_notes};
 pub(crate) use request::RetirementKind;
 pub use request::{FeatureChange, Request};
-pub(crate) use retirement::{Retirement, RetirementOutcome};
 pub(crate) use static_configs::{ConfigProblem, StaticConfigCheck};

@@ -1,7 +1,7 @@
 //! Brokers and controllers as a feature update sees them: by the ranges that they registered.
 
 use crate::base::text::{Thousands, join_with_noun};
-use crate::kafka::decommission::DECOMMISSIONED_FEATURE;
+use crate::kafka::decommission_marker::DECOMMISSIONED_FEATURE;
 use crate::kafka::features;
 use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::kafka::releases::Release;

@@ -8,7 +8,7 @@ use crate::base::ids::Timestamp;
 use crate::base::text::{Escaped, Hex, JavaDouble, Rfc3339, Thousands};
 use crate::image::DecodedRecord;
 use crate::kafka::codes::{AclOperation, AclPatternType, AclPermissionType, AclResourceType, ConfigResourceType};
-use crate::kafka::{decommission, levels, secrets};
+use crate::kafka::{decommission_marker, levels, secrets};
 use crate::model::{Kind, RecordSubject};
 use crate::record::dynamic::DynamicRecord;
 use crate::record::schema::{Schemas, snake_case};
@@ -186,7 +186,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
             }
             R::RegisterController(r) => {
                 let names: Vec<_> = r.features.iter().map(|f| f.name.to_str()).collect();
-                if decommission::is_decommissioned(names.iter().map(AsRef::as_ref)) {
+                if decommission_marker::is_decommissioned(names.iter().map(AsRef::as_ref)) {
                     write!(f, " {}", self.paint_warning("decommissioned"))?;
                 }
             }

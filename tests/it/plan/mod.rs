@@ -2,6 +2,6 @@
 
 mod cases;
 mod fault_pairs;
-pub(crate) mod restore;
+pub(crate) mod revert;
 #[cfg(feature = "cli")]
 mod same_answer;

@@ -5,7 +5,7 @@ use super::disk::{MetadataLog, directory_id, uuid};
 use crate::support::builder::{feature, feature_range};
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::internal::kafka::configs::{self, Scope};
-use kraftlens::internal::kafka::decommission::DECOMMISSIONED_FEATURE;
+use kraftlens::internal::kafka::decommission_marker::DECOMMISSIONED_FEATURE;
 use kraftlens::internal::kafka::features::supported_ranges;
 use kraftlens::internal::kafka::releases::Release;
 use kraftlens::internal::record::{Fields, RecordBuilder, fields, record};

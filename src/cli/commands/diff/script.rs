@@ -4,7 +4,7 @@ use super::inputs::DiffInputs;
 use crate::base::text::{Escaped, shell_comment};
 use crate::cli::args::global::GlobalArgs;
 use crate::diff::{Action, AssessedDifference, Comparison, Totals};
-use crate::plan::restore::{FILE_PLACEHOLDER, RestoreCommand, RestorePlanner, RestoreStep, RestoreSteps};
+use crate::plan::revert::{FILE_PLACEHOLDER, RevertCommand, RevertPlanner, RevertStep, RevertSteps};
 use std::io::{self, Write};
 
 const BEFORE_DAMAGED_WARNING: &str = "\
@@ -50,7 +50,7 @@ pub(super) fn write_script(
     global: &GlobalArgs,
     out: &mut dyn Write,
 ) -> io::Result<Totals> {
-    let mut restore = RestorePlanner::new(&inputs.before.state, &inputs.after.state, global.reveal);
+    let mut restore = RevertPlanner::new(&inputs.before.state, &inputs.after.state, global.reveal);
     // What a damaged first state lacks, or has with another value, may be right as it is in the cluster.
     let only_creates = inputs.before.is_damaged();
     let totals = comparison.run(&mut |AssessedDifference { difference, .. }| {
@@ -61,7 +61,7 @@ pub(super) fn write_script(
     })?;
     if totals.changes > 0 || totals.hidden_by_damage > 0 {
         let all = restore.finish();
-        let commands: Vec<&RestoreCommand> = commands(&all).collect();
+        let commands: Vec<&RevertCommand> = commands(&all).collect();
         write_header(inputs, &commands, out)?;
         write_steps(&all, out)?;
         if !commands.is_empty() {
@@ -71,27 +71,27 @@ pub(super) fn write_script(
     Ok(totals)
 }
 
-fn write_steps(all: &RestoreSteps, out: &mut dyn Write) -> io::Result<()> {
+fn write_steps(all: &RevertSteps, out: &mut dyn Write) -> io::Result<()> {
     for (phase, steps) in all {
         writeln!(out, "\n# == {}", phase.name())?;
         for step in steps {
             match step {
-                RestoreStep::Note { path, message } => writeln!(out, "# {path}: {}", Escaped(message))?,
-                RestoreStep::Run(command) => write_command(command, out)?,
+                RevertStep::Note { path, message } => writeln!(out, "# {path}: {}", Escaped(message))?,
+                RevertStep::Run(command) => write_command(command, out)?,
             }
         }
     }
     Ok(())
 }
 
-fn commands(steps: &RestoreSteps) -> impl Iterator<Item = &RestoreCommand> {
+fn commands(steps: &RevertSteps) -> impl Iterator<Item = &RevertCommand> {
     steps.values().flatten().filter_map(|step| match step {
-        RestoreStep::Run(command) => Some(command),
-        RestoreStep::Note { .. } => None,
+        RevertStep::Run(command) => Some(command),
+        RevertStep::Note { .. } => None,
     })
 }
 
-fn write_header(inputs: &DiffInputs<'_>, commands: &[&RestoreCommand], out: &mut dyn Write) -> io::Result<()> {
+fn write_header(inputs: &DiffInputs<'_>, commands: &[&RevertCommand], out: &mut dyn Write) -> io::Result<()> {
     let [before, after] = [&inputs.before, &inputs.after].map(|input| shell_comment(&format!("  {input}")));
     writeln!(out, "#!/usr/bin/env bash\n# Restores a cluster to the state of\n{before}\n# from the state of\n{after}")?;
     let has_commands = !commands.is_empty();
@@ -108,7 +108,7 @@ fn write_header(inputs: &DiffInputs<'_>, commands: &[&RestoreCommand], out: &mut
     parts.iter().filter(|(applies, _)| *applies).try_for_each(|(_, text)| writeln!(out, "{text}"))
 }
 
-fn write_command(command: &RestoreCommand, out: &mut dyn Write) -> io::Result<()> {
+fn write_command(command: &RevertCommand, out: &mut dyn Write) -> io::Result<()> {
     if let Some(content) = &command.file_content {
         // The delimiter cannot occur in JSON or properties files.
         write!(out, "cat > {FILE_PLACEHOLDER} <<'END'\n{content}END\n")?;

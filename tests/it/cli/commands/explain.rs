@@ -3,7 +3,7 @@
 use crate::cli::inputs::stdin::run_with_stdin;
 use crate::cli::{arg, kraftlens};
 use crate::support::recorded_starts::starts;
-use kraftlens::internal::diagnosis::rule_runner::find_known_messages;
+use kraftlens::internal::diagnosis::explain::find_known_messages;
 use serde_json::Value;
 use std::collections::BTreeSet;
 

@@ -6,7 +6,7 @@ use crate::base::problem::Code;
 use crate::log::Log;
 use crate::log::batch::entry::BatchEntry;
 use crate::log::batch::scan::{ScannedFile, Tail};
-use crate::log::kafka_startup::truncation::{Truncation, find_first_damage};
+use crate::log::damage::kafka_truncation::{Truncation, find_first_damage};
 
 /// Which parts of a damaged log are applied. The same defects are reported in every mode.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

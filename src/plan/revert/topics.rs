@@ -1,12 +1,13 @@
 //! Restore steps for topics, partitions, replica assignments and leaders.
 
-use super::RestorePhase::{CreateTopics, DeleteTopics, ElectLeaders, MoveReplicas, Unrestorable};
-use super::{Difference, FILE_PLACEHOLDER, RestoreCommand, RestorePlanner, RestoreStep};
+use super::RevertPhase::{CreateTopics, DeleteTopics, ElectLeaders, MoveReplicas, Unrestorable};
+use super::{Difference, FILE_PLACEHOLDER, RevertCommand, RevertPlanner, RevertStep};
 use crate::base::ids::Uuid;
 use crate::base::text::counted;
 use crate::diff::{Action, format_ids};
 use crate::image::{Image, Topic};
 use crate::kafka::admin_commands::{AdminCommand, TopicLayout};
+use crate::kafka::is_legal_topic_name;
 use crate::model::Id;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -88,13 +89,13 @@ impl PartitionsFile {
         self.text += &format!("{separator}{{\"topic\":\"{topic}\",\"partition\":{partition}{more_fields}}}");
     }
 
-    fn into_step(self, command: fn(String) -> AdminCommand) -> Option<RestoreStep> {
+    fn into_step(self, command: fn(String) -> AdminCommand) -> Option<RevertStep> {
         let (admin, file_content) = (command(FILE_PLACEHOLDER.to_owned()), Some(self.text + "\n]}\n"));
-        (!self.is_empty).then_some(RestoreStep::Run(RestoreCommand { admin, file_content, is_destructive: false }))
+        (!self.is_empty).then_some(RevertStep::Run(RevertCommand { admin, file_content, is_destructive: false }))
     }
 }
 
-impl RestorePlanner<'_> {
+impl RevertPlanner<'_> {
     pub(super) fn restore_topics(&mut self) {
         let TopicChanges { by_name, ambiguous_topic_paths, has_partition_changes } = std::mem::take(&mut self.topics);
         for path in ambiguous_topic_paths {
@@ -137,7 +138,7 @@ impl RestorePlanner<'_> {
     }
 
     fn add_unrestorable_note(&mut self, path: &str, message: &str) {
-        self.add_step(Unrestorable, RestoreStep::Note { path: path.to_owned(), message: message.to_owned() });
+        self.add_step(Unrestorable, RevertStep::Note { path: path.to_owned(), message: message.to_owned() });
     }
 
     /// Creates what is gone of a topic of the first state, and moves its replicas back.
@@ -155,7 +156,7 @@ impl RestorePlanner<'_> {
         }
         if current.is_none() || change.has_removed_partitions {
             let message = "its partitions are not numbered 0, 1, 2 and so on, or one has no replica";
-            let note = || RestoreStep::Note { path: path.into(), message: message.into() };
+            let note = || RevertStep::Note { path: path.into(), message: message.into() };
             let step = creation_step(self.before, old, current.is_none(), &mut to_reassign);
             self.add_step(CreateTopics, step.unwrap_or_else(note));
         }
@@ -206,16 +207,9 @@ impl RestorePlanner<'_> {
     }
 }
 
-// Kafka: Topic.validate.
-fn is_legal_topic_name(name: &str) -> bool {
-    !matches!(name, "" | "." | "..")
-        && name.len() <= 249
-        && name.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'_' | b'-'))
-}
-
 /// The command that creates a topic or its missing partitions, or `None` if no tool can. Partitions that still need a
 /// reassignment afterwards are added to `to_move`.
-fn creation_step(image: &Image, topic: &Topic, is_deleted: bool, to_move: &mut BTreeSet<i32>) -> Option<RestoreStep> {
+fn creation_step(image: &Image, topic: &Topic, is_deleted: bool, to_move: &mut BTreeSet<i32>) -> Option<RevertStep> {
     let all: Vec<_> = topic.partitions().iter().map(|p| image.partition_view(p).target_replicas()).collect();
     let is_numbered = (0..).zip(topic.partitions()).all(|(number, partition)| partition.id() == number);
     // Kafka: TopicCommand.parseReplicaAssignment rejects unequal replica counts.
@@ -225,7 +219,7 @@ fn creation_step(image: &Image, topic: &Topic, is_deleted: bool, to_move: &mut B
     let unassigned = (0..).zip(&all).filter(|(_, ids)| assignment.is_none() || ids.len() > replicas);
     to_move.extend(unassigned.map(|(number, _): (i32, _)| number));
     let (topic, partitions) = (topic.name().to_string(), all.len());
-    Some(RestoreStep::from_command(if is_deleted {
+    Some(RevertStep::from_command(if is_deleted {
         let layout = assignment.map_or(TopicLayout::Counts { partitions, replicas }, TopicLayout::Assignment);
         AdminCommand::CreateTopic(topic, layout)
     } else {

@@ -1,7 +1,7 @@
 //! ACLs, SCRAM credentials, delegation tokens.
 
-use super::RestorePhase::{AddAcls, Credentials, RemoveAcls, Unrestorable};
-use super::{Difference, RestorePlanner, RestoreStep};
+use super::RevertPhase::{AddAcls, Credentials, RemoveAcls, Unrestorable};
+use super::{Difference, RevertPlanner, RevertStep};
 use crate::base::text::capitalize;
 use crate::diff::Action;
 use crate::image::Image;
@@ -10,13 +10,13 @@ use crate::kafka::codes::{AclOperation, AclPatternType, AclPermissionType, AclRe
 use crate::record::MetadataRecord;
 use crate::source::RecordRef;
 
-impl RestorePlanner<'_> {
+impl RevertPlanner<'_> {
     pub(super) fn restore_acl(&mut self, difference: &Difference) {
         if difference.action == Action::IdChanged {
             return;
         }
         match difference.before_record.map(|record| acl_binding(self.before, record)) {
-            Some(Ok(acl)) => self.add_step(AddAcls, RestoreStep::from_command(AdminCommand::AddAcl(acl))),
+            Some(Ok(acl)) => self.add_step(AddAcls, RevertStep::from_command(AdminCommand::AddAcl(acl))),
             Some(Err(reason)) => self.add_note(AddAcls, difference, reason),
             None => {}
         }

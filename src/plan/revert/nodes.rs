@@ -1,7 +1,7 @@
 //! Restore steps for feature levels, brokers, controllers, voters and static configs.
 
-use super::RestorePhase::{LowerFeatures, ManualNodes, RaiseFeatures, UnregisterNodes, Unrestorable, Voters};
-use super::{Difference, RestorePlanner, RestoreStep, describe_former_values, format_manual_command};
+use super::RevertPhase::{LowerFeatures, ManualNodes, RaiseFeatures, UnregisterNodes, Unrestorable, Voters};
+use super::{Difference, RevertPlanner, RevertStep, describe_former_values, format_manual_command};
 use crate::base::ids::NodeId;
 use crate::diff::Action;
 use crate::image::{KRAFT_VERSION, Voter};
@@ -9,16 +9,15 @@ use crate::kafka::admin_commands::{AdminCommand, UpgradeType};
 use crate::kafka::levels::{CONTROLLER_UNREGISTRATION, METADATA_VERSION, MetadataVersionText, downgrade_blocker};
 use crate::model::Value;
 
-impl RestorePlanner<'_> {
+impl RevertPlanner<'_> {
     pub(super) fn restore_feature(&mut self, difference: &Difference, name: &str) {
         if difference.field("level").is_none() {
             return;
         }
         let [old, new] =
             difference.old_and_new_numbers("level").map(|level| i16::try_from(level.unwrap_or(0)).unwrap_or(i16::MAX));
-        let update = |direction| {
-            RestoreStep::from_command(AdminCommand::UpdateFeatures(direction, vec![(name.to_owned(), old)]))
-        };
+        let update =
+            |direction| RevertStep::from_command(AdminCommand::UpdateFeatures(direction, vec![(name.to_owned(), old)]));
         // Kafka: FeatureCommand splits at the equals sign.
         if name.contains('=') || name.is_empty() {
             self.add_note(Unrestorable, difference, "Kafka's tools do not accept this name");

@@ -1,7 +1,7 @@
 //! Dynamic configs and quotas.
 
-use super::RestorePhase::{Configs, Quotas};
-use super::{Difference, FILE_PLACEHOLDER, RestoreCommand, RestorePhase, RestorePlanner, RestoreStep};
+use super::RevertPhase::{Configs, Quotas};
+use super::{Difference, FILE_PLACEHOLDER, RevertCommand, RevertPhase, RevertPlanner, RevertStep};
 use crate::base::text::JavaDouble;
 use crate::image::{ConfigResource, QuotaEntity};
 use crate::kafka::admin_commands::{AdminCommand, ConfigChange};
@@ -24,7 +24,7 @@ pub(super) struct ConfigEdits {
     may_delete_records: bool,
 }
 
-impl RestorePlanner<'_> {
+impl RevertPlanner<'_> {
     pub(super) fn restore_config(&mut self, difference: &Difference, resource: &ConfigResource, key: &Arc<str>) {
         let kind = ConfigResourceType(resource.kind);
         if kind == ConfigResourceType::TOPIC && self.before.topics().by_name(&resource.name).is_none() {
@@ -88,7 +88,7 @@ impl RestorePlanner<'_> {
         }
     }
 
-    fn add_config_edit(&mut self, phase: RestorePhase, target: ConfigEntity, key: &Arc<str>, value: Option<String>) {
+    fn add_config_edit(&mut self, phase: RevertPhase, target: ConfigEntity, key: &Arc<str>, value: Option<String>) {
         let edits = self.config_edits.entry((phase, target)).or_default();
         match value {
             Some(value) => drop(edits.set.insert(key.clone(), value)),
@@ -118,7 +118,7 @@ fn config_entity(resource: &ConfigResource) -> Option<ConfigEntity> {
 pub(super) fn alter_configs_step(
     target: &[(&'static str, Option<String>)],
     ConfigEdits { set, delete, may_delete_records }: &ConfigEdits,
-) -> RestoreStep {
+) -> RevertStep {
     let file = (!set.values().all(|value| fits_add_config_option(value))).then(|| format_properties(set));
     let change = ConfigChange {
         entity: target.to_vec(),
@@ -127,7 +127,7 @@ pub(super) fn alter_configs_step(
         delete: delete.iter().map(ToString::to_string).collect(),
         is_sent_to_controllers: false,
     };
-    RestoreStep::Run(RestoreCommand {
+    RevertStep::Run(RevertCommand {
         admin: AdminCommand::AlterConfigs(change),
         file_content: file,
         is_destructive: *may_delete_records || !delete.is_empty(),

@@ -14,7 +14,7 @@ use crate::diff::{Action, Difference};
 use crate::image::{Image, State};
 use crate::kafka::admin_commands::{AdminCommand, Endpoints};
 use crate::model::{Id, Value};
-use RestorePhase::Unrestorable;
+use RevertPhase::Unrestorable;
 use configs::{ConfigEdits, ConfigEntity};
 use std::collections::BTreeMap;
 use topics::TopicChanges;
@@ -23,7 +23,7 @@ use topics::TopicChanges;
 pub(crate) const FILE_PLACEHOLDER: &str = "\"$file\"";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct RestoreCommand {
+pub(crate) struct RevertCommand {
     pub admin: AdminCommand,
     /// What the [`FILE_PLACEHOLDER`] must contain, if the command reads one.
     pub file_content: Option<String>,
@@ -31,7 +31,7 @@ pub(crate) struct RestoreCommand {
     pub is_destructive: bool,
 }
 
-impl RestoreCommand {
+impl RevertCommand {
     /// The command for bash, with `"$@"` in place of the connection options.
     pub(crate) fn to_shell(&self) -> String {
         const CONNECTION: &str = "\"$@\"";
@@ -47,8 +47,8 @@ impl RestoreCommand {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum RestoreStep {
-    Run(RestoreCommand),
+pub(crate) enum RevertStep {
+    Run(RevertCommand),
     /// A note for the operator about the object at `path`.
     Note {
         path: String,
@@ -56,16 +56,16 @@ pub(crate) enum RestoreStep {
     },
 }
 
-impl RestoreStep {
+impl RevertStep {
     fn from_command(admin: AdminCommand) -> Self {
-        Self::Run(RestoreCommand { admin, file_content: None, is_destructive: false })
+        Self::Run(RevertCommand { admin, file_content: None, is_destructive: false })
     }
 }
 
 named! {
     /// The phases of a restore, in execution order.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-    pub(crate) enum RestorePhase {
+    pub(crate) enum RevertPhase {
         ManualNodes = "nodes to restore by hand",
         RaiseFeatures = "feature levels to raise",
         DeleteTopics = "topics to delete",
@@ -85,20 +85,20 @@ named! {
 }
 
 /// The steps of each phase, in execution order.
-pub(crate) type RestoreSteps = BTreeMap<RestorePhase, Vec<RestoreStep>>;
+pub(crate) type RevertSteps = BTreeMap<RevertPhase, Vec<RevertStep>>;
 
 /// Collects differences and builds the steps that undo them.
 #[derive(Debug)]
-pub(crate) struct RestorePlanner<'a> {
+pub(crate) struct RevertPlanner<'a> {
     before: &'a Image,
     after: &'a Image,
     reveals_secrets: bool,
     topics: TopicChanges,
-    config_edits: BTreeMap<(RestorePhase, ConfigEntity), ConfigEdits>,
-    steps: RestoreSteps,
+    config_edits: BTreeMap<(RevertPhase, ConfigEntity), ConfigEdits>,
+    steps: RevertSteps,
 }
 
-impl<'a> RestorePlanner<'a> {
+impl<'a> RevertPlanner<'a> {
     /// Starts an empty plan. Commands include the log's plaintext secrets only if `reveal` is set.
     pub(crate) fn new(before: &'a State, after: &'a State, reveal: bool) -> Self {
         Self {
@@ -107,20 +107,20 @@ impl<'a> RestorePlanner<'a> {
             reveals_secrets: reveal,
             topics: TopicChanges::default(),
             config_edits: BTreeMap::new(),
-            steps: RestoreSteps::default(),
+            steps: RevertSteps::default(),
         }
     }
 
-    fn add_step(&mut self, phase: RestorePhase, step: RestoreStep) {
+    fn add_step(&mut self, phase: RevertPhase, step: RevertStep) {
         self.steps.entry(phase).or_default().push(step);
     }
 
-    fn add_destructive(&mut self, phase: RestorePhase, admin: AdminCommand) {
-        self.add_step(phase, RestoreStep::Run(RestoreCommand { admin, file_content: None, is_destructive: true }));
+    fn add_destructive(&mut self, phase: RevertPhase, admin: AdminCommand) {
+        self.add_step(phase, RevertStep::Run(RevertCommand { admin, file_content: None, is_destructive: true }));
     }
 
-    fn add_note(&mut self, phase: RestorePhase, difference: &Difference, message: impl Into<String>) {
-        self.add_step(phase, RestoreStep::Note { path: difference.path(), message: message.into() });
+    fn add_note(&mut self, phase: RevertPhase, difference: &Difference, message: impl Into<String>) {
+        self.add_step(phase, RevertStep::Note { path: difference.path(), message: message.into() });
     }
 
     pub(crate) fn add(&mut self, difference: &Difference) {
@@ -149,7 +149,7 @@ impl<'a> RestorePlanner<'a> {
         }
     }
 
-    pub(crate) fn finish(mut self) -> RestoreSteps {
+    pub(crate) fn finish(mut self) -> RevertSteps {
         self.restore_topics();
         for ((phase, target), keys) in std::mem::take(&mut self.config_edits) {
             self.add_step(phase, configs::alter_configs_step(&target, &keys));
@@ -160,14 +160,14 @@ impl<'a> RestorePlanner<'a> {
 }
 
 /// Replaces a command with a note if it contains NUL, which program arguments cannot.
-fn replace_nul_command_with_note(step: &mut RestoreStep) {
-    let RestoreStep::Run(command) = step else { return };
+fn replace_nul_command_with_note(step: &mut RevertStep) {
+    let RevertStep::Run(command) = step else { return };
     let argv = command.admin.argv(&[]);
     if argv.iter().any(|word| word.contains('\0')) {
         // Someone may paste it all the same. The NUL stays escaped, or bash would cut the name short.
         let quoted: Vec<_> = argv.iter().map(|word| shell_quote(&escape(word)).into_owned()).collect();
         *step =
-            RestoreStep::Note { path: quoted.join(" "), message: "a command argument cannot contain NUL".to_owned() };
+            RevertStep::Note { path: quoted.join(" "), message: "a command argument cannot contain NUL".to_owned() };
     }
 }
 

@@ -1,5 +1,10 @@
 //! One description for every code, whether a rule or a reader reports it.
 
+mod server_log;
+
+pub(crate) use server_log::KnownMessage;
+pub use server_log::find_known_messages;
+
 use crate::base::problem::{Code, Severity};
 use crate::diagnosis::rules::rule;
 use serde::Serialize;

@@ -6,12 +6,12 @@
 use super::context::ReplayContext;
 use crate::base::ids::{Epoch, Uuid};
 use crate::base::problem::Code;
+use crate::image::conflict::Conflict;
 use crate::image::objects::partition::Partition;
 use crate::image::objects::partition_counts::PartitionCounts;
 use crate::image::objects::topics::DeferredChange;
 use crate::image::objects::transaction::{Transaction, TransactionEnd};
 use crate::image::record_resolver::RecordResolver;
-use crate::image::replay::conflict::Conflict;
 use crate::image::{Image, Provenance};
 use crate::log::Log;
 use crate::record::{ControlRecord, MetadataRecord, MetadataRecord as R};

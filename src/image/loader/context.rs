@@ -5,7 +5,7 @@ use super::tally::Tally;
 use super::unapplied::UnappliedRecords;
 use crate::base::ids::Offset;
 use crate::base::problem::{Code, Defect, Defects, Severity};
-use crate::image::replay::conflict::Conflict;
+use crate::image::conflict::Conflict;
 use crate::log::{Batch, Log};
 use crate::record::ParsedRecord;
 use std::collections::BTreeSet;

@@ -9,8 +9,8 @@ use crate::base::error::Location;
 use crate::base::ids::{Offset, Uuid};
 use crate::base::problem::{Code, DataLoss, Defect, Severity};
 use crate::image::Provenance;
+use crate::image::conflict::record_location;
 use crate::image::decoded::{DecodedRecord, highest_version, retired_type_defect, type_name};
-use crate::image::replay::conflict::record_location;
 use crate::kafka::levels::{self, METADATA_VERSION, MetadataVersionText};
 use crate::log::{Batch, Record, RecordErrorKind};
 use crate::record::{

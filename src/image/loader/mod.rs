@@ -1,7 +1,6 @@
 //! One pass over a log: decodes its records, applies them to an image and collects defects.
+// Kafka: MetadataLoader.
 
-mod apply;
-pub(super) mod conflict;
 mod context;
 pub(crate) mod observer;
 mod parallel;
