@@ -39,8 +39,8 @@ use std::cmp::Reverse;
 pub struct DiagnoseOptions {
     /// For the rules about the state. Each node's own `server.properties` takes the place of `server_properties`.
     pub rules: AuditOptions,
-    /// Whether to decode the records and snapshots that Kafka never loads, and to look for lost segments of
-    /// partitions, however long that takes. This cannot change how the nodes are started.
+    /// Whether to decode the records and snapshots that Kafka never loads, however large they are. This cannot change
+    /// the plan.
     pub is_exhaustive: bool,
 }
 
@@ -49,13 +49,6 @@ impl DiagnoseOptions {
         /// About 250,000 partitions.
         const MAX_FULL_DECODE_BYTES: u64 = 32 << 20;
         self.is_exhaustive || log_and_snapshots_size(&node.log) <= MAX_FULL_DECODE_BYTES
-    }
-
-    fn reads_partition_logs(&self, cluster: &Cluster) -> bool {
-        /// Each costs a few seeks. A bundle has the result already.
-        const MAX_SEGMENTS: usize = 5_000;
-        let partitions = cluster.log_dirs().flat_map(|dir| &dir.partitions);
-        self.is_exhaustive || partitions.map(|dir| dir.segment_count).sum::<usize>() <= MAX_SEGMENTS
     }
 }
 
@@ -86,10 +79,7 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
     let (mut audit, replayed) = audit_full_replay(best, &audit_options_for(best, options), progress)?;
     let election = Election::new(cluster);
     let (mut causes, mut inventories) = (Vec::new(), Vec::new());
-    let reads_partition_logs = options.reads_partition_logs(cluster);
-    for (index, (report, mut dir_problems)) in
-        node_files::check_log_dirs(cluster, reads_partition_logs).into_iter().enumerate()
-    {
+    for (index, (report, mut dir_problems)) in node_files::check_log_dirs(cluster).into_iter().enumerate() {
         let node = &cluster.nodes[index];
         let own = (index != cluster.best_node_index)
             .then(|| metadata_files::reopen_from_earliest(&node.log).map(State::read));
@@ -123,9 +113,6 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
     let mut evidence_gaps = not_seen::find_evidence_gaps(cluster, &audit, &causes);
     if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
         evidence_gaps.push("the records that Kafka does not load, which `verify` reads".to_owned());
-    }
-    if !reads_partition_logs {
-        evidence_gaps.push("whether partitions lack segments, which `verify` checks".to_owned());
     }
     let (audited_state, baselined_count) = (audit.audited_state().clone(), audit.baselined_count);
     Some(Diagnosis {

@@ -85,6 +85,8 @@ pub struct LogOptions {
     /// Whether the log will be followed; see `LogFollower`. The last segment is then never mapped, since the node may
     /// truncate it, and a partial batch at its end is skipped instead of reported.
     pub follow: bool,
+    /// Whether to read the end of every segment of every partition. Otherwise that is only done in small log directories.
+    pub reads_all_segments: bool,
     /// Changes to the files that exist only in memory.
     pub overlay: Option<Arc<Overlay>>,
 }
@@ -134,6 +136,7 @@ impl Default for LogOptions {
             schemas: None,
             assume_compatible: false,
             follow: false,
+            reads_all_segments: false,
             overlay: None,
         }
     }

@@ -150,7 +150,7 @@ impl Loss {
                     Some(DirSuffix::Delete) if !is_live && dir.has_messages() => ReplicaFate::Deleted,
                     _ if classification.action == DirStartupAction::RenamesToStray && is_obsolete => continue,
                     _ if classification.action == DirStartupAction::RenamesToStray => ReplicaFate::RenamedToStray,
-                    None if follows_empty_leader && !dir.has_lost_messages => ReplicaFate::Truncated,
+                    None if follows_empty_leader && !dir.ends_too_early => ReplicaFate::Truncated,
                     _ => continue,
                 };
                 let (topic, path) = (dir.topic().to_owned(), log_dir.path.join(&*dir.name));

@@ -69,7 +69,7 @@ impl Replica<'_> {
     /// How far its log got. Of two replicas, the greater one has all that was acknowledged.
     pub(super) fn last_epoch_and_end(&self) -> (Option<Epoch>, Offset) {
         // After retention has removed every batch, only the list of epochs shows who wrote the last one.
-        let is_expired = self.summary.start_offset > Offset(0) && !self.dir.has_lost_messages;
+        let is_expired = self.summary.start_offset > Offset(0) && !self.dir.has_lost_newest_segment;
         let listed = self.summary.epochs.iter().rfind(|(_, start)| is_expired && *start <= self.summary.end_offset);
         (self.summary.last_epoch.or(listed.map(|(epoch, _)| *epoch)), self.summary.end_offset)
     }

@@ -221,11 +221,12 @@ impl ReplicaPlacer<'_, '_, '_> {
             return true;
         }
         let is_complete = |own: &Replica<'_>| {
-            let is_emptied = own.dir.has_lost_messages || own.summary.end_offset == Offset(0) && leader.has_messages();
+            let is_emptied =
+                own.dir.has_lost_newest_segment || own.summary.end_offset == Offset(0) && leader.has_messages();
             old.isr.contains(&own.broker()) && !is_emptied
         };
         let is_newer = old.replicas.is_empty() || leader.highest_epoch() > Some(old.leader_epoch);
-        let may_be_short = !used.iter().any(is_complete) && (!is_newer || leader.dir.has_lost_messages);
+        let may_be_short = !used.iter().any(is_complete) && (!is_newer || leader.dir.has_lost_newest_segment);
         if may_be_short {
             let detail = format!(
                 "the new leader is {}, whose log ends at offset {}",

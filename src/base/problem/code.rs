@@ -299,7 +299,7 @@ codes! {
     WrongLogDir = "wrong-directory", Info;
     /// A directory that a broker renamed to -stray, and that Kafka never deletes.
     StrayDirectory = "stray-directory", Info;
-    /// A replica without a directory.
+    /// A replica without a directory, or without its newest messages.
     MissingReplica = "missing-replica", Warning;
     /// A replica that lacks segments before the end of its log, which neither retention nor compaction explains.
     MissingSegments = "missing-segments", Warning;

@@ -405,10 +405,11 @@ impl Code {
                 "Delete it when nobody needs its data.",
             ),
             Self::MissingReplica => help(
-                "A disk failed or is not mounted, or the directory was deleted.",
+                "A disk failed or is not mounted, the directory or its last segments were deleted, or the power \
+                 failed. In a copy of a running broker, a log can also seem to end too early.",
                 "The broker recreates the replica empty, and copies the data from the leader. If it had the only \
                  complete copy, its records are lost.",
-                "Bring the directory back before the broker starts. If other brokers have the data, start them first.",
+                "Restore the directory or its segments before the broker starts. If other brokers have the data, start them first.",
             ),
             Self::MissingSegments => help(
                 "Segment files were deleted or emptied, often to free space. A topic that was compacted earlier has such \

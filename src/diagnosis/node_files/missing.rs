@@ -67,8 +67,8 @@ fn report_missing<'a>(broker: NodeId, missing: impl IntoIterator<Item = &'a Miss
         let (s, fault) = match (partitions.len(), has_directory) {
             (1, false) => ("", "has no directory"),
             (_, false) => ("s", "have no directories"),
-            (1, true) => ("", "has empty or missing segments"),
-            (_, true) => ("s", "have empty or missing segments"),
+            (1, true) => ("", "lacks its newest messages"),
+            (_, true) => ("s", "lack their newest messages"),
         };
         let (outcome, then) = match recovery {
             ReplicaRecovery::Copied => (String::new(), ", and copies their data from the leaders"),

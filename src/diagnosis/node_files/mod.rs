@@ -22,7 +22,7 @@ use rayon::prelude::*;
 use std::sync::Arc;
 
 /// Checks the log directories of every node against the metadata to keep, or against its own if that has diverged.
-pub(super) fn check_log_dirs(cluster: &Cluster, reads_partition_logs: bool) -> Vec<(ReplicaInventory, Problems)> {
+pub(super) fn check_log_dirs(cluster: &Cluster) -> Vec<(ReplicaInventory, Problems)> {
     let load = |node: &Node| StateWithDeletedTopics::new(node.state(), cluster.log_dirs());
     let best = load(cluster.best_node());
     let diverged =
@@ -40,7 +40,7 @@ pub(super) fn check_log_dirs(cluster: &Cluster, reads_partition_logs: bool) -> V
     let checked = nodes.into_par_iter().map(|(node, metadata, report)| {
         let mut problems = check_node(cluster, node, metadata, &report);
         problems.extend(metadata.and_then(|metadata| check_deleted_topics(node, metadata)).into_iter().collect());
-        if let Some(metadata) = metadata.filter(|_| reads_partition_logs) {
+        if let Some(metadata) = metadata {
             problems
                 .extend(segments::check_segments(cluster, node, &report, metadata.state.image()).into_iter().collect());
         }

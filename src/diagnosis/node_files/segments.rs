@@ -9,7 +9,6 @@ use crate::image::Image;
 use crate::model::configs::EffectiveConfigs;
 use crate::predict::partition_dirs::{DirClass, ReplicaInventory};
 use itertools::Itertools as _;
-use rayon::prelude::*;
 use std::ops::Range;
 
 /// Reports each replica of a node that has lost a segment, or has a corrupt batch near its end.
@@ -21,35 +20,35 @@ pub(super) fn check_segments(
 ) -> Vec<Problem> {
     // One that has lost its newest segment is reported as a missing replica.
     let in_use = inventory.classified_dirs(&node.log_dirs).filter(|(_, dir, classification)| {
-        matches!(classification.class, DirClass::Expected | DirClass::WrongLogDir) && !dir.has_lost_messages
+        matches!(classification.class, DirClass::Expected | DirClass::WrongLogDir) && !dir.has_lost_newest_segment
     });
-    let check = |(log_dir, dir, _)| check_replica(cluster, &Replica::load(node, log_dir, dir)?, image);
-    in_use.collect_vec().into_par_iter().filter_map(check).collect()
+    let check = |(log_dir, dir, _)| check_replica(cluster, &Replica::new(node, log_dir, dir)?, image);
+    in_use.filter_map(check).collect()
 }
 
 struct Replica<'a> {
     node: &'a Node,
     log_dir: &'a LogDir,
     dir: &'a PartitionDir,
-    log: PartitionSummary,
+    log: &'a PartitionSummary,
 }
 
 impl<'a> Replica<'a> {
-    fn load(node: &'a Node, log_dir: &'a LogDir, dir: &'a PartitionDir) -> Option<Self> {
-        Some(Self { node, log_dir, dir, log: dir.summarize(log_dir).ok()? })
+    fn new(node: &'a Node, log_dir: &'a LogDir, dir: &'a PartitionDir) -> Option<Self> {
+        Some(Self { node, log_dir, dir, log: dir.known_summary()? })
     }
 
     /// All replicas of its partition that are here, itself included.
-    fn load_all(&self, cluster: &'a Cluster) -> Vec<Self> {
+    fn find_all(&self, cluster: &'a Cluster) -> Vec<Self> {
         let nodes = cluster.one_copy_per_node().into_iter().map(|index| &*cluster.nodes[index]);
         let log_dirs = nodes.flat_map(|node| node.log_dirs.iter().map(move |log_dir| (node, log_dir)));
-        log_dirs.filter_map(|(node, log_dir)| Self::load(node, log_dir, log_dir.find_replica_of(self.dir)?)).collect()
+        log_dirs.filter_map(|(node, log_dir)| Self::new(node, log_dir, log_dir.find_replica_of(self.dir)?)).collect()
     }
 }
 
 // Checked with Kafka 4.4.0: a leader without a segment serves the rest, and nothing reports the gap.
 fn check_replica(cluster: &Cluster, own: &Replica<'_>, image: &Image) -> Option<Problem> {
-    let (log, broker) = (&own.log, own.node.id()?);
+    let (log, broker) = (own.log, own.node.id()?);
     let config_has = |key: &str, text: &str| {
         let settings =
             EffectiveConfigs::new(image, own.node.config.as_ref()).topic_settings(own.dir.topic(), broker.0, key);
@@ -64,7 +63,7 @@ fn check_replica(cluster: &Cluster, own: &Replica<'_>, image: &Image) -> Option<
     if prefix.is_none() && !has_gaps && log.end_behind_damage.is_none() {
         return None;
     }
-    let all = own.load_all(cluster);
+    let all = own.find_all(cluster);
     let compacted_below = all.iter().filter_map(|other| other.dir.offset_in(&other.log_dir.compacted_offsets)).max();
     let gaps = log.gaps_after(compacted_below).iter().rev().filter(|_| has_gaps).cloned();
     let corrupt = log.end_behind_damage.map(|end| log.end_offset.min(end.plus(-1))..end);
@@ -83,15 +82,16 @@ fn check_replica(cluster: &Cluster, own: &Replica<'_>, image: &Image) -> Option<
     let has_them = |other: &&Replica<'_>| ranges.iter().all(|range| other.log.has_all_in(range));
     let is_complete = |other: &&Replica<'_>| {
         let end = log.end_offset.max(log.end_behind_damage.unwrap_or_default());
-        other.log.last_epoch >= log.last_epoch
+        !other.dir.ends_too_early
+            && other.log.last_epoch >= log.last_epoch
             && other.log.end_behind_damage.is_none()
             && other.log.has_all_in(&(log.start_offset.max(compacted_below.unwrap_or_default())..end))
     };
     let source = all.iter().filter(has_them).find(is_complete).and_then(|other| other.node.id());
     Some(match source {
         Some(id) => problem.severity(Severity::Error).fix(Fix::new(format!(
-            "while brokers {broker} and {id} are stopped, move {0} out of the log directory of broker {broker}, and \
-             copy {0} of broker {id} into its place",
+            "if kafka-dump-log finds no invalid batch in {0} of broker {id}: stop brokers {broker} and {id}, move {0} out \
+             of the log directory of broker {broker}, and copy that of broker {id} into its place",
             own.dir.name
         ))),
         None => problem,

@@ -63,13 +63,16 @@ pub struct PartitionDir {
     pub(super) newest_segment: Option<(Offset, bool)>,
     /// How many segments it has on disk; 0 in a bundle.
     #[serde(skip)]
-    pub segment_count: usize,
-    /// Whether its log ends before an offset that the broker has checkpointed: segments were emptied or deleted.
+    segment_count: usize,
+    /// Whether its log is known to end before an offset that the broker has checkpointed.
     #[serde(skip)]
-    pub has_lost_messages: bool,
-    /// In a bundle, what was read from its segments, or why that failed.
+    pub ends_too_early: bool,
+    /// Whether the size of its newest segment alone shows that.
+    #[serde(skip)]
+    pub has_lost_newest_segment: bool,
+    /// What its segments show, if they were read. A bundle also records why that failed.
     #[serde(rename = "bundledLog")]
-    pub bundled_summary: Option<Box<std::result::Result<PartitionSummary, String>>>,
+    pub summary: Option<Box<std::result::Result<PartitionSummary, String>>>,
 }
 
 impl PartitionDir {
@@ -92,9 +95,14 @@ impl PartitionDir {
         offsets.get(&(self.topic().to_owned(), self.partition)).copied()
     }
 
+    /// Its summary, if its segments were read with the directory.
+    pub(crate) fn known_summary(&self) -> Option<&PartitionSummary> {
+        self.summary.as_deref()?.as_ref().ok()
+    }
+
     /// Where its log begins and ends, or why that cannot be read.
     pub(crate) fn summarize(&self, log_dir: &LogDir) -> std::result::Result<PartitionSummary, String> {
-        self.bundled_summary
+        self.summary
             .as_deref()
             .cloned()
             .unwrap_or_else(|| PartitionSummary::load(&log_dir.storage, &log_dir.path.join(&*self.name)))
@@ -136,8 +144,9 @@ impl PartitionDir {
             misnamed_file: None,
             newest_segment: None,
             segment_count: 0,
-            has_lost_messages: false,
-            bundled_summary: None,
+            ends_too_early: false,
+            has_lost_newest_segment: false,
+            summary: None,
         };
         if entry.kind == EntryKind::Link {
             return Some(dir);
@@ -241,6 +250,7 @@ impl LogDir {
         dir.unexpected_dirs.sort();
         dir.recovery_backups.sort();
         dir.read_offset_checkpoints();
+        dir.read_segments(options);
         dir.mark_lost_messages();
         Ok(dir)
     }
@@ -265,14 +275,31 @@ impl LogDir {
         }
     }
 
+    /// Comes after the checkpoints, so that on a running broker they are not ahead of the segments.
+    fn read_segments(&mut self, options: &LogOptions) {
+        /// Each costs a few seeks.
+        const MAX_SEGMENTS: usize = 2_000;
+        if options.reads_all_segments
+            || self.partitions.iter().map(|dir| dir.segment_count).sum::<usize>() <= MAX_SEGMENTS
+        {
+            self.partitions.par_iter_mut().filter(|dir| dir.segment_count > 0).for_each(|dir| {
+                let summary = PartitionSummary::load(&self.storage, &self.path.join(&*dir.name));
+                dir.summary = summary.is_ok().then(|| Box::new(summary));
+            });
+        }
+    }
+
     // Checked with Kafka 4.4.0: it does not compare a log with its checkpoints, and starts with what is left.
     fn mark_lost_messages(&mut self) {
         let has_segments = self.partitions.iter().any(|dir| dir.newest_segment.is_some());
         for dir in self.partitions.iter_mut().filter(|dir| dir.suffix.is_none() && dir.valid_topic_id().is_some()) {
             let (base, has_bytes) = dir.newest_segment.unwrap_or_default();
-            if !has_bytes && dir.offset_in(&self.checkpointed_offsets) > Some(base) {
-                (dir.has_lost_messages, self.is_copy_without_segments) = (has_segments, !has_segments);
+            let checkpointed = dir.offset_in(&self.checkpointed_offsets);
+            if !has_bytes && checkpointed > Some(base) {
+                (dir.has_lost_newest_segment, self.is_copy_without_segments) = (has_segments, !has_segments);
             }
+            let end = dir.known_summary().map(|log| log.end_behind_damage.unwrap_or_default().max(log.end_offset));
+            dir.ends_too_early = dir.has_lost_newest_segment || has_segments && end.is_some() && end < checkpointed;
         }
     }
 

@@ -1,6 +1,6 @@
 //! A node's log directories as they are on disk, and what the metadata says about their owner.
 //!
-//! A [`LogDir`] has only names, sizes and small files. A [`PartitionSummary`] also reads the end of each segment.
+//! Of the messages, only the last few batches of each segment are read, into a [`PartitionSummary`].
 
 mod deleted_topics;
 mod dir_name;

@@ -298,7 +298,7 @@ impl Packer<'_> {
             for (partition, log) in chunk.iter().zip(logs) {
                 if let Err(reason) = &log {
                     let path = dir.path.join(&*partition.name);
-                    let is_on_disk = partition.bundled_summary.is_none();
+                    let is_on_disk = partition.summary.is_none();
                     // A running broker has renamed or deleted it.
                     if is_on_disk
                         && dir.storage.is_missing(&path)
@@ -309,7 +309,7 @@ impl Packer<'_> {
                     self.summary.warnings.push(Error::io(io::Error::other(reason.clone()), &path));
                 }
                 let mut partition = partition.clone();
-                partition.bundled_summary = Some(Box::new(log));
+                partition.summary = Some(Box::new(log));
                 // The reason may quote the file.
                 if let TopicIdFile::Malformed(reason) = &mut partition.topic_id
                     && !self.options.reveal

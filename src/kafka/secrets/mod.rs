@@ -28,6 +28,11 @@ pub(crate) fn is_masked_value(value: impl AsRef<[u8]>) -> bool {
     value == REDACTED.as_bytes() || !value.is_empty() && value.iter().all(|byte| *byte == MASK_BYTE)
 }
 
+/// Whether a value in a `server.properties` is masked, or comes from a config provider (KIP-421).
+pub(crate) fn is_unknown_value(value: Option<&str>) -> bool {
+    value.is_some_and(|value| value.contains("${") || is_masked_value(value))
+}
+
 /// Whether a masked bundle leaves out a config value. Nobody reads a bundle before passing it on, so this includes any
 /// text under a broker key that Kafka does not define.
 pub(crate) fn should_mask_config(resource: ConfigResourceType, key: &str, value: &str) -> bool {

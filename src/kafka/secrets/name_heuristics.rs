@@ -20,7 +20,8 @@ const SENSITIVE_SUBSTRINGS: [&str; 14] = [
 ];
 
 /// Matched only as a whole word: `db.pass`, not `bypass`.
-const SENSITIVE_TOKENS: [&str; 7] = ["pass", "pw", "psk", "cred", "creds", "jwk", "jwks"];
+const SENSITIVE_TOKENS: [&str; 10] =
+    ["pass", "storepass", "keypass", "pin", "pw", "psk", "cred", "creds", "jwk", "jwks"];
 
 /// Whether a name suggests a secret. A name with invalid UTF-8 (U+FFFD) also does, since that could hide a sensitive
 /// word.

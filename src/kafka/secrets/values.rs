@@ -59,7 +59,7 @@ fn has_sensitive_pair(value: &str) -> bool {
             && !after.trim().is_empty()
             && (name_heuristics::is_sensitive(name)
                 || name_heuristics::ends_in_key(name)
-                || name.eq_ignore_ascii_case("authorization")
+                || ["authorization", "auth"].iter().any(|header| name.eq_ignore_ascii_case(header))
                 || prefix.ends_with(['?', '&']) && ["sig", "signature", "key", "code"].contains(&name))
     })
 }
@@ -86,6 +86,8 @@ mod tests {
             "AccountName=a;AccountKey=hunter2",
             "https://host/x?api_key=hunter2",
             "https://host/x?v=1&sig=hunter2",
+            "https://host/x;auth=hunter2",
+            "-storepass hunter2",
             "/a,ssl.key.password hunter2",
             "-----BEGIN ENCRYPTED PRIVATE KEY-----",
             "eyJhbGciOi.eyJzdWIi.c2ln",

@@ -326,7 +326,7 @@ impl ReplicaInventory {
                     renamed_dirs.insert((*id, partition_dir.partition), (dir.path.join(&*partition_dir.name), suffix));
                 }
                 (TopicIdFile::Valid(id), DirClass::Expected | DirClass::WrongLogDir | DirClass::Duplicate) => {
-                    let set = if partition_dir.has_lost_messages { &mut incomplete } else { &mut present };
+                    let set = if partition_dir.ends_too_early { &mut incomplete } else { &mut present };
                     set.insert((*id, partition_dir.partition));
                 }
                 (TopicIdFile::Valid(id), DirClass::Future) if classified.action == DirStartupAction::Promotes => {

@@ -4,10 +4,11 @@
 use crate::assessed::{assess_changed, assess_only, assess_path, assess_paths, describe, evidence, find};
 use crate::support::builder::{D1, D2, T, U, broker, config, feature, partition, partition_change, topic, write};
 use crate::support::{case, copy_dir, has_facts, samples};
-use kraftlens::internal::base::ids::{Timestamp, Uuid};
+use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::internal::base::problem::{Problem, Severity, StartupEffect};
 use kraftlens::internal::diagnosis::{DiagnoseOptions, Scope};
 use kraftlens::internal::log::ServerProperties;
+use kraftlens::internal::log::writer::BatchWriter;
 use kraftlens::internal::plan::Assessment;
 use kraftlens::internal::predict::partition_dirs::{DirClassification, ElectionRisk, ReplicaRecovery};
 use kraftlens::internal::record::{RecordBuilder, record};
@@ -460,6 +461,13 @@ fn renamed_metadata_dir_is_reported() {
 
 const SEGMENT: &str = "00000000000000000000.log";
 
+/// A segment that ends at offset 70.
+fn full_segment() -> Vec<u8> {
+    let mut bytes = Vec::new();
+    BatchWriter::new(Offset(69), Epoch(0), Timestamp(1)).record(None, Some(b"message")).write(&mut bytes);
+    bytes
+}
+
 /// Kafka 4.4.0 starts on such a replica without an error, and serves nothing if the other replicas are empty too.
 #[test]
 fn segments_that_end_before_checkpoint_are_missing_replica() {
@@ -470,7 +478,7 @@ fn segments_that_end_before_checkpoint_are_missing_replica() {
     assert!(codes(&answer).is_empty(), "a copy of only the small files: {}", describe(&answer));
     assert!(answer.cluster.nodes[0].log_dirs[0].is_copy_without_segments);
 
-    write(&format!("t-0/{SEGMENT}"), "messages");
+    fs::write(disks.path("d1/t-0").join(SEGMENT), full_segment()).unwrap();
     assert_eq!(codes(&disks.assess()), ["warning missing-replica"], "t-1 has no segment, and broker 2 is in sync");
     // Retention leaves an empty segment that begins at the checkpoint.
     write("t-1/00000000000000000070.log", "");
@@ -478,8 +486,10 @@ fn segments_that_end_before_checkpoint_are_missing_replica() {
     write("t-0/00000000000000000050.index", "");
     assert_eq!(codes(&disks.assess()), ["error missing-replica"], "the newest segment of the only replica is gone");
     fs::remove_file(disks.path("d1/t-0/00000000000000000050.index")).unwrap();
-    write(&format!("t-0/{SEGMENT}"), "");
-    assert_eq!(codes(&disks.assess()), ["error missing-replica"]);
+    for content in ["", "no batch"] {
+        write(&format!("t-0/{SEGMENT}"), content);
+        assert_eq!(codes(&disks.assess()), ["error missing-replica"], "{content}");
+    }
 }
 
 #[test]
@@ -488,7 +498,7 @@ fn replica_emptied_on_all_brokers_is_lost() {
         let answer = assess_changed(&case("quorum/only-controller-lost-its-disk/kept"), |root| {
             for broker in ["broker-0", "broker-1"] {
                 fs::write(root.join(broker).join("replication-offset-checkpoint"), "0\n1\norders 0 70\n").unwrap();
-                let content = if emptied.contains(&broker) { "" } else { "messages" };
+                let content = if emptied.contains(&broker) { Vec::new() } else { full_segment() };
                 fs::write(root.join(broker).join("orders-0").join(SEGMENT), content).unwrap();
             }
         });

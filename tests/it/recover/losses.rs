@@ -295,16 +295,44 @@ fn diagnosis_advises_no_copy_of_a_replica_that_lacks_other_messages() {
 }
 
 #[test]
+fn log_that_ends_before_its_checkpoint_is_a_missing_replica() {
+    let drill = Drill::healthy();
+    let severities = || {
+        let answer = crate::cli::only_cluster(&["verify", crate::cli::arg(drill.root())]);
+        let problems = crate::cli::items(&answer["problems"]).iter().map(|cause| &cause["problem"]);
+        let missing = problems.filter(|problem| problem["code"] == "missing-replica");
+        missing.map(|problem| problem["severity"].as_str().unwrap().to_owned()).min()
+    };
+    assert_eq!(severities(), None);
+    for (broker, worst) in [(4, "warning"), (5, "warning"), (6, "error")] {
+        let path = drill.path(&format!("broker-{broker}/data/orders-1")).join(writer::segment_name(Offset(0)));
+        fs::OpenOptions::new().write(true).open(path).unwrap().set_len(700).unwrap();
+        assert_eq!(severities().as_deref(), Some(worst), "{broker}");
+    }
+}
+
+#[test]
+fn values_from_config_providers_are_not_judged() {
+    for (roles, is_wrong) in [("broker", true), ("${env:ROLES}", false)] {
+        let drill = Drill::new("segments-lost");
+        drill.edit("controller-2/server.properties", |text| format!("{text}\nprocess.roles={roles}\n"));
+        let answer = crate::cli::only_cluster(&["audit", crate::cli::arg(drill.root())]);
+        assert_eq!(crate::cli::codes(&answer).contains(&"server-properties"), is_wrong, "{roles}");
+        assert_eq!(answer["notSeen"].to_string().contains("process.roles"), !is_wrong, "{roles}");
+    }
+}
+
+#[test]
 fn only_verify_reads_thousands_of_segments() {
     let drill = Drill::healthy();
     remove_batch(&drill, "broker-4/data/orders-1", 2);
-    for base in 0..5_000 {
-        fs::write(drill.path("broker-5/data/customers-0").join(writer::segment_name(Offset(1000 + base))), "").unwrap();
+    for base in 0..2_000 {
+        fs::write(drill.path("broker-4/data/customers-0").join(writer::segment_name(Offset(1000 + base))), "").unwrap();
     }
     for (command, reads) in [("info", false), ("verify", true)] {
         let answer = crate::cli::only_cluster(&[command, crate::cli::arg(drill.root())]);
         assert_eq!(crate::cli::codes(&answer).contains(&"missing-segments"), reads, "{command}");
-        assert_eq!(answer["notSeen"].to_string().contains("segments"), !reads, "{command}");
+        assert_eq!(answer["notSeen"].to_string().contains("`verify`"), !reads, "{command}");
     }
 }
 

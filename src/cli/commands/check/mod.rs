@@ -89,7 +89,8 @@ pub(crate) fn assess_paths(
     global: &GlobalArgs,
 ) -> Result<AssessedClusters, Failure> {
     let configs = crate::cli::args::server_properties::read_all_server_properties(server_properties)?;
-    let Evidence { clusters, collisions, mut unreadable, ignored } = collect_evidence(paths, &configs, global)?;
+    let Evidence { clusters, collisions, mut unreadable, ignored } =
+        collect_evidence(paths, &configs, options, global)?;
     if clusters.is_empty() && unreadable.len() == 1 {
         return Err(unreadable.remove(0).into());
     }
@@ -113,9 +114,15 @@ pub(crate) fn assess_paths(
 }
 
 /// Collects the evidence. With `--at` that is one log: the other files say nothing about the past.
-fn collect_evidence(paths: &[PathBuf], configs: &[ServerProperties], global: &GlobalArgs) -> Result<Evidence, Failure> {
+fn collect_evidence(
+    paths: &[PathBuf],
+    configs: &[ServerProperties],
+    options: &DiagnoseOptions,
+    global: &GlobalArgs,
+) -> Result<Evidence, Failure> {
+    let log_options = crate::log::LogOptions { reads_all_segments: options.is_exhaustive, ..global.log_options() };
     let path = match paths {
-        _ if global.at.is_none() => return Ok(collect(paths, configs, &global.log_options())),
+        _ if global.at.is_none() => return Ok(collect(paths, configs, &log_options)),
         [path] => path.clone(),
         _ => crate::cli::args::open_input::choose_copy(paths, global)?,
     };
@@ -203,7 +210,8 @@ pub(crate) fn read_diagnosed_state(
     configs: &[ServerProperties],
     global: &GlobalArgs,
 ) -> Result<(State, u64), Failure> {
-    let Evidence { clusters, unreadable, .. } = collect_evidence(&[path.to_owned()], configs, global)?;
+    let Evidence { clusters, unreadable, .. } =
+        collect_evidence(&[path.to_owned()], configs, &DiagnoseOptions::default(), global)?;
     if let Some(error) = unreadable.into_iter().next() {
         return Err(error.into());
     }

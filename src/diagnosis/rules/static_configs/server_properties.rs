@@ -1,5 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 use crate::diagnosis::rules::migration::migration_pending::is_zk_broker;
+use crate::kafka::secrets::is_unknown_value;
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use std::path::Path;
 
@@ -25,17 +26,23 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let Some(file) = context.server_properties else {
         return;
     };
+    // These checks take the text of a value at its word, so they need to know it.
+    let knows = |keys: &[&str]| !keys.iter().any(|key| is_unknown_value(file.get(key)));
+    let knows_dirs = knows(&["metadata.log.dir", "log.dirs", "log.dir"]);
+    let knows_listeners = knows(&["listeners", "advertised.listeners"]);
     let all = [
         check_node_id(context, file).or_else(|| check_meta_properties(context, file)),
-        check_roles(context, file).or_else(|| check_missing_role(context, file)),
-        check_metadata_dir(context, file),
-        check_log_dir_count(context, file),
+        check_roles(context, file).or_else(|| check_missing_role(context, file)).filter(|_| knows(&["process.roles"])),
+        check_metadata_dir(context, file).filter(|_| knows_dirs),
+        check_log_dir_count(context, file).filter(|_| knows_dirs),
         check_static_voters(context, file).or_else(|| check_required_keys(file)),
-        check_voter_listener(context, file),
+        check_voter_listener(context, file).filter(|_| knows_listeners),
         check_quorum_addresses(context, file),
-        check_voter_addresses(context, file),
+        check_voter_addresses(context, file)
+            .filter(|_| knows_listeners && knows(&["controller.quorum.bootstrap.servers", STATIC_VOTERS_KEY])),
         check_scram_login(context, file),
-        check_super_users(context, file),
+        check_super_users(context, file)
+            .filter(|_| knows(&["super.users", "controller.listener.names", "listener.security.protocol.map"])),
     ];
     for Misconfiguration { detail, fix } in all.into_iter().flatten() {
         violations.set_summary_and_hide_detail(detail.clone());
@@ -185,7 +192,7 @@ fn check_super_users(context: &Context<'_>, file: &ServerProperties) -> Option<M
     };
     let principal = format!("User:{user}");
     let mut super_users = file.get("super.users").unwrap_or_default().split(';');
-    (!super_users.any(|user| user.trim() == principal)).then(|| Misconfiguration {
+    (!is_unknown_value(Some(user)) && !super_users.any(|user| user.trim() == principal)).then(|| Misconfiguration {
         detail: format!(
             "{principal} is not in super.users, so the controllers refuse each other's votes: ACLs are loaded only \
              once there is a leader"

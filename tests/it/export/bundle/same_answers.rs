@@ -26,11 +26,7 @@ fn facts(answers: &[Assessment]) -> Vec<String> {
         for dir in cluster.nodes.iter().flat_map(|node| &node.log_dirs) {
             let read = |name: &str| Box::new(PartitionSummary::read(&dir.path.join(name), &options));
             for own in &dir.partitions {
-                facts.push(format!(
-                    "{} {:?}",
-                    own.name,
-                    own.bundled_summary.clone().unwrap_or_else(|| read(&own.name))
-                ));
+                facts.push(format!("{} {:?}", own.name, own.summary.clone().unwrap_or_else(|| read(&own.name))));
             }
         }
     }
