@@ -14,7 +14,8 @@ const ID: Uuid = Uuid([1; 16]);
 type Values = Vec<Vec<u8>>;
 
 fn value(record: &RecordBuilder) -> Vec<u8> {
-    [record.key().expect("a known record").unwrap_or_default(), record.to_bytes().expect("known fields")].concat()
+    [record.control_key().expect("a known record").unwrap_or_default(), record.to_bytes().expect("known fields")]
+        .concat()
 }
 
 fn batches(all: &[&[RecordBuilder]]) -> Values {

@@ -512,7 +512,7 @@ pub fn schema(data: &[u8]) {
         black_box(Schemas::builtin().added_or_overridden_versions(schema));
         for version in [schema.versions.lowest(), schema.versions.highest()] {
             let mut value = Vec::new();
-            record::put_frame(&mut value, schema.key, version);
+            record::put_frame(&mut value, schema.type_id, version);
             value.extend(*body);
             if let Ok(decoded) = dynamic::decode(&schemas, &value) {
                 check_struct(&decoded.data);
@@ -593,7 +593,8 @@ pub fn bundle(data: &[u8]) {
         return;
     };
     let log = LogOptions::default();
-    let options = BundleOptions { reveal: choice & 1 != 0, name: "b".into(), time: Timestamp(0), log: log.clone() };
+    let options =
+        BundleOptions { reveal: choice & 1 != 0, top_dir_name: "b".into(), created_at: Timestamp(0), log: log.clone() };
     let logs = |path: &Path| {
         let evidence = collect(&[path.into()], &[], &LogOptions::default());
         let nodes = evidence.clusters.iter().flat_map(|cluster| &cluster.nodes).filter(|node| node.log.dir().is_some());

@@ -107,7 +107,7 @@ pub(crate) fn report_result(result: CommandResult, command: &str, is_strict: boo
 }
 
 /// Whether the exit status of a command is a verdict. Such a command runs to its end even if nobody reads its output.
-pub(crate) fn has_verdict(command: &str) -> bool {
+pub(crate) fn exits_with_verdict(command: &str) -> bool {
     ["info", "audit", "verify", "compare", "preflight", "whatif", "diff", "recover"].contains(&command)
 }
 

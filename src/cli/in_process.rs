@@ -27,7 +27,7 @@ impl InProcessCommand {
         let mut console = Console::new(&mut out, &mut err, true);
         let global = cli.global.clone();
         let answer = cli
-            .resolve_at(first_path(&self.0))
+            .resolve_at_flag(first_path(&self.0))
             .and_then(|()| run_with_warnings(cli, is_text_format(&self.0), &mut console));
         global.print_notes(console.err);
         exit_status::report_result(answer, self.0.subcommand_name().unwrap_or_default(), global.strict, console.err);

@@ -102,12 +102,13 @@ fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u
     cli.global.exits_after_command = true;
     console.set_color(cli.global.color);
     let is_at_misplaced = cli.command.is_some() && cli.at.at.is_some();
-    let resolved = cli.global.load_schemas().map_err(Failure::from).and_then(|()| cli.resolve_at(first_path(&matches)));
+    let resolved =
+        cli.global.load_schemas().map_err(Failure::from).and_then(|()| cli.resolve_at_flag(first_path(&matches)));
     let global = cli.global.clone();
     let is_paged = console.is_terminal && !global.no_pager && has_finite_output(&matches);
     let mut pager = Pager::new(&mut *console.out, is_paged);
     global.is_output_discarded.store(global.quiet, Ordering::Relaxed);
-    let ignores_broken_pipe = exit_status::has_verdict(name) && has_finite_output(&matches) || name == "apply";
+    let ignores_broken_pipe = exit_status::exits_with_verdict(name) && has_finite_output(&matches) || name == "apply";
     let mut out = DiscardingWriter { out: &mut pager, is_discarded: &global.is_output_discarded, ignores_broken_pipe };
     let mut paged = Console { out: &mut out, err: &mut *console.err, ..*console };
     let answer = match resolved {
@@ -129,11 +130,11 @@ fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u
 
 impl Cli {
     /// Resolves `--at`.
-    fn resolve_at(&mut self, path: &Path) -> Result<(), Failure> {
+    fn resolve_at_flag(&mut self, path: &Path) -> Result<(), Failure> {
         let when = self.command.as_ref().map_or(self.at.at, Command::at);
         self.global.at = when.map(|when| when.resolve(path, &self.global)).transpose()?;
         if let (Some(MomentSpec::Relative(_)), Some(Moment::Time(time))) = (when, self.global.at) {
-            self.global.note(format!("counted from the end of the log, the requested time is {}", Utc(time)));
+            self.global.queue_note(format!("counted from the end of the log, the requested time is {}", Utc(time)));
         }
         Ok(())
     }
@@ -191,7 +192,8 @@ fn run_with_warnings(cli: Cli, is_text: bool, console: &mut Console<'_>) -> Comm
     if !is_text {
         return dispatch(cli, console);
     }
-    let mut out = WarningWriter { out: &mut *console.out, warnings: cli.global.warnings.clone(), has_started: false };
+    let mut out =
+        WarningWriter { out: &mut *console.out, warnings: cli.global.warnings.clone(), has_output_started: false };
     let mut inner = Console { out: &mut out, err: &mut *console.err, ..*console };
     let answer = dispatch(cli, &mut inner);
     out.print_warnings()?;
@@ -263,7 +265,7 @@ mod tests {
         ] {
             let args = ["kraftlens"].into_iter().chain(args_text.split_whitespace());
             let mut cli = Cli::try_parse_from(args.chain(["path"])).unwrap();
-            assert!(cli.resolve_at(Path::new("path")).is_ok());
+            assert!(cli.resolve_at_flag(Path::new("path")).is_ok());
             let tokens: Vec<String> = tokens.split(' ').map(str::to_owned).collect();
             assert_eq!(cli.global.inherited_flags(&tokens).join(" "), flags, "{tokens:?}");
         }

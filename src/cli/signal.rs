@@ -24,12 +24,13 @@ pub(super) fn install_crash_handlers() {
     // browser runs, tcsetattr(3), which are safe in a signal handler: no allocation, no return into the code
     // whose bytes are gone. Before tcsetattr crossterm takes a lock that is otherwise held only while the
     // screen is taken or given back. What may be lost is output that is still in the buffer.
-    let installed = unsafe { [register(SIGBUS, report_truncated_input), register(SIGABRT, restore_terminal_on_abort)] };
+    let installed =
+        unsafe { [register(SIGBUS, exit_on_truncated_input), register(SIGABRT, restore_terminal_on_abort)] };
     // If this fails, only the message is lost.
     drop(installed);
 }
 
-fn report_truncated_input() {
+fn exit_on_truncated_input() {
     static IS_EXITING: AtomicBool = AtomicBool::new(false);
     if IS_EXITING.swap(true, std::sync::atomic::Ordering::SeqCst) {
         // Another thread hit the same fault, and exits once it has restored the terminal.

@@ -38,7 +38,7 @@ use std::cmp::Reverse;
 #[derive(Clone, Debug, Default)]
 pub struct DiagnoseOptions {
     /// For the rules about the state. Each node's own `server.properties` takes the place of `server_properties`.
-    pub rules: AuditOptions,
+    pub audit_options: AuditOptions,
     /// Whether to decode the records and snapshots that Kafka never loads, however large they are. This cannot change
     /// the plan.
     pub is_exhaustive: bool,
@@ -127,7 +127,7 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
 }
 
 fn audit_options_for(node: &Node, options: &DiagnoseOptions) -> AuditOptions {
-    let mut audit_options = options.rules.clone();
+    let mut audit_options = options.audit_options.clone();
     audit_options.overrides.is_past_state |= node.log.cutoff_offset().is_some();
     audit_options.set_server_properties(node.config.clone());
     audit_options
@@ -159,7 +159,7 @@ fn node_causes(
 ) -> Vec<Cause> {
     let mut sorted_dir_problems = dir_problems.stored().to_vec();
     sorted_dir_problems.sort_by_key(|problem| Reverse(problem.severity));
-    let file_causes = metadata_files::rank_by_startup_effect(file_problems, election, node)
+    let file_causes = metadata_files::apply_startup_effects(file_problems, election, node)
         .into_iter()
         .map(|p| Cause::new(p, Scope::Files, [node]));
     let mut causes = cause::group_by_cause(

@@ -6,7 +6,7 @@ use crate::base::problem::Code;
 use crate::base::text::{join_and, join_with_noun};
 use crate::evidence::Cluster;
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::secrets::{is_unknown_value, should_mask_config};
+use crate::kafka::secrets::{is_placeholder_value, should_mask_config};
 use std::collections::BTreeSet;
 
 /// The codes of the checks that compare or classify values which a bundle masks.
@@ -21,7 +21,7 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
     }
     let is_plain = |key: &&str| !should_mask_config(ConfigResourceType::BROKER, key, "text");
     let configs = cluster.nodes.iter().filter_map(|node| node.config.as_ref());
-    let unknown = configs.flat_map(|file| file.keys().filter(|key| is_unknown_value(file.get(key))));
+    let unknown = configs.flat_map(|file| file.keys().filter(|key| is_placeholder_value(file.get(key))));
     let unknown: BTreeSet<&str> = unknown.filter(is_plain).collect();
     if !unknown.is_empty() {
         phrases.push(format!("{} in server.properties", join_and(unknown)));
@@ -44,10 +44,10 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
     } else if causes.iter().any(|cause| cause.problem.code == Code::MissingLogDir) {
         phrases.push("some log directories".to_owned());
     }
-    let with_messages = || cluster.log_dirs().flat_map(|dir| &dir.partitions).filter(|dir| dir.has_messages());
+    let with_messages = || cluster.log_dirs().flat_map(|dir| &dir.partitions).filter(|dir| dir.may_have_messages());
     if cluster.log_dirs().any(|dir| dir.is_copy_without_segments) {
         phrases.push("the segments of some partitions".to_owned());
-    } else if with_messages().any(|dir| dir.known_summary().is_none()) {
+    } else if with_messages().any(|dir| dir.loaded_summary().is_none()) {
         phrases.push("the segments of some partitions, which `verify` reads if it may".to_owned());
     } else if with_messages().next().is_some() {
         phrases.push("damage to all but the last messages of a partition".to_owned());

@@ -87,7 +87,7 @@ impl Situation {
             return Self::NoLeader { last: known };
         }
         // The end offset of a renamed snapshot is unknown.
-        let is_unnamed = matches!(log.snapshot().map(|file| file.kind), Some(FileKind::UnnamedSnapshot { .. }));
+        let is_unnamed = matches!(log.snapshot().map(|file| file.kind), Some(FileKind::SnapshotWithoutId { .. }));
         if provenance.offset < Offset(0) && !is_unnamed {
             let has_log = |dir: &Path| dir.ends_with(METADATA_DIR) || log.storage().is_dir(&dir.join(METADATA_DIR));
             if log.dir().is_none() && log.segments().is_empty() && log.path().parent().is_some_and(has_log) {
@@ -98,7 +98,7 @@ impl Situation {
             return if has_run { Self::AwaitingLeader } else { Self::NeverStarted };
         }
         let last = last_record(log).filter(|end| end.offset > last.offset).unwrap_or(last);
-        if let Some((shutdown, _)) = &audit.shutdown {
+        if let Some((shutdown, _)) = &audit.shutdown_and_prior_state {
             let since = PointInTime { offset: shutdown.last_event_offset, time: shutdown.last_event_time };
             let controllers_until = shutdown.controllers_kept_running().then_some(last);
             return match shutdown.controller_restart {
@@ -125,7 +125,9 @@ impl Situation {
     pub(crate) fn problems_heading(&self, problems: usize) -> String {
         let count = counted(problems, "problem", "problems");
         match self {
-            Self::Running { last, .. } | Self::SingleFile { last } => format!("{count} {}", format_time(last.time)),
+            Self::Running { last, .. } | Self::SingleFile { last } => {
+                format!("{count} {}", format_time_phrase(last.time))
+            }
             Self::LogMissing | Self::NeverStarted => count,
             _ => format!("{count}. {}", self.describe()),
         }
@@ -135,7 +137,7 @@ impl Situation {
     pub fn describe(&self) -> String {
         match self {
             Self::LogMissing => "The metadata log is gone.".to_owned(),
-            Self::LogTruncated { last } => format!("What is left of the log ends {}.", format_time(last.time)),
+            Self::LogTruncated { last } => format!("What is left of the log ends {}.", format_time_phrase(last.time)),
             Self::NoLeader { last: None } => {
                 "This node was started, but has never had an active controller.".to_owned()
             }
@@ -150,33 +152,38 @@ impl Situation {
                 "Started, but it has seen no leader yet: there is no cluster state here.".to_owned()
             }
             Self::SingleFile { last } if last.offset < Offset(0) => {
-                format!("This is the state {}.", format_time(last.time))
+                format!("This is the state {}.", format_time_phrase(last.time))
             }
             Self::SingleFile { last } => {
-                format!("This is the state {} (up to offset {}).", format_time(last.time), last.offset)
+                format!("This is the state {} (up to offset {}).", format_time_phrase(last.time), last.offset)
             }
             Self::Stopped { since, how: StopKind::Unfinished, .. } => format!(
                 "A shutdown began {}, but this node was killed or copied before it ended. Kafka recovers its logs at \
                  the next start.",
-                format_time(since.time)
+                format_time_phrase(since.time)
             ),
             Self::Stopped { since, controllers_until: Some(last), .. } => format!(
                 "All brokers were stopped {}, and the controllers kept running until {}.",
-                format_time(since.time),
+                format_time_phrase(since.time),
                 Utc(last.time)
             ),
             Self::Stopped { since, how: StopKind::Clean, .. } => {
-                format!("Shut down cleanly {}.", format_time(since.time))
+                format!("Shut down cleanly {}.", format_time_phrase(since.time))
             }
-            Self::Stopped { since, how: StopKind::Unknown, .. } => format!("Stopped {}.", format_time(since.time)),
+            Self::Stopped { since, how: StopKind::Unknown, .. } => {
+                format!("Stopped {}.", format_time_phrase(since.time))
+            }
             Self::Starting { since } => {
-                format!("The cluster was starting {}: no broker was serving clients yet.", format_time(since.time))
+                format!(
+                    "The cluster was starting {}: no broker was serving clients yet.",
+                    format_time_phrase(since.time)
+                )
             }
             Self::Running { last, brokers: 0, has_later_records: false, .. } => {
-                format!("The log ends {}.", format_time(last.time))
+                format!("The log ends {}.", format_time_phrase(last.time))
             }
             Self::Running { last, brokers: 0, has_later_records: true, .. } => {
-                format!("No broker was up {}.", format_time(last.time))
+                format!("No broker was up {}.", format_time_phrase(last.time))
             }
             Self::Running { last, brokers, closed, has_later_records } => {
                 let were = counted(brokers, "broker was", "brokers were");
@@ -185,7 +192,7 @@ impl Situation {
                     (_, true) => "when this node was stopped ",
                     _ => "when this node was copied or killed ",
                 };
-                format!("{were} up {when}{}.", format_time(last.time))
+                format!("{were} up {when}{}.", format_time_phrase(last.time))
             }
         }
     }
@@ -200,7 +207,7 @@ fn last_record(log: &Log) -> Option<PointInTime> {
 }
 
 /// `on 2026-01-01 at 00:30:05 UTC`.
-fn format_time(time: Timestamp) -> String {
+fn format_time_phrase(time: Timestamp) -> String {
     if time.0 < 0 {
         return "at an unknown time".to_owned();
     }

@@ -56,7 +56,7 @@ enum DifferenceOutcome {
 /// Two states and what to compare of them. It holds no differences: each run computes them again.
 #[derive(Debug)]
 pub struct Comparison<'a> {
-    states: ImagePair<'a>,
+    images: ImagePair<'a>,
     selection: &'a Selection,
     assessor: RiskAssessor<'a>,
     losses: Option<RecordLosses>,
@@ -67,7 +67,7 @@ impl<'a> Comparison<'a> {
     pub fn new(before: &'a State, after: &'a State, selection: &'a Selection) -> Self {
         let losses = Some(RecordLosses::assess(before, after, !selection.is_cross_cluster));
         let assessor = RiskAssessor::new(before, after, selection.is_cross_cluster);
-        Self { states: ImagePair { before: before.image(), after: after.image() }, selection, assessor, losses }
+        Self { images: ImagePair { before: before.image(), after: after.image() }, selection, assessor, losses }
     }
 
     /// Also reports the differences that unreadable records may have caused.
@@ -90,7 +90,7 @@ impl<'a> Comparison<'a> {
             }
         };
         let mut totals = Totals::default();
-        for_each_difference(self.states, self.selection.is_cross_cluster, |_| true, assess, &mut |outcome| {
+        for_each_difference(self.images, self.selection.is_cross_cluster, |_| true, assess, &mut |outcome| {
             totals.add(&outcome);
             if let DifferenceOutcome::Change(change) = outcome { emit(change) } else { Ok(()) }
         })?;
@@ -114,7 +114,7 @@ impl<'a> Comparison<'a> {
     }
 
     fn describer(&self, reveal: bool) -> Describer<'a> {
-        let ImagePair { before, after } = self.states;
+        let ImagePair { before, after } = self.images;
         Describer { before, after, reveals_secrets: reveal, is_cross_cluster: self.selection.is_cross_cluster }
     }
 }

@@ -6,7 +6,7 @@ use crate::base::text::{Thousands, counted, humanize_config_value, join_and};
 use crate::image::{Broker, ConfigResource, Image};
 use crate::kafka::codes::{ConfigResourceType, ScramMechanism};
 use crate::kafka::levels::{self, METADATA_VERSION};
-use crate::model::{FieldChange, Id, Kind, Object, ObjectData, Value, entity_name};
+use crate::model::{FieldChange, Id, Kind, Object, ObjectData, Value, quota_entity_name};
 use itertools::Itertools as _;
 
 /// The risks of a partition that was removed or recreated. They are shown in the row of its topic.
@@ -32,15 +32,15 @@ impl Describer<'_> {
             (Id::Partition(..), Action::Changed) => {
                 self.describe_partition(change, true).into_iter().map(|(_, message)| message).join("; ")
             }
-            (Id::Partition(..), action) => self.describe_presence(action).to_owned(),
+            (Id::Partition(..), action) => self.describe_partition_action(action).to_owned(),
             (Id::Voter(_), Action::Added | Action::Removed) if self.is_cross_cluster => "in the quorum".to_owned(),
             (_, Action::Removed) if self.is_cross_cluster => {
                 let mut added = Difference { action: Action::Added, ..difference.clone() };
                 added.fields.iter_mut().for_each(|field| field.after = field.before.take());
-                self.describe_object(&added)
+                self.describe_other_object(&added)
             }
-            (Id::Acl(_), Action::Removed) => format!("removed: {}", self.describe_object(difference)),
-            _ => self.describe_object(difference),
+            (Id::Acl(_), Action::Removed) => format!("removed: {}", self.describe_other_object(difference)),
+            _ => self.describe_other_object(difference),
         }
     }
 
@@ -61,7 +61,7 @@ impl Describer<'_> {
     }
 
     /// What it means that a partition is in one image only, or was recreated.
-    pub(super) fn describe_presence(self, action: Action) -> &'static str {
+    pub(super) fn describe_partition_action(self, action: Action) -> &'static str {
         match (self.is_cross_cluster, action) {
             (true, Action::Added) => "only in the second",
             (true, _) => "only in the first",
@@ -110,7 +110,7 @@ impl Describer<'_> {
         };
         for (key, record) in configs.iter().take(MAX_CONFIGS) {
             let config =
-                Object::new(image.log(), Id::Config(resource.clone(), key.clone()), ObjectData::Record(*record));
+                Object::new(image.log(), Id::Config(resource.clone(), key.clone()), ObjectData::SingleRecord(*record));
             message +=
                 &format!(", {key}={}", self.reveal_if_allowed(&config.get("value").unwrap_or(Value::Null)).inline());
         }
@@ -214,7 +214,7 @@ impl Describer<'_> {
     }
 
     /// Describes a change to anything but a topic or a partition.
-    fn describe_object(self, difference: &Difference) -> String {
+    fn describe_other_object(self, difference: &Difference) -> String {
         let text = |name: &str| {
             let [before, after] = difference.old_and_new(name);
             after.or(before).map(|value| self.reveal_if_allowed(value).inline()).unwrap_or_default()
@@ -244,7 +244,7 @@ impl Describer<'_> {
             (Id::Broker(_) | Id::Controller(_) | Id::Voter(_), _) => self.describe_node(difference),
             (Id::Config(_, key), _) => setting(key),
             (Id::StaticConfig(_, key), _) => format!("in its configuration file: {}", setting(key)),
-            (Id::Quota(entity, key), _) => format!("{}: {}", entity_name(entity), setting(key)),
+            (Id::Quota(entity, key), _) => format!("{}: {}", quota_entity_name(entity), setting(key)),
             (Id::ProducerIds, _) => format!("allocated up to {}", text("nextProducerId")),
             (Id::Acl(_), Action::IdChanged) => "unchanged except for its id".to_owned(),
             (Id::Acl(_), Action::Added | Action::Removed) => {
@@ -277,7 +277,7 @@ impl Describer<'_> {
         if let Id::Broker(id) = difference.id
             && difference.field("fenced").or(difference.field("inControlledShutdown")).is_some()
         {
-            parts.extend(self.after.cluster().brokers().get(&id).map(|broker| broker_status(broker).to_owned()));
+            parts.extend(self.after.cluster().brokers().get(&id).map(|broker| describe_new_status(broker).to_owned()));
         }
         if difference.field("decommissioned").is_some() {
             let no_longer = if difference.became_true("decommissioned") { "" } else { "no longer " };
@@ -309,7 +309,7 @@ impl Describer<'_> {
 
     fn describe_values(self, label: &str, values: [Option<&Value>; 2]) -> String {
         let [old, new] = values.map(|value| Some(self.reveal_if_allowed(value?)));
-        describe_setting(label, old.as_ref(), new.as_ref())
+        describe_setting_change(label, old.as_ref(), new.as_ref())
     }
 
     fn reveal_if_allowed(self, value: &Value) -> Value {
@@ -358,15 +358,15 @@ pub(super) fn kind_nouns(kind: Kind) -> (&'static str, &'static str) {
 }
 
 /// `topic orders`, `ACL`, `metadata.version`.
-pub(super) fn subject(kind: Kind, name: &str) -> String {
+pub(super) fn format_subject(kind: Kind, name: &str) -> String {
     format!("{} {name}", kind_nouns(kind).0).trim().to_owned()
 }
 
 /// Describes a change in one sentence, without a full stop. Not for topics or partitions.
 pub(crate) fn describe_change(difference: &Difference, image: &Image, reveal: bool) -> String {
     let message = Describer { before: image, after: image, reveals_secrets: reveal, is_cross_cluster: false }
-        .describe_object(difference);
-    let subject = subject(difference.kind(), &object_name(difference));
+        .describe_other_object(difference);
+    let subject = format_subject(difference.kind(), &object_name(difference));
     match (difference.kind(), difference.action) {
         (Kind::Acl, Action::Removed) => format!("ACL removed: {message}"),
         (Kind::Acl, _) => format!("ACL added: {message}"),
@@ -388,12 +388,12 @@ pub(super) fn object_name(difference: &Difference) -> String {
         Id::Scram(_, user) => user.to_string(),
         Id::Quota(..) | Id::ProducerIds => String::new(),
         Id::Acl(_) if matches!(difference.action, Action::Added | Action::Removed) => String::new(),
-        id => id.name(difference.topic.as_deref()),
+        id => id.name(difference.topic_name.as_deref()),
     }
 }
 
 /// The status that a broker has changed to.
-fn broker_status(broker: &Broker) -> &'static str {
+fn describe_new_status(broker: &Broker) -> &'static str {
     match (broker.fenced, broker.in_controlled_shutdown) {
         (false, false) => "up again",
         (false, true) => "shutting down",
@@ -403,7 +403,7 @@ fn broker_status(broker: &Broker) -> &'static str {
 }
 
 /// `86400000 (1 day)`, for the value of a config or quota.
-pub(crate) fn format_setting(key: &str, value: &Value) -> String {
+pub(crate) fn format_setting_value(key: &str, value: &Value) -> String {
     let text = value.inline();
     match humanize_config_value(key, &text) {
         Some(readable) => format!("{text} ({readable})"),
@@ -413,8 +413,8 @@ pub(crate) fn format_setting(key: &str, value: &Value) -> String {
 }
 
 /// `retention.ms 604800000 (7 days) -> 86400000 (1 day)`.
-pub(crate) fn describe_setting(key: &str, old: Option<&Value>, new: Option<&Value>) -> String {
-    let text = |value: &Value| format_setting(key, value);
+pub(crate) fn describe_setting_change(key: &str, old: Option<&Value>, new: Option<&Value>) -> String {
+    let text = |value: &Value| format_setting_value(key, value);
     match (old.map(text), new.map(text)) {
         (Some(old), Some(new)) if old == new => format!("{key} changed"),
         (Some(old), Some(new)) => format!("{key} {old} -> {new}"),

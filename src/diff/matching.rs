@@ -50,7 +50,7 @@ pub(super) fn is_unset_kraft_version(id: &Id, part: Option<ObjectData<'_>>) -> b
 
 impl<'a> ImagePair<'a> {
     /// The pairs of these kinds that may differ, ordered by kind and id. Partitions follow their topic.
-    pub(super) fn pairs(self, kinds: Vec<Kind>) -> impl Iterator<Item = ObjectPair<'a>> {
+    pub(super) fn candidate_pairs(self, kinds: Vec<Kind>) -> impl Iterator<Item = ObjectPair<'a>> {
         let has = |kind| kinds.contains(&kind);
         let (topics, partitions) = (has(Kind::Topic), has(Kind::Partition));
         kinds.into_iter().flat_map(move |kind| -> Box<dyn Iterator<Item = ObjectPair<'a>> + 'a> {
@@ -170,7 +170,10 @@ impl<'a> ImagePair<'a> {
         let object = |image: &'a Image, topic| Object::new(image.log(), Id::Topic(old.id()), ObjectData::Topic(topic));
         let is_same = || {
             (old.mirror_record().or(new.mirror_record()).is_none()
-                && self.have_identical_record(ObjectData::Record(old.record()), ObjectData::Record(new.record())))
+                && self.have_identical_record(
+                    ObjectData::SingleRecord(old.record()),
+                    ObjectData::SingleRecord(new.record()),
+                ))
                 || diff_fields(Kind::Topic, Some(&object(self.before, old)), Some(&object(self.after, new))).is_empty()
         };
         let mut partitions = old.partitions().iter().zip(new.partitions());

@@ -14,7 +14,7 @@ mod summary;
 
 pub use comparison::{Comparison, Totals};
 pub(crate) use cross_cluster::are_different_clusters;
-pub(crate) use describe::{describe_change, describe_setting, format_ids, format_setting};
+pub(crate) use describe::{describe_change, describe_setting_change, format_ids, format_setting_value};
 pub(crate) use record_losses::damage_defects;
 pub use risk::{AssessedDifference, Risk, RiskCode, RiskLevel};
 pub use selection::{Selection, SelectionTerm};
@@ -54,7 +54,7 @@ pub struct Difference {
     /// The id in the first state, if different: for a recreated topic, its partitions, or a renumbered ACL.
     pub former_id: Option<Id>,
     /// The topic's name, if that name resolves to this topic.
-    pub topic: Option<String>,
+    pub topic_name: Option<String>,
     /// What happened to the object.
     pub action: Action,
     /// The record that last set it in the first state.
@@ -73,17 +73,17 @@ impl Difference {
 
     /// The object's tree path.
     pub fn path(&self) -> String {
-        self.id.path(self.topic.as_deref())
+        self.id.path(self.topic_name.as_deref())
     }
 
     /// The object in query syntax, unescaped: `partition:orders-3`.
     pub fn selector_text(&self) -> String {
-        self.id.selector_text(self.topic.as_deref())
+        self.id.selector_text(self.topic_name.as_deref())
     }
 
     /// An unescaped description: `partition orders-3`.
-    pub(crate) fn describe(&self) -> String {
-        self.id.describe(self.topic.as_deref())
+    pub(crate) fn object_description(&self) -> String {
+        self.id.describe(self.topic_name.as_deref())
     }
 
     /// Whether all that differs changes on its own in normal operation.
@@ -138,7 +138,7 @@ fn for_each_difference<T: Send, E>(
 ) -> Result<(), E> {
     /// Pairs per round: enough to keep all cores busy without using much memory.
     const PAIRS_PER_ROUND: usize = 1 << 10;
-    let mut pairs = states.pairs(compared_kinds().filter(|kind| is_wanted(*kind)).collect());
+    let mut pairs = states.candidate_pairs(compared_kinds().filter(|kind| is_wanted(*kind)).collect());
     let map = |difference, object: &Object<'_>| {
         map(if is_cross_cluster { cross_cluster::strip_cluster_specific(difference)? } else { difference }, object)
     };
@@ -171,7 +171,7 @@ pub(crate) fn for_each_difference_in(change: &image::Change, image: &Image, emit
         };
         let pair = ObjectPair { id: change.id, former_id: None, before: change.before, after: change.after };
         if let Some(found) = compare_pair(pair, ImagePair { before: image, after: image }, |found, _| Some(found)) {
-            emit(Difference { topic: removed_topic.or(found.topic), ..found }, change.is_side_effect);
+            emit(Difference { topic_name: removed_topic.or(found.topic_name), ..found }, change.is_side_effect);
         }
     });
 }
@@ -206,7 +206,7 @@ fn compare_pair<T>(
     }
     let object = new.as_ref().or(old.as_ref())?;
     let difference = Difference {
-        topic: id.topic_name(if new.is_some() { after } else { before }).map(str::to_owned),
+        topic_name: id.topic_name(if new.is_some() { after } else { before }).map(str::to_owned),
         action,
         before_record: old.as_ref().and_then(Object::origin_record),
         after_record: new.as_ref().and_then(Object::origin_record),

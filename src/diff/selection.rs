@@ -85,7 +85,7 @@ impl SelectionTerm {
     }
 
     /// Whether the term covers the object itself, which includes its creation and removal.
-    fn covers(&self, subject: &RecordSubject<'_>) -> bool {
+    fn covers_object(&self, subject: &RecordSubject<'_>) -> bool {
         match self {
             Self::AdminSettings => subject.kind.is_some_and(|kind| self.can_match(kind)),
             Self::KafkaImage => subject.id.as_ref().is_some_and(Id::is_in_kafka_tree),
@@ -193,16 +193,16 @@ impl Selection {
     }
 
     /// Whether it includes the object itself. Fields are not considered: see [`Self::selects_field`].
-    pub(crate) fn selects(&self, subject: &RecordSubject<'_>) -> bool {
-        (self.only.is_empty() || self.only.iter().any(|term| term.covers(subject)))
-            && !self.ignore.iter().any(|term| term.covers(subject))
+    pub(crate) fn selects_object(&self, subject: &RecordSubject<'_>) -> bool {
+        (self.only.is_empty() || self.only.iter().any(|term| term.covers_object(subject)))
+            && !self.ignore.iter().any(|term| term.covers_object(subject))
     }
 
     /// Whether it includes a field of an object, volatile or not. `settings` includes a partition's `replicas`, but not
     /// its `leader`.
     pub(crate) fn selects_field(&self, subject: &RecordSubject<'_>, field: &FieldChange) -> bool {
         let covers = |term: &SelectionTerm| {
-            subject.kind.is_some_and(|kind| term.covers_field(kind, field, term.covers(subject)))
+            subject.kind.is_some_and(|kind| term.covers_field(kind, field, term.covers_object(subject)))
         };
         (self.only.is_empty() || self.only.iter().any(covers)) && !self.ignore.iter().any(covers)
     }
@@ -214,7 +214,7 @@ impl Selection {
             [Some(&difference.id), difference.former_id.as_ref()]
                 .into_iter()
                 .flatten()
-                .any(|id| term.covers(&object.subject_with_id(id.clone())))
+                .any(|id| term.covers_object(&object.subject_with_id(id.clone())))
         };
         let [only, ignore] =
             [&self.only, &self.ignore].map(|terms| Vec::from_iter(terms.iter().map(|term| (term, covers(term)))));

@@ -66,7 +66,7 @@ fn object_lines(image: &Image, label: &str, id: &Id, selection: &Selection, reve
     let added = Difference {
         id: id.clone(),
         former_id: None,
-        topic: None,
+        topic_name: None,
         action: Action::Added,
         before_record: None,
         after_record: None,

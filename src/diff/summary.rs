@@ -1,6 +1,6 @@
 //! Groups identical changes into rows.
 
-use super::describe::{Describer, PARTITION_LOSS_RISKS, format_ids, kind_nouns, object_name, subject};
+use super::describe::{Describer, PARTITION_LOSS_RISKS, format_ids, format_subject, kind_nouns, object_name};
 use super::{Action, AssessedDifference, Difference, RiskCode, RiskLevel};
 use crate::base::text::Thousands;
 use crate::kafka::codes::ConfigResourceType;
@@ -22,7 +22,7 @@ pub struct SummaryRow {
     /// The number of objects.
     pub count: u64,
     /// Up to 20 of the changes, at least one. Of partitions, the first of each topic.
-    pub changes: Vec<AssessedDifference>,
+    pub sample_changes: Vec<AssessedDifference>,
 }
 
 impl SummaryRow {
@@ -34,10 +34,10 @@ impl SummaryRow {
         Self {
             action: change.difference.action,
             risk: change.worst_risk(),
-            subject: subject(change.difference.kind(), &object_name(&change.difference)),
+            subject: format_subject(change.difference.kind(), &object_name(&change.difference)),
             message: describer.describe(&change),
             count: 1,
-            changes: vec![change],
+            sample_changes: vec![change],
         }
     }
 }
@@ -81,13 +81,13 @@ struct Group {
 struct GroupMember {
     name: String,
     count: u64,
-    first: AssessedDifference,
+    first_change: AssessedDifference,
 }
 
 /// Partitions of one topic that were added, removed or recreated, where the topic itself has no row.
 #[derive(Debug)]
 struct TopicResize {
-    first: AssessedDifference,
+    first_change: AssessedDifference,
     partition_ids: Vec<i64>,
 }
 
@@ -98,11 +98,11 @@ pub(super) struct SummaryBuilder<'a> {
     /// Topics that were created or deleted. Their partitions and configs get rows only for their risks.
     created_or_deleted_topics: HashSet<String>,
     /// Brokers that began or ceased to report static configs. Each gets one row, not one for every key.
-    summarized_brokers: HashSet<i32>,
+    static_config_brokers: HashSet<i32>,
     pending_resize: Option<TopicResize>,
     groups: Vec<Group>,
     group_indexes: HashMap<(GroupClass, Option<String>), usize>,
-    group_counts: HashMap<GroupClass, usize>,
+    group_count_by_class: HashMap<GroupClass, usize>,
 }
 
 impl<'a> SummaryBuilder<'a> {
@@ -110,11 +110,11 @@ impl<'a> SummaryBuilder<'a> {
         Self {
             describer,
             created_or_deleted_topics: HashSet::new(),
-            summarized_brokers: HashSet::new(),
+            static_config_brokers: HashSet::new(),
             pending_resize: None,
             groups: Vec::new(),
             group_indexes: HashMap::new(),
-            group_counts: HashMap::new(),
+            group_count_by_class: HashMap::new(),
         }
     }
 
@@ -138,7 +138,7 @@ impl<'a> SummaryBuilder<'a> {
             }
             Id::StaticConfig(broker, _) => {
                 if let Some(message) = self.describer.describe_static_config_reporting(*broker) {
-                    if self.summarized_brokers.insert(*broker) {
+                    if self.static_config_brokers.insert(*broker) {
                         self.add_to_group(GroupClass { kind, action, risk: None }, message.to_owned(), change);
                     }
                     return;
@@ -161,26 +161,30 @@ impl<'a> SummaryBuilder<'a> {
 
     fn track_resize(&mut self, change: &AssessedDifference, number: i32) {
         let key = |change: &AssessedDifference| (change.difference.id.topic(), change.difference.action);
-        if self.pending_resize.as_ref().is_some_and(|resize| key(&resize.first) != key(change)) {
+        if self.pending_resize.as_ref().is_some_and(|resize| key(&resize.first_change) != key(change)) {
             self.flush_resize();
         }
-        let resize =
-            self.pending_resize.get_or_insert_with(|| TopicResize { first: change.clone(), partition_ids: Vec::new() });
+        let resize = self
+            .pending_resize
+            .get_or_insert_with(|| TopicResize { first_change: change.clone(), partition_ids: Vec::new() });
         resize.partition_ids.push(number.into());
     }
 
     fn flush_resize(&mut self) {
-        let Some(TopicResize { first, partition_ids: numbers }) = self.pending_resize.take() else { return };
+        let Some(TopicResize { first_change: first, partition_ids: numbers }) = self.pending_resize.take() else {
+            return;
+        };
         let action = first.difference.action;
         let risk = first.worst_risk().filter(|code| PARTITION_LOSS_RISKS.contains(code));
-        let message = format!("{} {}", format_ids("partition", &numbers), self.describer.describe_presence(action));
+        let message =
+            format!("{} {}", format_ids("partition", &numbers), self.describer.describe_partition_action(action));
         self.add_to_group(GroupClass { kind: Kind::Topic, action, risk }, message, &first);
     }
 
     fn add_to_group(&mut self, class: GroupClass, message: String, change: &AssessedDifference) {
         let mut key = (class, Some(message));
         if !self.group_indexes.contains_key(&key) && !class.lists_every_object() {
-            let groups = self.group_counts.entry(class).or_default();
+            let groups = self.group_count_by_class.entry(class).or_default();
             *groups += 1;
             if *groups > MAX_GROUPS {
                 key.1 = None;
@@ -193,14 +197,15 @@ impl<'a> SummaryBuilder<'a> {
         let group = &mut self.groups[index];
         group.count += 1;
         let has_room = group.members.len() < MAX_LISTED || class.lists_every_object();
-        let is_same_topic = |last: &&mut GroupMember| last.first.difference.id.topic() == change.difference.id.topic();
+        let is_same_topic =
+            |last: &&mut GroupMember| last.first_change.difference.id.topic() == change.difference.id.topic();
         if let Some(last) = group.members.last_mut().filter(|last| class.kind == Kind::Partition && is_same_topic(last))
         {
             last.count += 1;
         } else if has_room {
             let name = topic_name(&change.difference).filter(|_| class.kind == Kind::Topic);
             let name = name.unwrap_or_else(|| object_name(&change.difference));
-            group.members.push(GroupMember { name, count: 1, first: change.clone() });
+            group.members.push(GroupMember { name, count: 1, first_change: change.clone() });
         }
     }
 
@@ -233,7 +238,7 @@ impl<'a> SummaryBuilder<'a> {
 
 /// The name of a topic, or of the topic of a partition.
 fn topic_name(difference: &Difference) -> Option<String> {
-    Some(Id::Topic(difference.id.topic()?).name(difference.topic.as_deref()))
+    Some(Id::Topic(difference.id.topic()?).name(difference.topic_name.as_deref()))
 }
 
 impl Group {
@@ -251,14 +256,24 @@ impl Group {
         /// A longer subject would push all messages to the right.
         const MAX_SUBJECT_LEN: usize = 26;
         let GroupClass { kind, action, risk } = self.class;
-        let row = |subject, message, count, changes| SummaryRow { action, risk, subject, message, count, changes };
+        let row = |subject, message, count, changes| SummaryRow {
+            action,
+            risk,
+            subject,
+            message,
+            count,
+            sample_changes: changes,
+        };
         if self.has_row_per_member() {
             let message = self.message.unwrap_or_default();
-            let single = |member: GroupMember| row(subject(kind, &member.name), message.clone(), 1, vec![member.first]);
+            let single = |member: GroupMember| {
+                row(format_subject(kind, &member.name), message.clone(), 1, vec![member.first_change])
+            };
             return self.members.into_iter().map(single).collect();
         }
         let (singular, plural) = kind_nouns(kind);
-        let names = self.names(if self.class.is_high_risk() || self.is_about_nodes() { MAX_LISTED } else { 3 });
+        let names =
+            self.format_member_names(if self.class.is_high_risk() || self.is_about_nodes() { MAX_LISTED } else { 3 });
         let with_names =
             |message: &str| if names.is_empty() { message.to_owned() } else { format!("{message}: {names}") };
         let (subject, message) = match (&self.message, format!("{plural} {names}")) {
@@ -272,14 +287,14 @@ impl Group {
                 (format!("{} more", Thousands(self.count)), message.trim().to_owned())
             }
         };
-        vec![row(subject, message, self.count, self.members.into_iter().map(|member| member.first).collect())]
+        vec![row(subject, message, self.count, self.members.into_iter().map(|member| member.first_change).collect())]
     }
 
     /// `orders (6), pinned-0 and 12 more`. Empty for objects without names, such as ACLs.
-    fn names(&self, max_names: usize) -> String {
+    fn format_member_names(&self, max_names: usize) -> String {
         let members = self.members.iter().filter(|member| !member.name.is_empty()).take(max_names);
         let named: u64 = members.clone().map(|member| member.count).sum();
-        let name = |member: &GroupMember| match &member.first.difference.topic {
+        let name = |member: &GroupMember| match &member.first_change.difference.topic_name {
             Some(topic) if member.count > 1 => format!("{topic} ({})", Thousands(member.count)),
             _ => member.name.clone(),
         };

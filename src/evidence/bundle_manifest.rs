@@ -47,7 +47,7 @@ impl Manifest {
 
     fn load(files: &Storage, path: &Path) -> io::Result<Self> {
         const MAX_BYTES: u64 = 256 << 20;
-        let manifest: Self = serde_json::from_slice(&files.head(path, MAX_BYTES)?.0)?;
+        let manifest: Self = serde_json::from_slice(&files.head_and_size(path, MAX_BYTES)?.0)?;
         if manifest.version > Self::VERSION {
             return Err(io::Error::other(format!("it needs kraftlens {}", manifest.kraftlens_version)));
         }
@@ -68,7 +68,7 @@ impl Manifest {
                 // File managers leave hidden files behind.
                 None if entry.path == own_path || crate::log::file_name(&entry.path).starts_with('.') => continue,
                 None => "was added".to_owned(),
-                Some(None) if !files.is_file(&entry.path) || files.head(&entry.path, 1).is_err() => continue,
+                Some(None) if !files.is_file(&entry.path) || files.head_and_size(&entry.path, 1).is_err() => continue,
                 Some(_) if entry.kind != EntryKind::File => "is no longer a regular file".to_owned(),
                 Some(expected) => {
                     let source = SourceBuffers::default();

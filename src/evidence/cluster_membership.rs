@@ -94,23 +94,23 @@ pub(super) fn group_by_cluster(mut nodes: NodeGroup) -> Vec<NodeGroup> {
 fn records_show_one_cluster(one: &Node, other: &Node) -> Option<bool> {
     let shared = overlap(&one.log, &other.log);
     let ids = cluster_id(one).zip(cluster_id(other));
-    let diverge = shared.difference.is_some() || shared.harmless_difference.is_some();
-    match shared.difference {
+    let diverge = shared.first_difference.is_some() || shared.harmless_difference.is_some();
+    match shared.first_difference {
         // Different ids alone may be a wrong meta.properties. If the logs also diverge, these are two clusters.
         _ if diverge && ids.is_some_and(|(one, other)| one != other) => Some(false),
-        _ if shared.common_records > 0 => Some(true),
+        _ if shared.common_record_count > 0 => Some(true),
         // Nodes of one quorum may each have continued alone from the start.
         Some(difference) if difference.offset == Offset(0) => {
             let times = one.time_span().zip(other.time_span());
             let is_apart = times.is_some_and(|((from, to), (since, until))| to < since || until < from);
-            Some(!is_apart && first_voters(one) == first_voters(other))
+            Some(!is_apart && initial_voters(one) == initial_voters(other))
         }
         _ => None,
     }
 }
 
-fn first_voters(node: &Node) -> BTreeSet<NodeId> {
-    let first = node.state().image().quorum().leaders().first();
+fn initial_voters(node: &Node) -> BTreeSet<NodeId> {
+    let first = node.state().image().quorum().leader_history().first();
     first.map_or_else(BTreeSet::new, |leader| leader.voters.iter().copied().collect())
 }
 

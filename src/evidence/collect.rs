@@ -58,7 +58,7 @@ pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOpt
         collector.add_given_empty_disks(node, paths);
     }
     assign_configs(&mut nodes, configs);
-    nodes.iter_mut().for_each(|node| collector.add_configured_disks(node));
+    nodes.iter_mut().for_each(|node| collector.add_configured_blank_dirs(node));
     nodes.sort_by(|a, b| (a.id(), a.path()).cmp(&(b.id(), b.path())));
     let mut evidence = collector.evidence;
     evidence.clusters =
@@ -78,10 +78,10 @@ struct Collector<'a> {
 
 impl Collector<'_> {
     /// Refuses a damaged bundle: what it lacks would be reported as missing on the nodes.
-    fn open(&self, path: &Path) -> Result<Storage, Error> {
+    fn open_undamaged_storage(&self, path: &Path) -> Result<Storage, Error> {
         let files = self.options.open_storage(path)?;
         let is_bundle = files.archive().is_some_and(|archive| archive.is_bundle);
-        let Some(damage) = is_bundle.then(|| files.defects(path).stored().first().cloned()).flatten() else {
+        let Some(damage) = is_bundle.then(|| files.archive_defects(path).stored().first().cloned()).flatten() else {
             return Ok(files);
         };
         let message = format!("{}; copy or pack the bundle again", damage.summary);
@@ -97,7 +97,7 @@ impl Collector<'_> {
     }
 
     fn search(&mut self, path: &Path) {
-        let files = match self.open(path) {
+        let files = match self.open_undamaged_storage(path) {
             Ok(files) => files,
             Err(error) => return self.evidence.unreadable.push(error),
         };
@@ -115,7 +115,7 @@ impl Collector<'_> {
         self.preload_archives(&found.archives);
         for archive in std::mem::take(&mut found.archives) {
             // Most archives near a Kafka installation are something else.
-            match self.open(&archive).and_then(|files| discover(&files, &archive)) {
+            match self.open_undamaged_storage(&archive).and_then(|files| discover(&files, &archive)) {
                 Ok(inside) => found.append(inside),
                 Err(error) => self.evidence.unreadable.push(error),
             }
@@ -240,7 +240,7 @@ impl Collector<'_> {
     }
 
     /// The log directories in the same directory as `dir`.
-    fn siblings(&self, dir: &Path) -> Vec<PathBuf> {
+    fn sibling_log_dirs(&self, dir: &Path) -> Vec<PathBuf> {
         let files = self.storage_for(dir);
         let canonical = files.canonical(dir);
         let parent = files.parent(dir).map(|parent| if parent == Path::new("") { PathBuf::from(".") } else { parent });
@@ -260,7 +260,7 @@ impl Collector<'_> {
                     && (other.directory_id != own.directory_id || own.directory_id.is_none())
             })
         };
-        let siblings = self.siblings(&own.path).into_iter().filter(is_same_node);
+        let siblings = self.sibling_log_dirs(&own.path).into_iter().filter(is_same_node);
         let siblings = siblings.filter_map(|path| LogDir::read(&path, self.options).ok());
         let (with_log, data): (Vec<_>, Vec<_>) = siblings.partition(|dir| dir.metadata_dir.is_some());
         if node.log.dir().is_none() {
@@ -281,7 +281,7 @@ impl Collector<'_> {
     /// The `server.properties` in or beside a node's log directory. One that other nodes share must name this node.
     fn find_config(&self, node: &Node) -> Option<ServerProperties> {
         if let Ok(given) =
-            ServerProperties::load(node.log.storage(), &node.supplied_config_dir()?.join(BUNDLED_CONFIG_FILE))
+            ServerProperties::load(node.log.storage(), &node.bundled_config_dir()?.join(BUNDLED_CONFIG_FILE))
         {
             return Some(given);
         }
@@ -293,7 +293,7 @@ impl Collector<'_> {
         let config = paths.find_map(|path| ServerProperties::load(&files, &path).ok())?;
         let is_own = |path: &PathBuf| node.log_dirs.iter().any(|dir| dir.path.file_name() == path.file_name());
         let is_named = config.log_dirs().iter().any(|named| named.file_name() == files.canonical(dir).file_name());
-        let is_alone = || is_named && self.siblings(dir).iter().all(is_own);
+        let is_alone = || is_named && self.sibling_log_dirs(dir).iter().all(is_own);
         (config.node_id() == node.id().map(|id| id.0) && (is_named || config.log_dirs().is_empty()) || is_alone())
             .then_some(config)
     }
@@ -305,7 +305,7 @@ impl Collector<'_> {
     }
 
     /// Adds the blank disks that a node's configuration names. In a copy they are looked for beside its first one.
-    fn add_configured_disks(&mut self, node: &mut Node) {
+    fn add_configured_blank_dirs(&mut self, node: &mut Node) {
         let (Some(config), Some(first)) = (&node.config, node.log_dirs.first().map(|dir| dir.path.clone())) else {
             return;
         };
@@ -328,7 +328,7 @@ impl Collector<'_> {
         let Ok(config) = ServerProperties::load(&files, path) else { return };
         let dir = config.log_dirs().first().and_then(|dir| Some(path.with_file_name(dir.file_name()?)));
         let is_new = |dir: &PathBuf| self.is_blank_disk(dir) && nodes.iter().all(|node| node.path() != dir);
-        // A node with other disks gets its blank ones in `add_configured_disks`.
+        // A node with other disks gets its blank ones in `add_configured_blank_dirs`.
         let is_taken = nodes
             .iter()
             .any(|node| node.config.as_ref().is_some_and(|own| files.canonical(&own.path) == files.canonical(path)));
@@ -344,7 +344,7 @@ impl Collector<'_> {
 /// Whether a path failed to open only because it is something else, which a directory search would skip too.
 fn is_not_kafka_data(error: &Error, files: &Storage, path: &Path) -> bool {
     let is_named = path.extension().is_some_and(|extension| extension == "checkpoint");
-    let is_damaged = files.archive().is_some() && !files.defects(path).is_empty();
+    let is_damaged = files.archive().is_some() && !files.archive_defects(path).is_empty();
     matches!(error.kind(), ErrorKind::NoMetadata | ErrorKind::NotMetadata { .. }) && !is_named && !is_damaged
 }
 

@@ -80,7 +80,7 @@ impl Node {
     }
 
     /// Where a bundle keeps the `server.properties` that was given for it.
-    pub(crate) fn supplied_config_dir(&self) -> Option<&Path> {
+    pub(crate) fn bundled_config_dir(&self) -> Option<&Path> {
         self.log_dirs.first().map(|dir| &*dir.path).or(self.log.dir()).or(self.path().parent())
     }
 

@@ -46,7 +46,7 @@ pub struct ClusterEvent {
     /// What it unfolds to, in log order: the steps of a restart, the members of a group, the configs of a topic.
     pub children: Vec<Self>,
     /// Set if a node registered with another release than before.
-    pub(super) release: Option<ReleaseChange>,
+    pub(super) release_change: Option<ReleaseChange>,
     /// Whether its own object is selected. It may be reported anyway, for its effects or its children.
     pub(super) is_selected: bool,
 }
@@ -166,13 +166,13 @@ pub struct PartitionEffects {
     /// Got another leader.
     pub leader_changes: u64,
     /// Lost their leader.
-    pub offline: u64,
+    pub went_offline: u64,
     /// Got a leader after they had been offline.
     pub back_online: u64,
     /// Got a leader that was not in sync.
     pub unclean_elections: u64,
     /// Lost an in-sync replica. Only counted when no broker event explains it.
-    pub out_of_sync: u64,
+    pub unexplained_isr_shrinks: u64,
     /// Began a reassignment.
     pub reassignments_begun: u64,
     /// Completed or canceled a reassignment.
@@ -193,10 +193,10 @@ impl PartitionEffects {
 
     fn add(&mut self, other: &Self) {
         self.leader_changes += other.leader_changes;
-        self.offline += other.offline;
+        self.went_offline += other.went_offline;
         self.back_online += other.back_online;
         self.unclean_elections += other.unclean_elections;
-        self.out_of_sync += other.out_of_sync;
+        self.unexplained_isr_shrinks += other.unexplained_isr_shrinks;
         self.reassignments_begun += other.reassignments_begun;
         self.reassignments_ended += other.reassignments_ended;
         self.offline_duration = self.offline_duration.max(other.offline_duration);
@@ -211,7 +211,16 @@ impl PartitionEffects {
 impl ClusterEvent {
     pub(super) fn new(kind: ClusterEventKind, point: LogPoint) -> Self {
         let (effects, children) = Default::default();
-        Self { kind, start: point, end: point, effects, duration: None, children, release: None, is_selected: true }
+        Self {
+            kind,
+            start: point,
+            end: point,
+            effects,
+            duration: None,
+            children,
+            release_change: None,
+            is_selected: true,
+        }
     }
 
     /// Adds a child, with its records and its effects.
@@ -298,13 +307,13 @@ impl ClusterEvent {
             K::Controller(_, change) => change == ControllerChange::UnknownIdUnregistered,
             _ => false,
         };
-        let own = if self.effects.offline > 0
+        let own = if self.effects.went_offline > 0
             || self.effects.unclean_elections > 0
             || matches!(self.kind, K::MissingOffsets { .. })
         {
             Some(Severity::Error)
         } else {
-            (is_failure || self.effects.out_of_sync > 0).then_some(Severity::Warning)
+            (is_failure || self.effects.unexplained_isr_shrinks > 0).then_some(Severity::Warning)
         };
         self.children.iter().map(Self::severity).fold(own, Option::max)
     }

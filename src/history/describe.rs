@@ -7,7 +7,7 @@ use super::{
     PartitionEffects, ReleaseChange, TopicChange,
 };
 use crate::base::text::{HumanDuration, ShortUtc, Thousands, counted, join_and};
-use crate::diff::{describe_setting, format_ids};
+use crate::diff::{describe_setting_change, format_ids};
 use crate::model::nodes::FeatureRangeForm;
 use crate::model::{self, Id};
 use std::collections::BTreeSet;
@@ -30,7 +30,7 @@ impl fmt::Display for Elapsed {
     }
 }
 
-fn partition_count(count: u64) -> String {
+fn format_partition_count(count: u64) -> String {
     counted(Thousands(count), "partition", "partitions")
 }
 
@@ -43,8 +43,8 @@ fn list_with_more(names: &[String], count: usize) -> String {
 }
 
 /// The names of a few partitions, or the number of many.
-fn named_partitions(names: &[String], count: u64) -> String {
-    if count <= MAX_LISTED_NAMES as u64 { join_and(names) } else { partition_count(count) }
+fn format_names_or_count(names: &[String], count: u64) -> String {
+    if count <= MAX_LISTED_NAMES as u64 { join_and(names) } else { format_partition_count(count) }
 }
 
 /// `broker 2`, `brokers 1 and 3` or `brokers 1 to 50`.
@@ -96,7 +96,7 @@ impl ClusterEvent {
             Kind::Broker(..) | Kind::Controller(..) | Kind::StaticConfigChange { .. } => {
                 self.node_title(std::slice::from_ref(self)) + &elapsed
             }
-            Kind::Topic { change, name, partitions, .. } => match (change, partition_count(*partitions)) {
+            Kind::Topic { change, name, partitions, .. } => match (change, format_partition_count(*partitions)) {
                 (TopicChange::Created, count) => format!("topic {name} created ({count})"),
                 (TopicChange::Deleted, count) => format!("topic {name} deleted ({count})"),
                 (TopicChange::PartitionsAdded, count) => format!("{count} added to topic {name}"),
@@ -157,8 +157,8 @@ impl ClusterEvent {
     }
 
     /// The releases that its nodes changed between, if any did.
-    fn release(&self) -> Option<&ReleaseChange> {
-        self.release.as_ref().or_else(|| self.children.iter().find_map(Self::release))
+    fn find_release_change(&self) -> Option<&ReleaseChange> {
+        self.release_change.as_ref().or_else(|| self.children.iter().find_map(Self::find_release_change))
     }
 
     /// The first few children, as `describe` names them.
@@ -171,13 +171,14 @@ impl ClusterEvent {
         self.list_first_children(|child| {
             let update = child.object_update()?;
             let (Id::Config(_, key) | Id::StaticConfig(_, key)) = &update.id else { return None };
-            Some(describe_setting(key, update.before.as_ref(), update.after.as_ref()))
+            Some(describe_setting_change(key, update.before.as_ref(), update.after.as_ref()))
         })
     }
 
     /// Its effects and other particulars, one phrase each: `39 partitions get a new leader`.
     pub(crate) fn details(&self) -> Vec<String> {
-        let release = self.release().map(|ReleaseChange { before, after }| format!("Kafka {before} -> {after}"));
+        let release =
+            self.find_release_change().map(|ReleaseChange { before, after }| format!("Kafka {before} -> {after}"));
         let mut details = Vec::from_iter(release);
         match &self.kind {
             Kind::Election { silence_ms, .. } => {
@@ -211,15 +212,15 @@ impl ClusterEvent {
     }
 
     fn describe_restart_outage(&self) -> String {
-        let PartitionEffects { offline, offline_names, offline_duration, .. } = &self.effects;
+        let PartitionEffects { went_offline: offline, offline_names, offline_duration, .. } = &self.effects;
         // A partition may have gone offline with several brokers, and for different times.
-        let is_total_of_restarts = self.children.iter().filter(|child| child.effects.offline > 0).count() > 1;
+        let is_total_of_restarts = self.children.iter().filter(|child| child.effects.went_offline > 0).count() > 1;
         let subject = match offline_names.len() {
-            few @ ..MAX_LISTED_NAMES => named_partitions(offline_names, few as u64),
+            few @ ..MAX_LISTED_NAMES => format_names_or_count(offline_names, few as u64),
             _ if is_total_of_restarts && *offline > MAX_LISTED_NAMES as u64 => {
-                format!("up to {}", partition_count(*offline))
+                format!("up to {}", format_partition_count(*offline))
             }
-            _ => named_partitions(offline_names, *offline),
+            _ => format_names_or_count(offline_names, *offline),
         };
         let verb = if offline_names.len() == 1 { "was" } else { "were" };
         match offline_duration {
@@ -247,16 +248,16 @@ impl PartitionEffects {
         let phrase = |subject: String, count: u64, one: &str, many: &str| {
             (count > 0).then(|| format!("{subject} {}", if count == 1 { one } else { many }))
         };
-        let count = |count: u64, one, many| phrase(partition_count(count), count, one, many);
+        let count = |count: u64, one, many| phrase(format_partition_count(count), count, one, many);
         let offline_for = self.offline_duration.filter(|own| !own.is_ongoing || Some(*own) != elapsed);
-        let offline = named_partitions(&self.offline_names, self.offline);
-        let offline = phrase(offline, self.offline, "goes offline", "go offline");
+        let offline = format_names_or_count(&self.offline_names, self.went_offline);
+        let offline = phrase(offline, self.went_offline, "goes offline", "go offline");
         let phrases = [
             offline.map(|text| offline_for.map_or_else(|| text.clone(), |elapsed| format!("{text} {elapsed}"))),
             count(self.back_online, "is online again", "are online again"),
             count(self.leader_changes, "gets a new leader", "get a new leader"),
             self.describe_unclean_elections(),
-            count(self.out_of_sync, "loses an in-sync replica", "lose an in-sync replica"),
+            count(self.unexplained_isr_shrinks, "loses an in-sync replica", "lose an in-sync replica"),
             count(self.reassignments_begun, "begins a reassignment", "begin a reassignment"),
             count(self.reassignments_ended, "ends a reassignment", "end a reassignment"),
         ];
@@ -264,8 +265,9 @@ impl PartitionEffects {
     }
 
     fn describe_unclean_elections(&self) -> Option<String> {
-        (self.unclean_elections > 0)
-            .then(|| format!("unclean election in {}, so records may be lost", partition_count(self.unclean_elections)))
+        (self.unclean_elections > 0).then(|| {
+            format!("unclean election in {}, so records may be lost", format_partition_count(self.unclean_elections))
+        })
     }
 }
 
@@ -277,8 +279,12 @@ impl Interval {
             IntervalKind::Leader { id: None, epoch } => format!("an unknown controller leads (epoch {epoch})"),
             IntervalKind::NoLeader => "no leader".to_owned(),
             IntervalKind::Broker { id, state } => format!("broker {id} {state}"),
-            IntervalKind::Offline { partitions, names } => format!("{} offline", named_partitions(names, *partitions)),
-            IntervalKind::OutOfSync { peak } => format!("replicas out of sync in up to {}", partition_count(*peak)),
+            IntervalKind::Offline { partitions, names } => {
+                format!("{} offline", format_names_or_count(names, *partitions))
+            }
+            IntervalKind::OutOfSync { peak } => {
+                format!("replicas out of sync in up to {}", format_partition_count(*peak))
+            }
             IntervalKind::Unknown => "unknown state".to_owned(),
         }
     }

@@ -100,14 +100,17 @@ pub(super) fn node_id(event: &ClusterEvent) -> Option<i32> {
 }
 
 /// The members of a group, or the event itself.
-fn members(event: &ClusterEvent) -> &[ClusterEvent] {
+fn group_members_or_self(event: &ClusterEvent) -> &[ClusterEvent] {
     if event.kind == Kind::Group { &event.children } else { std::slice::from_ref(event) }
 }
 
 /// Whether the same thing happened to the nodes of both events, close enough in time to share a line.
 fn is_same_node_change(a: &ClusterEvent, b: &ClusterEvent) -> bool {
     let is_close = |ms| {
-        b.start.millis_since(a.start) <= ms && a.release == b.release && a.effects.is_empty() && b.effects.is_empty()
+        b.start.millis_since(a.start) <= ms
+            && a.release_change == b.release_change
+            && a.effects.is_empty()
+            && b.effects.is_empty()
     };
     match (&a.kind, &b.kind) {
         (Kind::Broker(_, change), Kind::Broker(_, other)) => change == other && is_close(SECOND_MS),
@@ -140,7 +143,9 @@ fn fold_same_change_across_nodes(events: Vec<ClusterEvent>) -> Vec<ClusterEvent>
     for event in events {
         let first_joinable_line =
             node_id(&event).map_or(usize::MAX, |id| first_joinable_line_by_node.get(&id).copied().unwrap_or(0));
-        let is_same = |old: &ClusterEvent| members(old).last().is_some_and(|last| is_same_node_change(last, &event));
+        let is_same = |old: &ClusterEvent| {
+            group_members_or_self(old).last().is_some_and(|last| is_same_node_change(last, &event))
+        };
         let mut recent = folded.iter().enumerate().skip(first_joinable_line).rev().take(MAX_FOLD_DISTANCE);
         let line = recent.find(|(_, earlier)| is_same(earlier)).map_or(folded.len(), |(line, _)| line);
         first_joinable_line_by_node
@@ -167,7 +172,7 @@ fn continues_burst(a: &ClusterEvent, b: &ClusterEvent) -> bool {
             a.severity() == b.severity() && is_within(LEADER_REBALANCE_MS)
         }
         // A node that keeps restarting.
-        (Kind::Broker(..) | Kind::Controller(..), _) => (&a.kind, &a.release) == (&b.kind, &b.release),
+        (Kind::Broker(..) | Kind::Controller(..), _) => (&a.kind, &a.release_change) == (&b.kind, &b.release_change),
         _ => false,
     }
 }

@@ -24,7 +24,7 @@ pub struct ObjectHistory<'a, S> {
     log: &'a Log,
     selector: Selector,
     bounds: HistoryBounds,
-    names: TopicNames<'a>,
+    topic_names: TopicNames<'a>,
     leaders: BTreeMap<Epoch, NodeId>,
     /// Events about the log itself that are not yet reported, oldest first.
     log_events: Peekable<std::vec::IntoIter<ObjectEvent<'a>>>,
@@ -40,7 +40,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
             log,
             selector,
             bounds,
-            names: TopicNames::default(),
+            topic_names: TopicNames::default(),
             leaders: BTreeMap::new(),
             log_events: log_events(log, log.ignored_files(), Offset(i64::MIN)).into_iter().peekable(),
             sink,
@@ -54,8 +54,8 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
     pub(crate) fn resume_from(mut self, before: &'a Image, files: Range<usize>, event_count: u64) -> Self {
         let files = self.log.ignored_files().get(files).unwrap_or_default();
         self.log_events = log_events(self.log, files, before.provenance().offset).into_iter().peekable();
-        self.names = TopicNames::from_image(before);
-        self.leaders = before.quorum().leaders().iter().map(|l| (l.epoch, l.leader)).collect();
+        self.topic_names = TopicNames::from_image(before);
+        self.leaders = before.quorum().leader_history().iter().map(|l| (l.epoch, l.leader)).collect();
         self.event_count = event_count;
         self
     }
@@ -86,8 +86,8 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
     }
 
     /// The topics seen.
-    pub(crate) fn names(&self) -> &TopicNames<'a> {
-        &self.names
+    pub(crate) fn topic_names(&self) -> &TopicNames<'a> {
+        &self.topic_names
     }
 
     /// Emits the log records that precede the initial snapshot. Call this before the pass.
@@ -102,7 +102,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
                 break;
             }
             if let Some(decoded) = DecodedRecord::decode(log, &record).parsed() {
-                self.names.insert(&decoded.record);
+                self.topic_names.insert(&decoded.record);
                 let note = "older than the snapshot that this history starts from";
                 self.emit_record(ObjectEventKind::BeforeSnapshot, record.reference, &decoded.record, note);
             }
@@ -148,12 +148,22 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         }
         let leader = origin.as_ref().filter(|o| !o.in_snapshot).and_then(|o| self.leaders.get(&o.epoch).copied());
         let record = record_type_name(self.log, record_ref);
-        (self.sink)(&ObjectEvent { kind, subject, record_type: record, origin, leader, fields, note, offset, time });
+        (self.sink)(&ObjectEvent {
+            kind,
+            subject,
+            record_type: record,
+            origin,
+            quorum_leader: leader,
+            field_changes: fields,
+            note,
+            offset,
+            time,
+        });
     }
 
     /// Emits an event for a record that was not applied normally.
     fn emit_record(&mut self, kind: ObjectEventKind, record_ref: RecordRef, record: &MetadataRecord<'a>, note: &str) {
-        let subject = self.names.record_subject(record);
+        let subject = self.topic_names.record_subject(record);
         if self.selector.matches(&subject) {
             self.emit(kind, record_ref, subject, Vec::new(), Some(note.to_owned()));
         }
@@ -164,7 +174,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         let records = RecordResolver::from_log(self.log);
         // Learn the names of topics whose creation was never applied.
         for record in held_records.iter().filter_map(|&record_ref| records.read(record_ref)) {
-            self.names.insert_if_absent(&record);
+            self.topic_names.insert_if_absent(&record);
         }
         for &record_ref in held_records {
             if let Some(record) = records.read(record_ref) {
@@ -175,14 +185,16 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
 
     /// The subject of a change, including its principal or leader if it has one.
     fn change_subject(&self, change: &ObjectChange<'_>) -> RecordSubject<'a> {
-        let named = self.names.subject(change.id.clone());
+        let named = self.topic_names.subject(change.id.clone());
         match (&change.id, change.after.or(change.before)) {
             (Id::EpochLeader(_), Some(ObjectData::EpochLeader(leader))) => {
                 RecordSubject { principal_or_leader: Some(leader.leader.to_string().into()), ..named }
             }
-            (Id::Acl(_) | Id::Token(_), Some(ObjectData::Record(record_ref))) => RecordResolver::from_log(self.log)
-                .read(record_ref)
-                .map_or(named, |record| self.names.record_subject(&record)),
+            (Id::Acl(_) | Id::Token(_), Some(ObjectData::SingleRecord(record_ref))) => {
+                RecordResolver::from_log(self.log)
+                    .read(record_ref)
+                    .map_or(named, |record| self.topic_names.record_subject(&record))
+            }
             _ => named,
         }
     }
@@ -233,7 +245,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
         };
         for record in batch.records().map_while(Result::ok) {
             if let Some(decoded) = DecodedRecord::decode(self.log, &record).parsed() {
-                self.names.insert_if_absent(&decoded.record);
+                self.topic_names.insert_if_absent(&decoded.record);
                 let note = "its batch is damaged, and is not applied";
                 self.emit_record(ObjectEventKind::InDamagedBatch, record.reference, &decoded.record, note);
             }
@@ -241,13 +253,14 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
     }
 
     fn accepts_partition(&self, topic: Uuid, number: i32) -> bool {
-        !self.skips_unselected_partitions || self.selector.matches(&self.names.subject(Id::Partition(topic, number)))
+        !self.skips_unselected_partitions
+            || self.selector.matches(&self.topic_names.subject(Id::Partition(topic, number)))
     }
 
     fn on_change(&mut self, record_ref: RecordRef, change: &Change) {
         let records = RecordResolver::from_log(self.log);
         match change {
-            Change::Topic { .. } => records.read(record_ref).iter().for_each(|record| self.names.insert(record)),
+            Change::Topic { .. } => records.read(record_ref).iter().for_each(|record| self.topic_names.insert(record)),
             Change::QuorumLeader { after, .. } => {
                 self.leaders.insert(after.epoch, after.leader);
             }

@@ -58,9 +58,9 @@ pub struct ObjectEvent<'a> {
     /// Where that record is.
     pub origin: Option<Origin>,
     /// The leader of the record's epoch, if known.
-    pub leader: Option<NodeId>,
+    pub quorum_leader: Option<NodeId>,
     /// The fields that changed.
-    pub fields: Vec<FieldChange>,
+    pub field_changes: Vec<FieldChange>,
     /// Additional human-readable detail.
     pub note: Option<String>,
     /// The offset of the record, or of what the note is about.
@@ -82,8 +82,8 @@ impl ObjectEvent<'_> {
             subject: RecordSubject::default(),
             record_type: None,
             origin: None,
-            leader: None,
-            fields: Vec::new(),
+            quorum_leader: None,
+            field_changes: Vec::new(),
             note: Some(note),
             offset,
             time: None,

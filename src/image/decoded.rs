@@ -170,7 +170,7 @@ impl<'a> DecodedRecord<'a> {
     }
 
     /// Whether the record cannot be applied even though it might affect the image.
-    pub(crate) fn is_unapplied(&self) -> bool {
+    pub(crate) fn is_lost_to_image(&self) -> bool {
         !matches!(self, Self::SuppliedOnlyType(_)) && self.parsed().is_none()
     }
 
@@ -231,7 +231,7 @@ pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> 
             let defect = Defect::new(Code::UnknownRecordVersion, location, message)
                 .expected_found(format!("version {} at most", highest_version(api_key)), format!("version {version}"));
             // Kafka: AbstractApiMessageSerde; the generated readers check versions of nested structs only.
-            if !has_nested_structs(api_key) {
+            if !has_untagged_struct_list(api_key) {
                 return defect
                     .kafka_behavior("reads it as the highest version it knows; a controller stops if that fails");
             }
@@ -261,7 +261,7 @@ pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> 
 }
 
 /// AccessControlRecord is decoded with the schema of 3.3 and 3.4, where it had no effect.
-pub(super) fn retired_type_defect(location: Location) -> Defect {
+pub(super) fn retired_acl_record_defect(location: Location) -> Defect {
     let description = describe_retired_type(6).unwrap_or_default();
     let mut defect =
         Defect::new(Code::UnknownRecordType, location, format!("record of type 6 version 0: {description}"))
@@ -271,7 +271,7 @@ pub(super) fn retired_type_defect(location: Location) -> Defect {
 }
 
 /// Whether a record type has an untagged list of structs.
-fn has_nested_structs(api_key: i16) -> bool {
+fn has_untagged_struct_list(api_key: i16) -> bool {
     let is_struct_list = |field: &Field| {
         matches!(&field.kind, Type::Array(item) if matches!(**item, Type::Struct(_)))
             && field.tagged_versions.is_empty()

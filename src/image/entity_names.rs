@@ -19,7 +19,7 @@ fn escape_parentheses(name: &str) -> Cow<'_, str> {
 }
 
 /// Formats an entity as `clientId(x)_user(y)`, and a default part as `user<default>`, so that names are unique.
-pub(crate) fn entity_name(entity: &QuotaEntity) -> String {
+pub(crate) fn quota_entity_name(entity: &QuotaEntity) -> String {
     let mut out = String::new();
     for (kind, name) in entity.parts() {
         let kind = if kind == "client-id" { "clientId" } else { kind };

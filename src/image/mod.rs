@@ -176,7 +176,7 @@ impl Image {
             _ => return QuorumKind::Dynamic,
         }
         let log = self.log();
-        if log.find_missing_records().is_none() {
+        if log.find_record_loss_defect().is_none() {
             return QuorumKind::Static;
         }
         // Kafka: KRaftVersion.quorumStateVersion.

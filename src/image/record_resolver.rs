@@ -63,7 +63,7 @@ impl<'a> RecordResolver<'a> {
     }
 
     /// The host and port of each listener in the broker or controller registration at a handle.
-    pub(crate) fn addresses(self, handle: RecordRef) -> Vec<(String, u16)> {
+    pub(crate) fn listener_addresses(self, handle: RecordRef) -> Vec<(String, u16)> {
         let address = |host: Text<'_>, port: u16| (host.to_str().into_owned(), port);
         match self.read(handle) {
             Some(MetadataRecord::RegisterBroker(r)) => r.end_points.iter().map(|e| address(e.host, e.port)).collect(),
@@ -75,7 +75,7 @@ impl<'a> RecordResolver<'a> {
     }
 
     /// The mirror name and desired state in the record at a handle.
-    pub(crate) fn mirror(self, handle: RecordRef) -> Option<(Cow<'a, str>, MirrorState)> {
+    pub(crate) fn mirror_name_and_state(self, handle: RecordRef) -> Option<(Cow<'a, str>, MirrorState)> {
         match self.read(handle)? {
             MetadataRecord::MirrorTopicStateChange(record) => {
                 Some((record.mirror_name?.to_str(), MirrorState(record.desired_state)))

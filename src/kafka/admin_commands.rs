@@ -32,13 +32,13 @@ pub(crate) enum AdminCommand {
     /// Shows the leader, and how far each replica of the metadata log lags.
     DescribeQuorum,
     /// Raises metadata.version to that of a release, such as `3.9`.
-    UpgradeMetadata {
+    UpgradeMetadataVersion {
         release: String,
     },
     /// Sets features to these levels.
     UpdateFeatures(UpgradeType, Vec<(String, i16)>),
     /// Sets all features to those of a release, such as `4.4`. Tools before 4.0 can set only metadata.version that way.
-    UpdateRelease {
+    UpdateFeaturesToRelease {
         update: UpgradeType,
         version: String,
         metadata_only: bool,
@@ -128,7 +128,7 @@ pub(crate) enum TopicLayout {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct AclBinding {
     /// The option for the resource type, such as `--topic`, and the resource's name. `--cluster` takes no name.
-    pub resource: (&'static str, Option<String>),
+    pub resource_option: (&'static str, Option<String>),
     /// Whether the name is a prefix rather than a literal.
     pub is_prefixed: bool,
     /// Whether it allows rather than denies.
@@ -184,12 +184,12 @@ impl AdminCommand {
                 .option("--controller-id", id)
                 .option("--controller-directory-id", directory_id),
             Self::DescribeQuorum => quorum().args(&["describe", "--replication"]),
-            Self::UpgradeMetadata { release } => features(UpgradeType::Upgrade).option("--metadata", release),
+            Self::UpgradeMetadataVersion { release } => features(UpgradeType::Upgrade).option("--metadata", release),
             Self::UpdateFeatures(update, levels) => {
                 let argv = features(*update);
                 levels.iter().fold(argv, |argv, (name, level)| argv.option("--feature", format!("{name}={level}")))
             }
-            Self::UpdateRelease { update, version, metadata_only } => {
+            Self::UpdateFeaturesToRelease { update, version, metadata_only } => {
                 features(*update).option(if *metadata_only { "--metadata" } else { "--release-version" }, version)
             }
             Self::AlterConfigs(change) => tool("kafka-configs.sh").config_change(change),
@@ -256,7 +256,7 @@ impl Argv {
 
     fn acl(self, acl: &AclBinding) -> Self {
         let permission = if acl.is_allow { "allow" } else { "deny" };
-        let argv = match &acl.resource {
+        let argv = match &acl.resource_option {
             (option, Some(name)) => self.option(option, name),
             (option, None) => self.args(&[option]),
         };

@@ -119,7 +119,7 @@ pub(crate) const NEXT_RELEASE: Release = Release::new(4, 5);
 
 /// The candidates for the latest production level of the upcoming release. Nodes support a level above that one only
 /// where `unstable.feature.versions.enable` is set.
-pub(crate) const NEXT_RELEASE_LEVELS: &[i16] = &[33, 34, 35];
+pub(crate) const NEXT_RELEASE_MAX_LEVELS: &[i16] = &[33, 34, 35];
 
 /// The lowest level that 4.0 and later read: 3.3-IV3.
 pub(crate) const MIN_LEVEL_FOR_4X: i16 = 7;
@@ -175,7 +175,7 @@ pub(crate) fn level_by_name(name: &str) -> Option<&'static Level> {
 
 /// The latest production level of a release given as text, `4.3.1` or `4.3`.
 // Kafka: MetadataVersion.fromVersionString ignores what follows the second dot.
-pub(crate) fn level_of_release(text: &str) -> Option<i16> {
+pub(crate) fn parse_release_level(text: &str) -> Option<i16> {
     text.parse().ok().and_then(latest_production_level)
 }
 
@@ -215,7 +215,7 @@ pub fn releases() -> impl Iterator<Item = (Release, i16)> {
 
 /// Like `releases`, plus the upcoming release with its highest candidate level.
 pub(crate) fn releases_with_next() -> impl Iterator<Item = (Release, i16)> {
-    let (next, levels) = (NEXT_RELEASE, NEXT_RELEASE_LEVELS);
+    let (next, levels) = (NEXT_RELEASE, NEXT_RELEASE_MAX_LEVELS);
     releases().chain(levels.last().map(|&level| (next, level)))
 }
 
@@ -322,9 +322,9 @@ mod tests {
 
     #[test]
     fn releases_map_to_levels() {
-        assert_eq!(level_of_release("4.3.1"), Some(30));
-        assert_eq!(level_of_release("3.8.1"), Some(20));
-        assert_eq!(level_of_release("5.0"), None);
+        assert_eq!(parse_release_level("4.3.1"), Some(30));
+        assert_eq!(parse_release_level("3.8.1"), Some(20));
+        assert_eq!(parse_release_level("5.0"), None);
         assert_eq!(level_by_name("4.4-IV2").map(|l| l.level), Some(33));
         assert_eq!(first_production_release(31), Some(Release::new(4, 4)));
         assert_eq!(first_release_knowing(31), Some(Release::new(4, 3)));
@@ -358,8 +358,12 @@ mod tests {
         assert_eq!(first_level_writing(2, 0), None);
         // Types up to 21 came with 3.3 at the latest.
         let schemas = crate::record::schema::Schemas::builtin();
-        for record in schemas.all_builtin_metadata().iter().filter(|record| record.key > 21) {
-            assert!(first_level_writing(record.key, 0).is_some(), "{} came with a level: name it here", record.name());
+        for record in schemas.all_builtin_metadata().iter().filter(|record| record.type_id > 21) {
+            assert!(
+                first_level_writing(record.type_id, 0).is_some(),
+                "{} came with a level: name it here",
+                record.name()
+            );
         }
         assert!(level_writes_record(11, 11, 0) && !level_writes_record(10, 22, 0));
     }

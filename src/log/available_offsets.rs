@@ -1,7 +1,7 @@
 //! The offsets at which the state can be reconstructed: from offset 0 or a snapshot, for as long as the log is
 //! contiguous.
 
-use super::directory::snapshot_probe::{ends_with_footer, read_header_time};
+use super::directory::snapshot_probe::{ends_with_footer, read_last_contained_time};
 use super::{FileKind, Log};
 use crate::base::ids::{Offset, Timestamp};
 
@@ -30,7 +30,7 @@ impl Log {
         {
             all.push(*first);
         }
-        for (end, time) in self.snapshot_ends() {
+        for (end, time) in self.read_snapshot_ends() {
             let point = OffsetRange { first: end.plus(-1), first_time: time, last: end.plus(-1), last_time: time };
             let log = ranges.iter().find(|range| (range.first..=range.last).contains(&end));
             all.push(log.map_or(point, |log| OffsetRange { last: log.last, last_time: log.last_time, ..point }));
@@ -65,8 +65,8 @@ impl Log {
 
     /// Returns the end offset and header time of the snapshot in use and of the directory's other complete snapshots,
     /// unordered. Reads only the first and last bytes of the others.
-    pub(crate) fn snapshot_ends(&self) -> Vec<(Offset, Option<Timestamp>)> {
-        let has_log = self.segments().iter().any(|file| !file.batch_range.is_empty());
+    pub(crate) fn read_snapshot_ends(&self) -> Vec<(Offset, Option<Timestamp>)> {
+        let has_log = self.segments().iter().any(|file| !file.batch_indexes.is_empty());
         let used = self.snapshot().and_then(|file| Some((file.kind.snapshot_end()?, file.last_contained_time)));
         let others = self.ignored_files().iter().filter_map(|file| {
             let kind = FileKind::from_finished_snapshot_path(&file.path)?;
@@ -75,7 +75,7 @@ impl Log {
                 kind.snapshot_end().filter(|_| kind != FileKind::Bootstrap && !(kind.is_bootstrap() && has_log))?;
             ends_with_footer(&self.storage, &file.path)
                 .ok()?
-                .then(|| (end, read_header_time(&self.storage, &file.path)))
+                .then(|| (end, read_last_contained_time(&self.storage, &file.path)))
         });
         used.into_iter().chain(others).collect()
     }

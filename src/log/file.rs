@@ -36,7 +36,7 @@ pub enum FileKind {
     /// `bootstrap.checkpoint`: what `format` wrote for the first leader.
     Bootstrap,
     /// A snapshot whose name has no end offset.
-    UnnamedSnapshot {
+    SnapshotWithoutId {
         /// The epoch of its batches.
         epoch: Epoch,
     },
@@ -82,14 +82,14 @@ impl FileKind {
         match self {
             Self::Snapshot { snapshot_end: end, .. } => Some(end),
             Self::Bootstrap => Some(Offset(0)),
-            Self::Segment { .. } | Self::UnnamedSnapshot { .. } => None,
+            Self::Segment { .. } | Self::SnapshotWithoutId { .. } => None,
         }
     }
 
     /// The epoch of a snapshot.
     pub(crate) fn epoch(self) -> Option<Epoch> {
         match self {
-            Self::Snapshot { epoch, .. } | Self::UnnamedSnapshot { epoch } => Some(epoch),
+            Self::Snapshot { epoch, .. } | Self::SnapshotWithoutId { epoch } => Some(epoch),
             Self::Bootstrap => Some(Epoch(0)),
             Self::Segment { .. } => None,
         }
@@ -174,7 +174,7 @@ pub struct LogFile {
     /// The buffer that holds its bytes.
     pub(crate) buffer: BufferId,
     /// Its index range in the batch table.
-    pub(crate) batch_range: std::ops::Range<usize>,
+    pub(crate) batch_indexes: std::ops::Range<usize>,
     /// The position after its last batch. The rest of the file has no batch reachable through trusted lengths.
     pub(crate) tail_start: Position,
     /// LastContainedLogTimestamp of a snapshot's header: the append time of the last log record in

@@ -44,7 +44,7 @@ pub(crate) enum LogUpdate {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Divergence {
     /// The end offset of the previous log.
-    pub previous_end: Offset,
+    pub old_log_end_offset: Offset,
     /// The logs are identical before this offset.
     pub diverges_at: Offset,
     /// The new log's first offset, if later than `offset`. The offsets in between are only in a snapshot.
@@ -54,7 +54,7 @@ pub struct Divergence {
 impl Divergence {
     /// Whether the new log lacks records of the previous one, or does not continue from it.
     pub fn has_lost_records(&self) -> bool {
-        self.diverges_at < self.previous_end || self.start_after_gap.is_some()
+        self.diverges_at < self.old_log_end_offset || self.start_after_gap.is_some()
     }
 }
 
@@ -162,7 +162,10 @@ impl LogFollower {
         let offset =
             common_prefix_end(before, &log).unwrap_or(start.map_or(previous_end, |start| start.min(previous_end)));
         let start_after_gap = start.filter(|start| *start > offset);
-        Ok(LogUpdate::Reopened(log, Divergence { previous_end, diverges_at: offset, start_after_gap }))
+        Ok(LogUpdate::Reopened(
+            log,
+            Divergence { old_log_end_offset: previous_end, diverges_at: offset, start_after_gap },
+        ))
     }
 
     /// Reads the bytes appended to a file. `is_sealed` means that it will not grow any more.

@@ -32,7 +32,7 @@ pub(crate) use damage::kafka_truncation::Truncation;
 pub use damage::trust_mode::TrustMode;
 pub(crate) use directory::discovery::{
     BUNDLE_MANIFEST, BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, DiscoveredPaths, LOG_DIR_FILES, discover,
-    is_reserved_name,
+    is_discovery_marker,
 };
 pub(crate) use directory::file_type::{FileContent, may_be_log_file};
 pub use directory::listing::IgnoredFile;
@@ -86,7 +86,7 @@ pub struct LogOptions {
     /// truncate it, and a partial batch at its end is skipped instead of reported.
     pub follow: bool,
     /// Whether to read the end of every segment of every partition. Otherwise that is only done in small log directories.
-    pub reads_all_segments: bool,
+    pub reads_all_segment_tails: bool,
     /// Changes to the files that exist only in memory.
     pub overlay: Option<Arc<Overlay>>,
 }
@@ -104,7 +104,7 @@ pub enum BaseSnapshot {
     /// base, for a moment that needs them. A log that is followed, or read with another [`TrustMode`], never has them.
     EarliestWithDeleted,
     /// The newest complete one that ends at this offset or earlier, so that the log from there on is applied.
-    Before(Offset),
+    NewestUpTo(Offset),
 }
 
 impl LogOptions {
@@ -113,7 +113,7 @@ impl LogOptions {
         let options = ArchiveOptions {
             mmap: self.mmap,
             decompression_budget: self.decompression_budget,
-            classifier: directory::file_type::decide_retention,
+            classifier: directory::file_type::decide_member_retention,
         };
         let resolve = |path| Storage::for_path(path, &self.archives, options);
         let Some(overlay) = &self.overlay else { return resolve(path) };
@@ -136,7 +136,7 @@ impl Default for LogOptions {
             schemas: None,
             assume_compatible: false,
             follow: false,
-            reads_all_segments: false,
+            reads_all_segment_tails: false,
             overlay: None,
         }
     }
@@ -364,7 +364,7 @@ impl Log {
     /// Returns the index of the first segment batch that extends past `offset`, and the indexes from there on of
     /// batches that start at or before it. There is at most one such batch, unless offsets are out of order.
     pub(crate) fn split_batches_at(&self, offset: Offset) -> (usize, Vec<usize>) {
-        let first = self.segments().first().map(|file| file.batch_range.start);
+        let first = self.segments().first().map(|file| file.batch_indexes.start);
         let all = first.unwrap_or(self.batch_entries.len())..self.batch_entries.len();
         let is_included = |entry: &BatchEntry| entry.next_offset() <= offset.plus(1);
         let straddles = |index: &usize| self.batch_entries.get(*index).is_some_and(|entry| entry.base_offset <= offset);
@@ -408,7 +408,7 @@ impl Log {
 
     /// The batches of one of its files.
     pub fn file_batches(&self, file: &LogFile) -> impl DoubleEndedIterator<Item = Batch<'_>> {
-        file.batch_range.clone().filter_map(|index| self.batch(index))
+        file.batch_indexes.clone().filter_map(|index| self.batch(index))
     }
 
     /// The batches of the segments whose records may be applied.
@@ -429,7 +429,7 @@ impl Log {
         let last = segments
             .iter()
             .rev()
-            .find_map(|file| self.batch_entries.range(file.batch_range.clone()).rev().find(|e| e.may_be_applied()));
+            .find_map(|file| self.batch_entries.range(file.batch_indexes.clone()).rev().find(|e| e.may_be_applied()));
         last.map(BatchEntry::next_offset).or_else(|| segments.last()?.kind.base_offset())
     }
 
@@ -447,7 +447,7 @@ impl Log {
 
     /// The trusted batch of the segments that holds an offset.
     pub(crate) fn batch_at_offset(&self, offset: Offset) -> Option<Batch<'_>> {
-        let first = self.segments().first()?.batch_range.start;
+        let first = self.segments().first()?.batch_indexes.start;
         let after = self.batch_entries.partition_point(first..self.batch_entries.len(), |e| e.base_offset <= offset);
         let batch = self.batch(after.checked_sub(1).filter(|index| *index >= first)?)?;
         (batch.is_trusted() && batch.header.last_offset() >= offset).then_some(batch)
@@ -456,7 +456,7 @@ impl Log {
     /// The index of the batch that contains `position`.
     #[inline]
     fn batch_index_at(&self, file: &LogFile, position: Position) -> Option<usize> {
-        let range = file.batch_range.clone();
+        let range = file.batch_indexes.clone();
         let first = range.start;
         let after = self.batch_entries.partition_point(range, |e| e.position <= position);
         let index = after.checked_sub(1).filter(|index| *index >= first)?;
@@ -488,7 +488,7 @@ impl Log {
         if parser.buffer != reference.buffer() {
             return None;
         }
-        let (bytes, start) = batch.entry.record_bytes(&self.source);
+        let (bytes, start) = batch.entry.record_buffer_and_start(&self.source);
         let position = usize::try_from(reference.position().0).ok().filter(|position| *position >= start)?;
         parser.read(bytes, position, 0).ok().map(|(record, _)| record)
     }
@@ -503,7 +503,7 @@ impl Log {
     }
 
     /// Whether a record is in an uncompressed batch of a snapshot whose name and header give its origin.
-    pub(crate) fn has_snapshot_origin(&self, reference: RecordRef) -> bool {
+    pub(crate) fn has_file_level_origin(&self, reference: RecordRef) -> bool {
         let Some(BufferOwner::File(file)) = self.buffer_owner(reference.buffer()) else { return false };
         self.files.get(file).is_some_and(|file| file.kind.epoch().is_some() && file.last_contained_time.is_some())
     }

@@ -15,10 +15,10 @@ pub(super) struct RecordLookupCache(Mutex<LastLookup>);
 #[derive(Clone, Copy, Debug)]
 struct LastLookup {
     /// Index in the batch table.
-    batch: usize,
+    batch_index: usize,
     offset: Offset,
     position: usize,
-    index: u32,
+    record_index: u32,
     /// How many more records may be scanned. Bounds the work when decreasing offsets force repeated scans.
     scan_budget: u32,
 }
@@ -26,10 +26,10 @@ struct LastLookup {
 impl Default for RecordLookupCache {
     fn default() -> Self {
         Self(Mutex::new(LastLookup {
-            batch: usize::MAX,
+            batch_index: usize::MAX,
             offset: Offset(0),
             position: 0,
-            index: 0,
+            record_index: 0,
             scan_budget: 20_000_000,
         }))
     }
@@ -57,15 +57,15 @@ impl Log {
     fn find_decompressed_record<'a>(&'a self, batch: &Batch<'a>, offset: Offset) -> Option<Record<'a>> {
         let mut last = self.record_cache.0.lock().unwrap_or_else(PoisonError::into_inner);
         let mut records: Records<'a> = batch.records();
-        if last.batch == batch.index && last.offset <= offset {
-            records = records.resume_at(last.position, last.index);
+        if last.batch_index == batch.index && last.offset <= offset {
+            records = records.resume_at(last.position, last.record_index);
         }
         loop {
             last.scan_budget = last.scan_budget.checked_sub(1)?;
             let (position, index) = records.resume_point();
             let record = records.next()?.ok()?;
             if record.offset == offset {
-                *last = LastLookup { batch: batch.index, offset, position, index, ..*last };
+                *last = LastLookup { batch_index: batch.index, offset, position, record_index: index, ..*last };
                 return Some(record);
             }
         }

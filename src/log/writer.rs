@@ -26,22 +26,22 @@ impl BatchWriter {
 
     /// Marks it as a control batch.
     pub fn control(self) -> Self {
-        self.attributes(0x20)
+        self.add_attributes(0x20)
     }
 
     /// Sets additional attribute bits.
-    pub fn attributes(mut self, bits: i16) -> Self {
+    pub fn add_attributes(mut self, bits: i16) -> Self {
         self.attributes |= bits;
         self
     }
 
     /// Adds a record without headers.
     pub fn record(self, key: Option<&[u8]>, value: Option<&[u8]>) -> Self {
-        self.record_with(0, key, value, &[])
+        self.record_with_headers(0, key, value, &[])
     }
 
     /// Adds a record with a timestamp delta and headers; metadata logs have neither.
-    pub(crate) fn record_with(
+    pub(crate) fn record_with_headers(
         mut self,
         timestamp_delta: i64,
         key: Option<&[u8]>,
@@ -65,7 +65,7 @@ impl BatchWriter {
     }
 
     /// Bytes of the records so far, and how many there are.
-    pub fn bytes_and_count(&self) -> (usize, i32) {
+    pub fn records_size_and_count(&self) -> (usize, i32) {
         (self.records.len(), self.count)
     }
 
@@ -98,7 +98,7 @@ impl BatchWriter {
     /// Compresses the records using `compress`, and sets the codec attribute.
     pub fn compressed(mut self, codec: i16, compress: impl FnOnce(&[u8]) -> Vec<u8>) -> Self {
         self.records = compress(&self.records);
-        self.attributes(codec)
+        self.add_attributes(codec)
     }
 }
 
@@ -159,7 +159,7 @@ impl SnapshotWriter {
         let batch = self.batch.take().unwrap_or_else(|| BatchWriter::new(base, epoch, write_time));
         let batch = batch.record(None, Some(value));
         self.next_offset = batch.next_offset();
-        let full = batch.bytes_and_count().0 + value.len() > Self::MAX_BATCH_BYTES;
+        let full = batch.records_size_and_count().0 + value.len() > Self::MAX_BATCH_BYTES;
         self.batch = Some(batch);
         if full {
             self.flush();

@@ -68,7 +68,7 @@ pub(crate) fn for_each_change<'a>(
             }
             for (key, record) in configs.iter().flat_map(|configs| configs.iter()) {
                 let resource = ConfigResource { kind: ConfigResourceType::TOPIC.0, name: before.name().clone() };
-                emit_removed(Id::Config(resource, key.clone()), Data::Record(*record));
+                emit_removed(Id::Config(resource, key.clone()), Data::SingleRecord(*record));
             }
         }
         Change::Partition { topic, before, after } => {
@@ -85,7 +85,11 @@ pub(crate) fn for_each_change<'a>(
             }
         }
         Change::Config { resource, key, before, after } => {
-            emit(Id::Config(resource.clone(), key.clone()), before.map(Data::Record), after.map(Data::Record));
+            emit(
+                Id::Config(resource.clone(), key.clone()),
+                before.map(Data::SingleRecord),
+                after.map(Data::SingleRecord),
+            );
         }
         Change::Quota { entity, key, before, after } => {
             let data = |quota: Quota| Data::Quota(quota.value, quota.record);
@@ -98,7 +102,7 @@ pub(crate) fn for_each_change<'a>(
         Change::AclScramOrToken { before, after } => {
             let record = after.or(*before).and_then(|record| records.read(record));
             if let Some(id) = record.and_then(|record| TopicNames::default().record_subject(&record).id) {
-                emit(id, before.map(Data::Record), after.map(Data::Record));
+                emit(id, before.map(Data::SingleRecord), after.map(Data::SingleRecord));
             }
         }
         Change::Voters { before, after } => {

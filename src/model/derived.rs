@@ -22,8 +22,8 @@ pub struct DerivedState<'a> {
     broker_load: OnceLock<HashMap<i32, BrokerLoad>>,
     server_properties: &'a [ServerProperties],
     configs: OnceLock<BrokerConfigs<'a>>,
-    history: OnceLock<NodeHistory>,
-    controllers: OnceLock<HashMap<i32, ControllerLifecycle>>,
+    node_history: OnceLock<NodeHistory>,
+    controller_lifecycles: OnceLock<HashMap<i32, ControllerLifecycle>>,
     /// The same state, replayed from the oldest files. `None` if that is not wanted or would add nothing.
     full_replay: Option<OnceLock<Option<State>>>,
     /// The ACLs on topics by resource name, each with whether the name is a prefix.
@@ -52,8 +52,8 @@ impl<'a> DerivedState<'a> {
             broker_load: OnceLock::new(),
             server_properties: files,
             configs: OnceLock::new(),
-            history: OnceLock::new(),
-            controllers: OnceLock::new(),
+            node_history: OnceLock::new(),
+            controller_lifecycles: OnceLock::new(),
             full_replay: None,
             topic_acls: OnceLock::new(),
         }
@@ -66,7 +66,7 @@ impl<'a> DerivedState<'a> {
     }
 
     /// Whether two objects in one snapshot can have different times.
-    pub(crate) fn has_full_replay(&self) -> bool {
+    pub(crate) fn is_full_replay_enabled(&self) -> bool {
         self.full_replay.is_some()
     }
 
@@ -120,7 +120,7 @@ impl<'a> DerivedState<'a> {
         if let Id::EffectiveConfig(broker, key) = &id
             && let Some(record) = self.configs().effective(*broker, key).and_then(|setting| setting.record)
         {
-            return Some(Object::new(self.state.image().log(), id, ObjectData::Record(record)));
+            return Some(Object::new(self.state.image().log(), id, ObjectData::SingleRecord(record)));
         }
         Object::find(self.state, id)
     }
@@ -160,11 +160,11 @@ impl<'a> DerivedState<'a> {
 
     /// The first call reads the log again.
     pub(crate) fn node_history(&self) -> &NodeHistory {
-        self.history.get_or_init(|| NodeHistory::read(self.state.image()))
+        self.node_history.get_or_init(|| NodeHistory::read(self.state.image()))
     }
 
     pub(super) fn controller_lifecycle(&self, id: i32) -> Option<&ControllerLifecycle> {
         let all = || ControllerLifecycle::all(self.state.image(), self.node_history());
-        self.controllers.get_or_init(|| all().into_iter().map(|one| (one.id, one)).collect()).get(&id)
+        self.controller_lifecycles.get_or_init(|| all().into_iter().map(|one| (one.id, one)).collect()).get(&id)
     }
 }

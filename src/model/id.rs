@@ -125,7 +125,7 @@ impl Id {
             Self::EpochLeader(epoch) => epoch.to_string(),
             Self::Config(resource, key) => format!("{}:{}/{key}", ConfigResourceType(resource.kind), resource.name),
             Self::StaticConfig(broker, key) | Self::EffectiveConfig(broker, key) => format!("{broker}/{key}"),
-            Self::Quota(entity, key) => format!("{}/{key}", entity_name(entity)),
+            Self::Quota(entity, key) => format!("{}/{key}", quota_entity_name(entity)),
             Self::Acl(id) => id.to_string(),
             Self::Scram(mechanism, user) => format!("{user}/{}", ScramMechanism(*mechanism)),
             Self::SideFile(file) => file.name().to_owned(),
@@ -150,7 +150,7 @@ impl Id {
             }
             Self::StaticConfig(broker, key) => format!("static config {key} of broker {broker}"),
             Self::EffectiveConfig(broker, key) => format!("effective config {key} of broker {broker}"),
-            Self::Quota(entity, key) => format!("{kind} {key} of {}", entity_name(entity)),
+            Self::Quota(entity, key) => format!("{kind} {key} of {}", quota_entity_name(entity)),
             Self::Scram(mechanism, user) => {
                 format!("{} credential of user {user}", ScramMechanism(*mechanism).display_name())
             }
@@ -207,7 +207,9 @@ impl Id {
                 visit_all(&["image", "configs", &entity_names::resource_name(resource), key])
             }
             Self::StaticConfig(broker, key) => visit_all(&["static-configs", &broker.to_string(), key]),
-            Self::Quota(entity, key) => visit_all(&["image", "clientQuotas", &entity_names::entity_name(entity), key]),
+            Self::Quota(entity, key) => {
+                visit_all(&["image", "clientQuotas", &entity_names::quota_entity_name(entity), key])
+            }
             Self::ProducerIds => visit_all(&["image", "producerIds", "nextProducerId"]),
             Self::Acl(id) => visit_all(&["image", "acls", "byId", &id.to_string()]),
             Self::Scram(mechanism, user) => visit_all(&["image", "scram", &mechanism_name(*mechanism), user]),
@@ -238,6 +240,6 @@ pub(crate) fn mechanism_name(code: i8) -> String {
 }
 
 /// The unescaped name of a quota entity: `user=alice,client-id=<default>`.
-pub(crate) fn entity_name(entity: &QuotaEntity) -> String {
+pub(crate) fn quota_entity_name(entity: &QuotaEntity) -> String {
     entity.parts().map(|(kind, name)| format!("{kind}={}", name.unwrap_or("<default>"))).join(",")
 }

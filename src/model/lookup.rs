@@ -24,7 +24,7 @@ pub(crate) fn find_data<'a>(state: &'a State, id: &Id) -> Option<ObjectData<'a>>
         Id::SideFile(_) => ObjectData::Derived,
         Id::Problem(n) => ObjectData::Problem(state.defects().stored().get(*n)?, state.diagnosed_problems().get(*n)),
         Id::Voter(id) if image.quorum().voters().is_none() => {
-            let leader_change = image.quorum().leaders().last().map(|leader| leader.record);
+            let leader_change = image.quorum().leader_history().last().map(|leader| leader.record);
             image.quorum().voter_ids().contains(&NodeId(*id)).then_some(ObjectData::StaticVoter(leader_change))?
         }
         _ => return find_data_in_image(image, id),
@@ -61,7 +61,7 @@ pub(crate) fn find_data_in_image<'a>(image: &'a Image, id: &Id) -> Option<Object
             let topic = image.topics().by_id(*id)?;
             ObjectData::Partition(Some(topic), topic.partition(*number)?)
         }
-        Id::Config(resource, key) => ObjectData::Record(*image.configs().get(resource)?.get(key)?),
+        Id::Config(resource, key) => ObjectData::SingleRecord(*image.configs().get(resource)?.get(key)?),
         Id::EffectiveConfig(..) | Id::ConfigDifference(_) => ObjectData::Derived,
         Id::Quota(entity, key) => {
             let quota = image.quotas().get(entity)?.get(key)?;
@@ -72,9 +72,9 @@ pub(crate) fn find_data_in_image<'a>(image: &'a Image, id: &Id) -> Option<Object
             // Kafka: ProducerIdsImage.EMPTY is -1, and a record can also contain -1.
             ObjectData::ProducerIds(next.filter(|next| *next != -1), record)
         }
-        Id::Acl(id) => ObjectData::Record(image.acls().get(id)?),
-        Id::Scram(mechanism, user) => ObjectData::Record(image.scram().get(&(*mechanism, user.clone()))?),
-        Id::Token(id) => ObjectData::Record(image.delegation_tokens().get(id)?),
+        Id::Acl(id) => ObjectData::SingleRecord(image.acls().get(id)?),
+        Id::Scram(mechanism, user) => ObjectData::SingleRecord(image.scram().get(&(*mechanism, user.clone()))?),
+        Id::Token(id) => ObjectData::SingleRecord(image.delegation_tokens().get(id)?),
         Id::Transaction(_) | Id::File(_) | Id::IgnoredFile(_) | Id::SideFile(_) | Id::Problem(_) => return None,
     })
 }
@@ -121,7 +121,7 @@ pub(crate) fn ids_in_image(image: &Image, kind: Kind) -> Vec<Id> {
             voters.map(|voter| Id::Voter(voter.id.0)).sorted().dedup().collect()
         }
         Kind::EpochLeader => {
-            image.quorum().leaders().iter().map(|l| Id::EpochLeader(l.epoch)).sorted().dedup().collect()
+            image.quorum().leader_history().iter().map(|l| Id::EpochLeader(l.epoch)).sorted().dedup().collect()
         }
         Kind::ZkMigration => image.zk_migration().map(|_| Id::ZkMigration).into_iter().collect(),
         Kind::Topic => image.topics().sorted_by_name().map(|topic| Id::Topic(topic.id())).collect(),

@@ -33,7 +33,7 @@ pub(crate) enum ObjectData<'a> {
     /// A partition, and its topic if available.
     Partition(Option<&'a Topic>, &'a Partition),
     /// An object defined by a single record: a config, ACL, credential or token.
-    Record(RecordRef),
+    SingleRecord(RecordRef),
     Quota(f64, RecordRef),
     ProducerIds(Option<i64>, Option<RecordRef>),
     Transaction(&'a Transaction),
@@ -55,9 +55,10 @@ impl ObjectData<'_> {
             | Self::StaticVoter(record) => record,
             Self::Broker(broker) => Some(broker.last_record),
             Self::Controller(controller) => Some(controller.registration),
-            Self::Voter(_, record) | Self::ZkMigration(_, record) | Self::Record(record) | Self::Quota(_, record) => {
-                Some(record)
-            }
+            Self::Voter(_, record)
+            | Self::ZkMigration(_, record)
+            | Self::SingleRecord(record)
+            | Self::Quota(_, record) => Some(record),
             Self::EpochLeader(leader) => Some(leader.record),
             Self::Topic(topic) => Some(topic.record()),
             Self::Partition(_, partition) => Some(partition.last_record()),
@@ -115,7 +116,7 @@ impl<'a> Object<'a> {
             self.partition = OnceCell::new();
             match self.origin.get_mut() {
                 // Within a snapshot only the position differs.
-                Some(Some(origin)) if before.buffer() == now.buffer() && self.log.has_snapshot_origin(now) => {
+                Some(Some(origin)) if before.buffer() == now.buffer() && self.log.has_file_level_origin(now) => {
                     origin.position = now.position();
                 }
                 _ => self.origin = OnceCell::new(),
@@ -172,7 +173,7 @@ impl<'a> Object<'a> {
     /// The decoded record of a single-record object, or a controller's registration.
     pub(crate) fn record(&self) -> Option<&MetadataRecord<'a>> {
         let record = match self.data {
-            ObjectData::Record(record) => record,
+            ObjectData::SingleRecord(record) => record,
             ObjectData::Controller(controller) => controller.registration,
             _ => return None,
         };

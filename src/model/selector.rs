@@ -2,7 +2,7 @@
 //! `/image/topics/byName/orders/3`.
 
 use super::subject::AclPattern;
-use super::{Id, Kind, Object, RecordSubject, TopicNames, entity_name, find_data_in_image, ids, ids_in_image};
+use super::{Id, Kind, Object, RecordSubject, TopicNames, find_data_in_image, ids, ids_in_image, quota_entity_name};
 use crate::base::ids::Uuid;
 use crate::base::text::tree_path::{Component, split};
 use crate::base::text::{GlobPattern, distance_if_similar};
@@ -43,7 +43,7 @@ pub enum Selector {
     /// A partition of a topic by name or id.
     Partition(NamePattern, i32),
     /// The ACLs that match a resource by name, prefix or `*`.
-    Acls(AclResourceType, NamePattern),
+    AclsForResource(AclResourceType, NamePattern),
     /// Everything related to a user.
     User(NamePattern),
     /// The quotas of a client id.
@@ -56,23 +56,23 @@ pub enum Selector {
 #[derive(Clone, Debug, PartialEq)]
 pub struct NamePattern {
     text: String,
-    pattern: Option<GlobPattern>,
+    glob: Option<GlobPattern>,
 }
 
 impl NamePattern {
     fn parse(text: &str) -> Self {
-        Self { text: text.to_owned(), pattern: GlobPattern::new(text) }
+        Self { text: text.to_owned(), glob: GlobPattern::new(text) }
     }
 
     fn matches(&self, name: &str) -> bool {
-        self.text == name || self.pattern.as_ref().is_some_and(|pattern| pattern.matches(name))
+        self.text == name || self.glob.as_ref().is_some_and(|pattern| pattern.matches(name))
     }
 
     /// Whether an ACL applies to a resource of this name.
     // Kafka: StandardAuthorizerData.checkSection.
     fn is_covered_by(&self, acl: AclPattern<'_>) -> bool {
         let acl_name = acl.name.to_str();
-        match (acl.pattern_type, &self.pattern) {
+        match (acl.pattern_type, &self.glob) {
             (AclPatternType::PREFIXED, Some(pattern)) => pattern.matches_prefix(&acl_name),
             (AclPatternType::PREFIXED, None) => self.starts_with(&*acl_name),
             _ => acl_name == "*" || self.matches(&acl_name),
@@ -90,7 +90,7 @@ impl NamePattern {
 
 impl<T: Into<String>> From<T> for NamePattern {
     fn from(text: T) -> Self {
-        Self { text: text.into(), pattern: None }
+        Self { text: text.into(), glob: None }
     }
 }
 
@@ -131,7 +131,7 @@ fn overlapping_dirs(path: &[NamePattern]) -> impl Iterator<Item = &'static (&'st
 }
 
 fn is_number_or_wildcard(name: &NamePattern) -> bool {
-    name.pattern.is_some() || name.parse::<i32>().is_ok()
+    name.glob.is_some() || name.parse::<i32>().is_ok()
 }
 
 /// The error for an invalid selector.
@@ -176,7 +176,7 @@ impl FromStr for Selector {
             Kind::Partition => match name.rsplit_once(['-', '/']).and_then(|(topic, n)| Some((topic, n.parse().ok()?)))
             {
                 Some((topic, number)) => Ok(Self::Partition(NamePattern::parse(topic), number)),
-                None if parsed.pattern.is_some() => Ok(Self::Named(kind, parsed)),
+                None if parsed.glob.is_some() => Ok(Self::Named(kind, parsed)),
                 None => syntax_error("partition:orders-3"),
             },
             Kind::Broker | Kind::Controller | Kind::Voter | Kind::EpochLeader if !is_number_or_wildcard(&parsed) => {
@@ -189,7 +189,7 @@ impl FromStr for Selector {
             }
             Kind::Acl if name != "*" && name.parse::<Uuid>().is_err() => {
                 let resource = name.split_once(':').and_then(|(resource, name)| {
-                    Some(Self::Acls(
+                    Some(Self::AclsForResource(
                         AclResourceType::from_name(&normalize_resource_type(resource))?,
                         NamePattern::parse(name),
                     ))
@@ -206,7 +206,7 @@ impl FromStr for Selector {
                         Ok(Self::Named(kind, NamePattern::parse(&format!("{}:{rest}", &*resource))))
                     }
                     Some(_) => syntax_error("config:TOPIC:orders"),
-                    None if is_type && parsed.pattern.is_none() => syntax_error(&format!("'config:{}:*'", &*resource)),
+                    None if is_type && parsed.glob.is_none() => syntax_error(&format!("'config:{}:*'", &*resource)),
                     None => Ok(Self::Named(kind, parsed)),
                 }
             }
@@ -281,7 +281,7 @@ impl Selector {
                 (Kind::Controller, Some(Id::EpochLeader(_))) => is_named(subject.principal_or_leader.as_deref(), name),
                 (_, id) => id.as_ref().is_some_and(|id| name.matches_id_name(&id.name(topic().as_deref()))),
             },
-            Self::Acls(kind, name) => {
+            Self::AclsForResource(kind, name) => {
                 subject.acl_pattern.is_some_and(|acl| acl.resource_type == *kind && name.is_covered_by(acl))
             }
             Self::User(name) => match &subject.id {
@@ -310,7 +310,7 @@ impl Selector {
         match self {
             Self::Kind(own) | Self::Named(own, _) => *own == kind,
             Self::Partition(..) => kind == Kind::Partition,
-            Self::Acls(..) => kind == Kind::Acl,
+            Self::AclsForResource(..) => kind == Kind::Acl,
             _ => false,
         }
     }
@@ -336,10 +336,10 @@ impl Selector {
     pub(crate) fn names_exact_objects(&self) -> bool {
         match self {
             Self::All | Self::Kind(_) => false,
-            Self::Named(_, name) | Self::Partition(name, _) | Self::Acls(_, name) => name.pattern.is_none(),
-            Self::User(name) | Self::Client(name) => name.pattern.is_none(),
+            Self::Named(_, name) | Self::Partition(name, _) | Self::AclsForResource(_, name) => name.glob.is_none(),
+            Self::User(name) | Self::Client(name) => name.glob.is_none(),
             Self::Path(path) => {
-                path.iter().all(|part| part.pattern.is_none())
+                path.iter().all(|part| part.glob.is_none())
                     && overlapping_dirs(path).all(|(dir, _)| dir.len() < path.len())
             }
         }
@@ -370,7 +370,7 @@ pub(crate) fn selected_paths(selector: &Selector, state: &State) -> Vec<String> 
         }
         Selector::Named(kind, _) => &[*kind],
         Selector::Partition(..) => &[Kind::Partition],
-        Selector::Acls(..) => &[Kind::Acl],
+        Selector::AclsForResource(..) => &[Kind::Acl],
         Selector::User(_) | Selector::Client(_) => &[Kind::Scram, Kind::Quota, Kind::Acl, Kind::Token],
         Selector::All | Selector::Kind(_) | Selector::Path(_) => &[],
     };
@@ -410,7 +410,7 @@ pub(crate) fn suggest_selectors(selector: &Selector, image: &Image, names: &Topi
             let by_key = |id: &Id| match id {
                 Id::Config(_, key) if !name.contains(':') => key.to_string(),
                 Id::Config(resource, _) => format!("{}:{}", ConfigResourceType(resource.kind), resource.name),
-                Id::Quota(entity, _) => entity_name(entity),
+                Id::Quota(entity, _) => quota_entity_name(entity),
                 Id::Scram(_, user) => user.to_string(),
                 id => id.name(None),
             };
@@ -440,7 +440,7 @@ mod tests {
             ("config:topic:a:b", named(Kind::Config, "TOPIC:a:b")),
             ("config:retention.ms", named(Kind::Config, "retention.ms")),
             ("user:alice", Ok(Selector::User("alice".into()))),
-            ("acl:topic:pay:ments", Ok(Selector::Acls(AclResourceType::TOPIC, "pay:ments".into()))),
+            ("acl:topic:pay:ments", Ok(Selector::AclsForResource(AclResourceType::TOPIC, "pay:ments".into()))),
             ("/quorum/voters", Ok(Selector::from_path("/quorum/voters"))),
         ] {
             assert_eq!(text.parse(), selector, "{text}");

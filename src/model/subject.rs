@@ -1,6 +1,6 @@
 //! Identifies the object that a record refers to.
 
-use super::{Id, Kind, Object, ObjectData, entity_name, mechanism_name};
+use super::{Id, Kind, Object, ObjectData, mechanism_name, quota_entity_name};
 use crate::base::ids::{Epoch, Uuid};
 use crate::base::text::Append as _;
 use crate::image::{ConfigResource, Image, KRAFT_VERSION, QuotaEntity};
@@ -86,7 +86,9 @@ impl ObjectKey {
                 key.resource_type = Some(kind.display_name().to_string());
                 (key.resource, key.name) = (Some(resource.name.to_string()), Some(name.to_string()));
             }
-            Id::Quota(entity, name) => (key.resource, key.name) = (Some(entity_name(entity)), Some(name.to_string())),
+            Id::Quota(entity, name) => {
+                (key.resource, key.name) = (Some(quota_entity_name(entity)), Some(name.to_string()))
+            }
             Id::Scram(mechanism, user) => {
                 (key.resource, key.name) = (Some(user.to_string()), Some(mechanism_name(*mechanism)));
             }

@@ -242,7 +242,7 @@ impl Assessment {
 
     /// The steps that follow the advice of one cause, given by its index. The advice of a note is no step, but
     /// is included.
-    pub(crate) fn fixes(&self, index: usize) -> impl Iterator<Item = (&Fix, Option<&Condition>)> {
+    pub(crate) fn fixes_for_cause(&self, index: usize) -> impl Iterator<Item = (&Fix, Option<&Condition>)> {
         let steps = self.plan.steps.iter().filter_map(move |step| match &step.action {
             Action::Fix { cause_index, fix } if *cause_index == index => Some((fix, step.only_if.as_ref())),
             _ => None,
@@ -269,6 +269,6 @@ impl Assessment {
         let first = || {
             self.plan.steps.iter().find(|step| !matches!(&step.action, Action::Fix { fix, .. } if fix.when.is_some()))
         };
-        self.plan.start_warning(&self.cluster).or_else(|| Some(sentence(&first()?.describe(&self.cluster))))
+        self.plan.do_not_start_warning(&self.cluster).or_else(|| Some(sentence(&first()?.describe(&self.cluster))))
     }
 }

@@ -50,7 +50,7 @@ fn propose_edit(problem: &Problem, node: &Node) -> Option<FileEdit> {
     let is_dispensable = match FileKind::from_name(&name) {
         _ if !problem.fixes.is_empty() || !node.log.storage().is_file(path) => false,
         Some(FileKind::Segment { .. }) if problem.code != Code::MisnamedFile => {
-            let is_empty = node.log.segments().iter().any(|file| *file.path == *path && file.batch_range.is_empty());
+            let is_empty = node.log.segments().iter().any(|file| *file.path == *path && file.batch_indexes.is_empty());
             is_empty && matches!(problem.code, Code::OffsetGap | Code::OffsetOverlap)
                 || problem.code == Code::SegmentNameMismatch && problem.effect == Some(StartupEffect::Refuses)
         }
@@ -73,7 +73,7 @@ fn loses_nothing(before: &Node, after: &Node) -> bool {
         node.defects().counts().any(|(own, severity, _)| (own, severity) == (code, Severity::Error))
     };
     let is_new = |(code, severity, _)| severity == Severity::Error && !has_error(before, code);
-    let is_complete = after.log.find_missing_records().is_none_or(|problem| problem.code == Code::MissingLogEnd);
+    let is_complete = after.log.find_record_loss_defect().is_none_or(|problem| problem.code == Code::MissingLogEnd);
     after.contiguous_end() >= before.contiguous_end()
         && !after.defects().counts().any(is_new)
         && (is_complete || !StartupPrediction::predict(after).is_log_unusable())

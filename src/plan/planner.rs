@@ -22,14 +22,14 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
         cluster,
         diagnosis,
         voters: cluster.voters(),
-        startable: cluster.one_copy_per_node(),
+        startable_nodes: cluster.one_copy_per_node(),
         simulation: Simulation::new(cluster),
         handled_nodes: Vec::new(),
         plan: Plan::default(),
     };
     if cluster.partly_applied_plan().is_some() {
         planner.plan.safety = Safety::DoNotStart;
-        planner.push(Action::Stop { nodes: planner.startable.clone() }, None);
+        planner.push(Action::Stop { nodes: planner.startable_nodes.clone() }, None);
         return planner.plan;
     }
     let needs_repair = diagnosis.actionable_causes().any(|cause| match cause.scope {
@@ -41,7 +41,7 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
         Scope::State => false,
     });
     // Where disks are in the wrong machines, every id that the plan would use is in doubt.
-    if needs_repair && !planner.startable.is_empty() && !planner.has_swapped_disks() {
+    if needs_repair && !planner.startable_nodes.is_empty() && !planner.has_swapped_disks() {
         planner.plan_repair();
     } else {
         planner.plan_start_without_repair();
@@ -57,7 +57,7 @@ struct Planner<'a> {
     diagnosis: &'a Diagnosis,
     voters: Voters,
     /// The nodes that a start would run.
-    startable: Vec<NodeIndex>,
+    startable_nodes: Vec<NodeIndex>,
     simulation: Simulation,
     /// The nodes whose metadata files the steps take care of.
     handled_nodes: Vec<NodeIndex>,
@@ -119,7 +119,7 @@ impl Planner<'_> {
     }
 
     fn startable_where(&self, predicate: impl Fn(NodeIndex) -> bool) -> Vec<NodeIndex> {
-        self.startable.iter().copied().filter(|&node| predicate(node)).collect()
+        self.startable_nodes.iter().copied().filter(|&node| predicate(node)).collect()
     }
 
     fn nodes_with_problem(&self, code: Code) -> Vec<NodeIndex> {
@@ -140,8 +140,8 @@ impl Planner<'_> {
     }
 
     fn has_swapped_disks(&self) -> bool {
-        self.startable.iter().map(|&node| &self.cluster.nodes[node]).any(|node| {
-            let mut voters = self.voters.directories.iter();
+        self.startable_nodes.iter().map(|&node| &self.cluster.nodes[node]).any(|node| {
+            let mut voters = self.voters.directory_ids.iter();
             voters.any(|(id, directory)| node.directory_id() == Some(*directory) && node.id() != Some(*id))
         })
     }
@@ -163,7 +163,7 @@ impl Planner<'_> {
         let best = self.cluster.best_node();
         self.plan.loss = self.add_replica_loss(best.state(), Loss::default());
         if !self.forbid_lossy_start(best.state())
-            && self.startable.len() > 1
+            && self.startable_nodes.len() > 1
             && self.diagnosis.worst_severity().is_none()
         {
             let is_stopped = matches!(self.diagnosis.situation, Situation::Stopped { .. });
@@ -174,13 +174,13 @@ impl Planner<'_> {
     }
 
     fn plan_repair(&mut self) {
-        for node in self.startable.clone() {
+        for node in self.startable_nodes.clone() {
             self.simulation = repair_node(self.simulation.clone(), node, &self.diagnosis.causes);
         }
         for node in self.nodes_with_problem(Code::TwoMetadataLogs) {
             self.simulate_edit(node, self.drop_log_edit(node));
         }
-        for node in self.startable.clone() {
+        for node in self.startable_nodes.clone() {
             self.fix_meta_properties(node, false);
         }
         let repaired = self.simulation.cluster();
@@ -235,7 +235,7 @@ impl Planner<'_> {
             && node.log_dirs.len() == 1
             && dir.partitions.is_empty()
             && !self.diagnosis.actionable_causes().any(|cause| lacks_replicas(cause) && cause.nodes.contains(&index));
-        let voter = self.voters.directories.get(&id).copied();
+        let voter = self.voters.directory_ids.get(&id).copied();
         let directory = voter.filter(|_| needs_vote || node.meta_properties().is_none()).or(node.directory_id());
         let is_right = node.cluster_id() == Some(cluster_id) && directory == node.directory_id();
         let may_change =
@@ -277,7 +277,7 @@ impl Planner<'_> {
             let mut loss = Loss::default();
             loss.add_lost_records(&Cluster::new(vec![Arc::clone(own)]), repaired.state(), end);
             let has_lost =
-                repaired.log.find_missing_records().is_some_and(|missing| missing.code == Code::MissingLogEnd)
+                repaired.log.find_record_loss_defect().is_some_and(|missing| missing.code == Code::MissingLogEnd)
                     || !loss.is_empty();
             to_refetch.contains(&node) || is_empty_voter || has_lost || self.loses_quorum_state(node)
         });
@@ -380,7 +380,7 @@ impl Planner<'_> {
             }
         }
         to_refetch.retain(|node| !first.contains(node));
-        RestartOrder { to_stop: self.startable.clone(), voters_to_start_first: first, to_refetch }
+        RestartOrder { to_stop: self.startable_nodes.clone(), voters_to_start_first: first, to_refetch }
     }
 
     /// A voter without its quorum-state must not hear from the others that it is their leader.
@@ -436,7 +436,7 @@ impl Planner<'_> {
         }
         if !is_refused {
             self.push(Action::Stop { nodes: restart.to_stop.clone() }, None);
-            let stops_all = restart.to_stop.len() == self.startable.len();
+            let stops_all = restart.to_stop.len() == self.startable_nodes.len();
             let saves_all = stops_all || self.diagnosis.has_code(Code::RecordsAtRisk);
             let needs_backup = |node: &NodeIndex| {
                 saves_all || self.diagnosis.actionable_causes().any(|cause| cause.nodes.contains(node))
@@ -471,7 +471,7 @@ impl Planner<'_> {
             self.push_drop_log_steps(&restart.to_refetch, condition.clone());
             self.push(Action::Start { nodes: remaining_nodes }, condition);
         }
-        self.handled_nodes = self.startable.clone();
+        self.handled_nodes = self.startable_nodes.clone();
     }
 
     /// The plan if no node has a log to go on from.
@@ -480,10 +480,10 @@ impl Planner<'_> {
         let (loss, surviving) = self.predict_metadata_loss(election, best);
         self.plan.loss = self.add_replica_loss(&surviving, loss);
         let is_lost = |node: NodeIndex| {
-            !election.has_usable_log(node) || self.cluster.nodes[node].log.find_missing_records().is_some()
+            !election.has_usable_log(node) || self.cluster.nodes[node].log.find_record_loss_defect().is_some()
         };
-        if !self.forbid_lossy_start(&surviving) && self.startable.iter().copied().any(is_lost) {
-            self.plan_do_not_start(self.startable.clone(), true);
+        if !self.forbid_lossy_start(&surviving) && self.startable_nodes.iter().copied().any(is_lost) {
+            self.plan_do_not_start(self.startable_nodes.clone(), true);
         } else if self.plan.safety == Safety::Safe {
             let nodes = self.edited_nodes();
             self.push(Action::Stop { nodes: nodes.clone() }, None);
@@ -538,7 +538,7 @@ impl Planner<'_> {
             || self.diagnosis.has_code(Code::MetadataBehindData)
             || has_strays && !self.cluster.best_node().has_records()
         {
-            self.plan_do_not_start(self.startable.clone(), !self.diagnosis.has_code(Code::SplitBrain));
+            self.plan_do_not_start(self.startable_nodes.clone(), !self.diagnosis.has_code(Code::SplitBrain));
         } else if has_strays || !brokers_missing_data.is_empty() {
             let is_strayed = |node| has_strays && strays.clone().any(|replica| replica.node == node);
             self.plan_do_not_start(
@@ -583,7 +583,7 @@ impl Planner<'_> {
         }
         let missing = self.voters.majority().saturating_sub(self.startable_voters().len());
         for &voter in absent.iter().take(missing).filter(|_| self.cluster.best_node().has_records()) {
-            let directory_id = self.voters.directories.get(&voter).copied();
+            let directory_id = self.voters.directory_ids.get(&voter).copied();
             let action = Action::ReplaceVoter { voter, directory_id, source: self.cluster.best_node_index };
             self.push(action, Condition::VotersLost { voters: absent.clone() });
         }
@@ -641,7 +641,8 @@ impl Planner<'_> {
         let is_handled = match cause.scope {
             Scope::Quorum => has_steps,
             Scope::Files => {
-                let is_handled = |node: &NodeIndex| self.handled_nodes.contains(node) || !self.startable.contains(node);
+                let is_handled =
+                    |node: &NodeIndex| self.handled_nodes.contains(node) || !self.startable_nodes.contains(node);
                 has_steps && cause.nodes.iter().all(is_handled) && !code.depends_on_release()
             }
             Scope::Node => edits()
@@ -668,6 +669,6 @@ fn last_known_offset(node: &Node) -> Option<Offset> {
         .stored()
         .iter()
         .filter(|problem| problem.code == Code::MissingLogEnd || problem.effect.is_some());
-    let lost = lost.filter_map(|problem| Some(problem.lost.as_ref()?.offsets?.1));
+    let lost = lost.filter_map(|problem| Some(problem.lost.as_ref()?.first_and_last_offset?.1));
     lost.chain([node.log_end().1.plus(-1)]).max().filter(|offset| *offset >= Offset(0))
 }

@@ -147,7 +147,7 @@ impl Loss {
                 let is_obsolete = has_moved || id.is_some_and(|id| deleted.contains_key(&id));
                 let follows_empty_leader = id.is_some_and(|id| last_copies.contains(&(id, partition)));
                 let fate = match dir.suffix {
-                    Some(DirSuffix::Delete) if !is_live && dir.has_messages() => ReplicaFate::Deleted,
+                    Some(DirSuffix::Delete) if !is_live && dir.may_have_messages() => ReplicaFate::Deleted,
                     _ if classification.action == DirStartupAction::RenamesToStray && is_obsolete => continue,
                     _ if classification.action == DirStartupAction::RenamesToStray => ReplicaFate::RenamedToStray,
                     None if follows_empty_leader && !dir.ends_too_early => ReplicaFate::Truncated,
@@ -180,7 +180,7 @@ fn unreadable_offset_ranges(node: &Node, has_damaged_header: bool) -> impl Itera
         let is_apparent = has_damaged_header && defect.code == Code::OffsetGap;
         defect.severity == Severity::Error && defect.code.is_data_damage() && is_in_log && !is_apparent
     });
-    defects.filter_map(|defect| defect.lost.as_ref()?.offsets)
+    defects.filter_map(|defect| defect.lost.as_ref()?.first_and_last_offset)
 }
 
 /// What administrators set in a node's records from offset `from` on, as `topic:orders`, sorted. Topics that `other`

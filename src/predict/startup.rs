@@ -67,7 +67,11 @@ impl StartupPrediction {
         };
         // Without an index Kafka keeps the segments after a truncated one, but cannot read past the missing records.
         for event in events.iter().filter(|event| event.effect == StartupEffect::Truncates) {
-            end = event.lost.as_ref().and_then(|lost| lost.offsets).map_or(end, |(first, _)| end.min(first));
+            end = event
+                .lost
+                .as_ref()
+                .and_then(|lost| lost.first_and_last_offset)
+                .map_or(end, |(first, _)| end.min(first));
         }
         let epoch = node.log.batch_at_offset(end.plus(-1)).map_or(epoch, |batch| batch.header.epoch.min(epoch));
         Self { events, log_end: (epoch, end) }
@@ -127,7 +131,7 @@ fn startup_events(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupE
         }));
     }
     events.extend(predict_truncation(log, defects));
-    let latest = latest_snapshot(log);
+    let latest = latest_snapshot_by_name(log);
     let is_dropped = drops_log && !log.segments().is_empty();
     events.extend(latest.as_ref().filter(|_| is_dropped).map(|(_, end, path)| dropped_log_event(log, *end, path)));
     if let Some((_, _, path)) = &latest {
@@ -163,7 +167,7 @@ fn prevents_start(log: &Log, defect: &Defect) -> bool {
         Code::BadSideFile | Code::NoMetaProperties => true,
         Code::MisnamedFile => defect.severity == Severity::Error,
         // Kafka checks only the names, so even a damaged snapshot that covers the log start passes.
-        Code::NoBaseSnapshot => latest_snapshot(log).is_none() && log.cutoff_offset().is_none(),
+        Code::NoBaseSnapshot => latest_snapshot_by_name(log).is_none() && log.cutoff_offset().is_none(),
         Code::SideFileMismatch => {
             defect.location.file.as_ref().is_some_and(|file| file.ends_with("partition.metadata"))
         }
@@ -179,12 +183,12 @@ fn predict_truncation(log: &Log, defects: &Defects) -> Option<StartupEvent> {
     let last = log.segments().iter().flat_map(|file| log.file_batches(file)).rfind(Batch::has_valid_crc);
     // Batches found only by scanning damaged bytes are lost too, but records that a snapshot covers are not.
     let (first_salvageable, salvageable_end) = salvageable_range(log, defects).unzip();
-    let snapshot_end = latest_snapshot(log).map_or(Offset(0), |(_, end, _)| end);
+    let snapshot_end = latest_snapshot_by_name(log).map_or(Offset(0), |(_, end, _)| end);
     let from = location.offset.or(first_salvageable).map(|from| from.max(snapshot_end));
     let lost = from.zip(last.map(|batch| batch.header.next_offset()).max(salvageable_end));
     let lost = lost.filter(|(from, end)| from < end).map(|(from, end)| DataLoss::from_offsets(from..end));
     let leaves_nothing = position == Position(0) && log.snapshot().is_none() && log.segments().len() == 1;
-    let loss = match lost.as_ref().and_then(|lost| lost.offsets) {
+    let loss = match lost.as_ref().and_then(|lost| lost.first_and_last_offset) {
         Some((first, last)) if first == last => format!(": offset {first} is lost"),
         Some((first, last)) => format!(": offsets {first} to {last} are lost"),
         None if leaves_nothing => ": the log is then empty, as on a new node".to_owned(),
@@ -207,13 +211,13 @@ fn predict_truncation(log: &Log, defects: &Defects) -> Option<StartupEvent> {
 fn salvageable_range(log: &Log, defects: &Defects) -> Option<(Offset, Offset)> {
     let in_log = |defect: &&Defect| defect.location.file.as_ref().is_some_and(|file| log.has_segment(file));
     let damaged = defects.stored().iter().filter(|defect| defect.code == Code::NotABatch);
-    let salvageable = damaged.filter(in_log).flat_map(|defect| &defect.salvageable);
-    let spans = salvageable.filter(|o| o.crc.is_some()).map(|o| o.offsets);
+    let salvageable = damaged.filter(in_log).flat_map(|defect| &defect.salvageable_batches);
+    let spans = salvageable.filter(|o| o.verified_crc.is_some()).map(|o| o.first_and_last_offset);
     spans.map(|(first, last)| (first, last.plus(1))).reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)))
 }
 
 /// The snapshot that Kafka would load. It chooses by name and does not check for a footer.
-fn latest_snapshot(log: &Log) -> Option<(Epoch, Offset, Arc<Path>)> {
+fn latest_snapshot_by_name(log: &Log) -> Option<(Epoch, Offset, Arc<Path>)> {
     let start = log.segments().first().and_then(|file| file.kind.base_offset());
     log.snapshot_paths()
         .cloned()
@@ -272,7 +276,7 @@ fn predict_snapshot_load(log: &Log, path: &Arc<Path>, defects: &Defects) -> Opti
 fn predict_replay(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupEvent> {
     let truncation = log.truncation().map(|truncation| &truncation.location);
     let is_segment = |file: &Arc<Path>| log.has_segment(file);
-    let latest = latest_snapshot(log).map(|(.., path)| path);
+    let latest = latest_snapshot_by_name(log).map(|(.., path)| path);
     // Kafka loads only the newest snapshot.
     let ignored: HashSet<_> = log.ignored_files().iter().map(|file| &file.path).collect();
     let is_unread = |file: &Arc<Path>| Some(file) != latest.as_ref() && ignored.contains(file);

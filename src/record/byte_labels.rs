@@ -83,7 +83,7 @@ impl<'a> Labeler<'a> {
         self.label_number("timestampDelta", cursor, Cursor::varlong)?;
         self.label_number("offsetDelta", cursor, Cursor::varint)?;
         let key_size = self.label_number("keyLength", cursor, Cursor::varint)?;
-        let key = self.take_block(cursor, key_size)?;
+        let key = self.take_span(cursor, key_size)?;
         match self.bytes.get(key.clone()).unwrap_or_default() {
             [_, _, _, _] if is_control => {
                 let mut inner = Cursor::at(self.bytes, key.start);
@@ -93,7 +93,7 @@ impl<'a> Labeler<'a> {
             _ => self.add_leaf("key", key.clone(), 0, SpanValue::None),
         }
         let value_size = self.label_number("valueLength", cursor, Cursor::varint)?;
-        let value = self.take_block(cursor, value_size)?;
+        let value = self.take_span(cursor, value_size)?;
         if is_control {
             self.label_control_value(key, value);
         } else {
@@ -105,7 +105,7 @@ impl<'a> Labeler<'a> {
             for part in ["key", "value"] {
                 let name = format!("headers[{n}].{part}");
                 let size = self.label_number(&format!("{name}Length"), cursor, Cursor::varint)?;
-                let block = self.take_block(cursor, size)?;
+                let block = self.take_span(cursor, size)?;
                 self.add_leaf(&name, block, 0, SpanValue::None);
             }
         }
@@ -125,7 +125,7 @@ impl<'a> Labeler<'a> {
     }
 
     /// Consumes `size` bytes. A negative size means null and consumes nothing.
-    fn take_block(&mut self, cursor: &mut Cursor<'a>, size: i64) -> Result<Range<usize>, CursorError> {
+    fn take_span(&mut self, cursor: &mut Cursor<'a>, size: i64) -> Result<Range<usize>, CursorError> {
         let start = cursor.position();
         cursor.take(usize::try_from(size).unwrap_or(0))?;
         Ok(start..cursor.position())

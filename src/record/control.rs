@@ -57,10 +57,10 @@ pub enum ControlRecordError {
     ShortKey(usize),
     /// The key's version is negative.
     #[error("control key of version {0}")]
-    KeyVersion(i16),
+    NegativeKeyVersion(i16),
     /// The value is malformed for its type.
     #[error("control record of type {type_id}: {error}")]
-    Value {
+    MalformedValue {
         /// The type in the key.
         type_id: i16,
         /// The error, with a position relative to the start of the value.
@@ -88,7 +88,7 @@ pub fn control_type(key: &[u8]) -> Result<i16, ControlRecordError> {
     let version = cursor.i16().map_err(short)?;
     let type_id = cursor.i16().map_err(short)?;
     if version < 0 {
-        return Err(ControlRecordError::KeyVersion(version));
+        return Err(ControlRecordError::NegativeKeyVersion(version));
     }
     Ok(type_id)
 }
@@ -113,7 +113,7 @@ pub fn read_control_with_spans<'a, S: SpanSink>(
     let schema_version = control_schema_version(type_id, value);
     let mut cursor = Cursor::new(value);
     let record = read_control_body(type_id, schema_version, &mut cursor, spans)
-        .map_err(|error| ControlRecordError::Value { type_id, error })?;
+        .map_err(|error| ControlRecordError::MalformedValue { type_id, error })?;
     let leftover = match record {
         ControlRecord::Unknown { .. } => &[],
         _ => cursor.rest(),
@@ -190,7 +190,7 @@ mod tests {
         let footer = [0, 0, 0];
         for (key, error) in [
             (&[0, 0, 4][..], ControlRecordError::ShortKey(3)),
-            (&[0xff, 0xff, 0, 4], ControlRecordError::KeyVersion(-1)),
+            (&[0xff, 0xff, 0, 4], ControlRecordError::NegativeKeyVersion(-1)),
         ] {
             assert_eq!(read_control(key, &footer), Err(error));
         }

@@ -41,7 +41,7 @@ pub enum EncodeErrorKind {
     OutOfRange,
     /// Null in a non-nullable field.
     #[error("null in a non-nullable field")]
-    Null,
+    UnexpectedNull,
     /// A string above 32767 bytes, or a list or bytes above 2^31 - 2.
     #[error("too long")]
     TooLong,
@@ -101,10 +101,10 @@ impl RecordBuilder {
     pub fn to_bytes(&self) -> EncodeResult<Vec<u8>> {
         let schema = self.schema()?;
         let mut out = Vec::new();
-        if Schemas::builtin().metadata(schema.key).is_some_and(|r| r.name() == self.name) {
-            put_frame(&mut out, schema.key, self.version);
+        if Schemas::builtin().metadata(schema.type_id).is_some_and(|r| r.name() == self.name) {
+            put_frame(&mut out, schema.type_id, self.version);
         }
-        out.extend(encode(schema, self.version, &self.fields)?);
+        out.extend(encode_body(schema, self.version, &self.fields)?);
         out.extend_from_slice(&self.trailing_bytes);
         Ok(out)
     }
@@ -113,10 +113,10 @@ impl RecordBuilder {
     ///
     /// # Errors
     /// When no such record exists.
-    pub fn key(&self) -> EncodeResult<Option<Vec<u8>>> {
+    pub fn control_key(&self) -> EncodeResult<Option<Vec<u8>>> {
         let schema = self.schema()?;
-        let control = Schemas::builtin().control(schema.key).filter(|r| r.name() == self.name);
-        Ok(control.map(|r| control_key(r.key).to_vec()))
+        let control = Schemas::builtin().control(schema.type_id).filter(|r| r.name() == self.name);
+        Ok(control.map(|r| control_key(r.type_id).to_vec()))
     }
 
     fn schema(&self) -> EncodeResult<&'static Record> {
@@ -142,7 +142,7 @@ pub fn put_frame(out: &mut Vec<u8>, api_key: i16, version: i16) {
 ///
 /// # Errors
 /// When the schema does not know the version or a field, or a value does not fit its field.
-pub fn encode(schema: &Record, version: i16, fields: &Fields) -> EncodeResult<Vec<u8>> {
+pub fn encode_body(schema: &Record, version: i16, fields: &Fields) -> EncodeResult<Vec<u8>> {
     if !schema.versions.contains(version) {
         return Err(error(schema.name(), EncodeErrorKind::UnknownVersion(version)));
     }
@@ -202,7 +202,7 @@ fn default_value(field: &Field) -> OwnedValue {
 fn put_field(out: &mut Vec<u8>, field: &Field, version: i16, value: &OwnedValue, path: &str) -> EncodeResult<()> {
     if *value == OwnedValue::Null {
         if !field.nullable_versions.contains(version) {
-            return Err(error(path, EncodeErrorKind::Null));
+            return Err(error(path, EncodeErrorKind::UnexpectedNull));
         }
         // A nullable struct is preceded by a presence byte.
         let is_struct = matches!(field.kind, Type::Struct(_));
@@ -246,7 +246,7 @@ fn put_value(out: &mut Vec<u8>, kind: &Type, version: i16, value: &OwnedValue, p
         (Type::Struct(layout), OwnedValue::Struct(fields)) => {
             put_struct(out, layout, version, fields, path)?;
         }
-        (_, OwnedValue::Null) => return Err(error(path, EncodeErrorKind::Null)),
+        (_, OwnedValue::Null) => return Err(error(path, EncodeErrorKind::UnexpectedNull)),
         _ => return Err(error(path, EncodeErrorKind::WrongType)),
     }
     Ok(())
@@ -317,10 +317,10 @@ mod tests {
             .set("LeaderId", 1)
             .set("Voters", voters.clone())
             .set("GrantingVoters", voters);
-        assert_eq!(change.key().unwrap().unwrap(), [0, 0, 0, 2]);
+        assert_eq!(change.control_key().unwrap().unwrap(), [0, 0, 0, 2]);
         let value = hex("0000 00000001 02 00000001 00 02 00000001 00 00");
         assert_eq!(change.to_bytes().unwrap(), value);
-        assert_eq!(record("TopicRecord", 0).key(), Ok(None));
+        assert_eq!(record("TopicRecord", 0).control_key(), Ok(None));
     }
 
     #[test]
@@ -337,7 +337,7 @@ mod tests {
             (record("TopicRecord", 1), "TopicRecord", UnknownVersion(1)),
             (record("TopicRecord", 0).set("Nam", "x"), "TopicRecord.Nam", UnknownField),
             (record("TopicRecord", 0).set("Name", 1), "TopicRecord.Name", WrongType),
-            (record("TopicRecord", 0).set("Name", OwnedValue::Null), "TopicRecord.Name", Null),
+            (record("TopicRecord", 0).set("Name", OwnedValue::Null), "TopicRecord.Name", UnexpectedNull),
             (record("TopicRecord", 0).set("Name", "x".repeat(32768)), "TopicRecord.Name", TooLong),
             (record("ConfigRecord", 0).set("ResourceType", 200), "ConfigRecord.ResourceType", OutOfRange),
             (

@@ -25,7 +25,7 @@ pub enum FrameError {
     Kafka28Preview,
     /// An unknown frame version.
     #[error("frame version {0} is unknown")]
-    UnknownVersion(u32),
+    UnknownFrameVersion(u32),
     /// A number above 32767.
     #[error("{0} {1} is above 32767")]
     OutOfRange(FrameField, u32),
@@ -41,7 +41,7 @@ named! {
         FrameVersion = "frame version",
         ApiKey = "type",
         /// The record version.
-        Version = "version",
+        RecordVersion = "version",
     }
 }
 
@@ -84,10 +84,10 @@ impl<'a> Frame<'a> {
         match number(FrameField::FrameVersion)? {
             version if version == 1 || version == i16::from(Self::MASKED_FRAME_VERSION) => {}
             0 => return Err(FrameError::Kafka28Preview),
-            other => return Err(FrameError::UnknownVersion(u32::from(other.unsigned_abs()))),
+            other => return Err(FrameError::UnknownFrameVersion(u32::from(other.unsigned_abs()))),
         }
         let api_key = number(FrameField::ApiKey)?;
-        let version = number(FrameField::Version)?;
+        let version = number(FrameField::RecordVersion)?;
         Ok((api_key, version, cursor.position()))
     }
 }
@@ -112,10 +112,10 @@ mod tests {
         for (value, error) in [
             (&[][..], FrameError::Malformed(FrameField::FrameVersion, short)),
             (&[0, 2, 0], FrameError::Kafka28Preview),
-            (&[2, 2, 0], FrameError::UnknownVersion(2)),
+            (&[2, 2, 0], FrameError::UnknownFrameVersion(2)),
             (&[1, 0x80, 0x80, 0x02, 0], FrameError::OutOfRange(FrameField::ApiKey, 32768)),
             // bit 31 set, which Java takes for a negative number
-            (&[1, 2, 0x80, 0x80, 0x80, 0x80, 0x08], FrameError::OutOfRange(FrameField::Version, 1 << 31)),
+            (&[1, 2, 0x80, 0x80, 0x80, 0x80, 0x08], FrameError::OutOfRange(FrameField::RecordVersion, 1 << 31)),
         ] {
             assert_eq!(Frame::parse(value), Err(error), "{value:x?}");
         }

@@ -25,7 +25,7 @@ pub use control::{ControlRecord, control_type, read_control, read_control_with_s
 pub(crate) use control::{ControlRecordError, ParsedControlRecord};
 pub use dynamic::kafka_compat::decode_as_kafka;
 pub(crate) use encode::EncodeError;
-pub use encode::{RecordBuilder, control_key, encode, put_frame, record};
+pub use encode::{RecordBuilder, control_key, encode_body, put_frame, record};
 pub use frame::Frame;
 pub(crate) use frame::FrameError;
 pub use generated::control::*;

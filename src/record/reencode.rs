@@ -2,7 +2,7 @@
 
 use super::ParseError;
 use super::dynamic::{DynamicRecord, Strictness, Struct, Value, decode_body};
-use crate::record::encode::{EncodeError, encode, put_frame};
+use crate::record::encode::{EncodeError, encode_body, put_frame};
 use crate::record::frame::Frame;
 use crate::record::owned::{Fields, OwnedValue};
 use crate::record::schema::{self, Schemas, Type};
@@ -19,14 +19,14 @@ pub(crate) fn reencode_as_builtin(
     record: &DynamicRecord<'_>,
 ) -> Result<Option<Vec<u8>>, EncodeError> {
     let Some(target) =
-        schemas.builtin_metadata(record.schema.key).filter(|target| target.name() == record.schema.name())
+        schemas.builtin_metadata(record.schema.type_id).filter(|target| target.name() == record.schema.name())
     else {
         return Ok(None);
     };
     let version = target.versions.highest();
     let mut out = Vec::new();
-    put_frame(&mut out, target.key, version);
-    out.extend(encode(target, version, &matching_fields(&target.layout, version, &record.data))?);
+    put_frame(&mut out, target.type_id, version);
+    out.extend(encode_body(target, version, &matching_fields(&target.layout, version, &record.data))?);
     Ok(Some(out))
 }
 

@@ -42,7 +42,7 @@ fn is_known(known: u32, tag: u32) -> bool {
 // Kafka: the generated readers accept tags in any order, and the last duplicate wins. We do the same.
 pub(super) struct TagReader {
     remaining_tags: u32,
-    start: usize,
+    first_tag_position: usize,
     known_mask: u32,
     unknown_count: u32,
 }
@@ -61,7 +61,7 @@ impl TagReader {
         let left = cursor.uvarint()?;
         // Each field takes at least two bytes: tag and size.
         cursor.require_remaining(u64::from(left).saturating_mul(2), position)?;
-        Ok(Self { remaining_tags: left, start: cursor.position(), known_mask: known, unknown_count: 0 })
+        Ok(Self { remaining_tags: left, first_tag_position: cursor.position(), known_mask: known, unknown_count: 0 })
     }
 
     /// Returns the next known field, reporting unknown ones to `spans`.
@@ -90,7 +90,7 @@ impl TagReader {
     #[inline(always)]
     pub(super) fn finish<'a>(self, cursor: &Cursor<'a>) -> UnknownTags<'a> {
         UnknownTags {
-            bytes: cursor.bytes_since(self.start),
+            bytes: cursor.bytes_since(self.first_tag_position),
             known_mask: self.known_mask,
             unknown_count: self.unknown_count,
         }

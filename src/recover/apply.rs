@@ -7,7 +7,7 @@
 #![allow(clippy::disallowed_methods, reason = "this changes the real disk, so it has to see the real disk")]
 
 use super::log_dir_scan::{
-    META_PROPERTIES, combine_checksums, entry_checksums, listing_checksum, refuse_unreadable, summarize,
+    META_PROPERTIES, combine_checksums, entry_checksums, listing_checksum, refuse_unreadable, summarize_partitions,
 };
 use super::refusal::{Reason, Refusal};
 use super::{DiskPlan, RecoveryPlan};
@@ -50,8 +50,8 @@ pub struct NodeRepair<'a> {
 #[derive(Debug)]
 struct DiskRepair<'a> {
     plan: &'a DiskPlan,
-    dir: PathBuf,
-    backup: PathBuf,
+    log_dir: PathBuf,
+    backup_dir: PathBuf,
 }
 
 /// Kafka's own lock on a log directory.
@@ -128,12 +128,12 @@ fn read_checksums(dir: &Path) -> Result<BTreeMap<String, u32>, Refusal> {
         let hint = "give the directories that log.dirs and metadata.log.dir name";
         return Err(Reason::DiskMismatch.refuse(message, hint));
     }
-    entry_checksums(&dir, &summarize(&dir)?)
+    entry_checksums(&dir, &summarize_partitions(&dir)?)
 }
 
 impl DiskRepair<'_> {
     fn is_staged(&self) -> bool {
-        exists(&self.backup.join("new"))
+        exists(&self.backup_dir.join("new"))
     }
 
     /// Where an entry is kept in a part of the backup directory. A partition's file has no directory of its own there.
@@ -141,7 +141,7 @@ impl DiskRepair<'_> {
         const MAX_NAME: usize = 255;
         let flat =
             if name.len() > MAX_NAME { format!("{:08x}", crc32c(name.as_bytes())) } else { name.replace('/', ".") };
-        self.backup.join(subdir).join(flat)
+        self.backup_dir.join(subdir).join(flat)
     }
 
     /// What moves into the log directory, and under which name. A directory gets its new file before its new name.
@@ -149,7 +149,7 @@ impl DiskRepair<'_> {
         let files = self.plan.files.keys().map(String::as_str).filter(|name| *name != META_PROPERTIES);
         let staged = files.chain(self.plan.has_metadata.then_some(METADATA_DIR)).chain([META_PROPERTIES]);
         let staged = staged.map(|name| (self.backup_path("new", name), name.to_owned()));
-        staged.chain(self.plan.renames().map(|(from, name)| (self.dir.join(from), name))).collect()
+        staged.chain(self.plan.renames().map(|(from, name)| (self.log_dir.join(from), name))).collect()
     }
 
     /// The arrivals that have happened.
@@ -167,8 +167,9 @@ impl DiskRepair<'_> {
 
     /// Checks that taking back the steps so far would give the directory that the plan was made for.
     fn check_matches_plan(&self, plan: &RecoveryPlan, mut checksums: BTreeMap<String, u32>) -> Result<(), Refusal> {
-        let (old, moved_in) = (self.backup.join("old"), self.completed_moves_into_dir());
-        let links = [self.dir.join(METADATA_DIR), self.backup.clone(), self.backup.join("new"), old.clone()];
+        let (old, moved_in) = (self.backup_dir.join("old"), self.completed_moves_into_dir());
+        let links =
+            [self.log_dir.join(METADATA_DIR), self.backup_dir.clone(), self.backup_dir.join("new"), old.clone()];
         if let Some(link) = links.iter().find(|path| path.is_symlink()) {
             return Err(
                 Reason::Unsupported.refuse(format!("{} is a link", link.display()), "put the directory itself there")
@@ -176,12 +177,13 @@ impl DiskRepair<'_> {
         }
         let repaired_checksum = listing_checksum([(&*plan.snapshot_name(), plan.snapshot.len() as u64)]);
         if moved_in.contains_key(METADATA_DIR) && checksums.get(METADATA_DIR) != Some(&repaired_checksum) {
-            let message = format!("this plan was applied to {}, and Kafka has started on it since", self.dir.display());
+            let message =
+                format!("this plan was applied to {}, and Kafka has started on it since", self.log_dir.display());
             let hint = "going back now would lose data; if the cluster is still broken, stop it and run `kraftlens recover` again";
             return Err(Reason::AlreadyStarted.refuse(message, hint));
         }
         let moved: Vec<_> = moved_in.iter().filter_map(|(name, from)| Some((from, checksums.remove(name)?))).collect();
-        let renamed = moved.into_iter().filter(|(from, _)| from.parent() == Some(&self.dir));
+        let renamed = moved.into_iter().filter(|(from, _)| from.parent() == Some(&self.log_dir));
         let mut before = if exists(&old) { read_checksums(&old)? } else { BTreeMap::new() };
         before.extend(renamed.map(|(from, sum)| (file_name(from).into_owned(), sum)));
         let count = before.len() + checksums.len();
@@ -189,7 +191,7 @@ impl DiskRepair<'_> {
         if before.len() != count || combine_checksums(&before) != self.plan.checksum {
             let message = format!(
                 "{} has changed since the plan was made, or is not a disk of node {}",
-                self.dir.display(),
+                self.log_dir.display(),
                 self.plan.node
             );
             let hint =
@@ -200,29 +202,29 @@ impl DiskRepair<'_> {
     }
 
     fn stage(&self, plan: &RecoveryPlan) -> io::Result<()> {
-        let (identity, metadata) = (self.dir.join(META_PROPERTIES), self.dir.join(METADATA_DIR));
+        let (identity, metadata) = (self.log_dir.join(META_PROPERTIES), self.log_dir.join(METADATA_DIR));
         // Where there is no old metadata, a partition shows how Kafka creates directories.
-        let mut entries = fs::read_dir(&self.dir)?.filter_map(|entry| Some(entry.ok()?.path()));
+        let mut entries = fs::read_dir(&self.log_dir)?.filter_map(|entry| Some(entry.ok()?.path()));
         let sibling = entries.find(|path| path.join("partition.metadata").is_file());
         let permissions_template = sibling.filter(|_| !exists(&metadata)).unwrap_or(metadata);
         let create_dir = |path: &Path| {
             fs::create_dir_all(path)?;
-            copy_owner_and_mode(&File::open(path)?, &self.dir, &permissions_template, 0o2777)
+            copy_owner_and_mode(&File::open(path)?, &self.log_dir, &permissions_template, 0o2777)
         };
         let write = |path: &Path, content: &[u8], template: &Path, mask: u32| {
             let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path)?;
-            copy_owner_and_mode(&file, &self.dir, template, mask)?;
+            copy_owner_and_mode(&file, &self.log_dir, template, mask)?;
             file.write_all(content)?;
             file.sync_all()
         };
-        let partial = self.backup.join("partial");
+        let partial = self.backup_dir.join("partial");
         self.remove_partial()?;
-        [&self.backup, &self.backup.join("old"), &partial].into_iter().try_for_each(|path| create_dir(path))?;
+        [&self.backup_dir, &self.backup_dir.join("old"), &partial].into_iter().try_for_each(|path| create_dir(path))?;
         if !self.plan.files.contains_key(META_PROPERTIES) {
             write(&partial.join(META_PROPERTIES), &fs::read(&identity)?, &identity, 0o666)?;
         }
         for (name, text) in &self.plan.files {
-            write(&self.backup_path("partial", name), text.as_bytes(), &self.dir.join(name), 0o666)?;
+            write(&self.backup_path("partial", name), text.as_bytes(), &self.log_dir.join(name), 0o666)?;
         }
         if self.plan.has_metadata {
             create_dir(&partial.join(METADATA_DIR))?;
@@ -236,25 +238,29 @@ impl DiskRepair<'_> {
             File::open(partial.join(METADATA_DIR))?.sync_all()?;
         }
         File::open(&partial)?.sync_all()?;
-        fs::rename(partial, self.backup.join("new"))
+        fs::rename(partial, self.backup_dir.join("new"))
     }
 
     fn remove_partial(&self) -> io::Result<()> {
-        let partial = self.backup.join("partial");
+        let partial = self.backup_dir.join("partial");
         if exists(&partial) { fs::remove_dir_all(partial) } else { Ok(()) }
     }
 
     /// Removes only what `stage` wrote: `old` has to be empty by now.
     fn unstage(&self) -> io::Result<()> {
         if self.is_staged() {
-            fs::rename(self.backup.join("new"), self.backup.join("partial"))?;
+            fs::rename(self.backup_dir.join("new"), self.backup_dir.join("partial"))?;
         }
         self.remove_partial()?;
-        [self.backup.join("old"), self.backup.clone()].iter().filter(|path| exists(path)).try_for_each(fs::remove_dir)
+        [self.backup_dir.join("old"), self.backup_dir.clone()]
+            .iter()
+            .filter(|path| exists(path))
+            .try_for_each(fs::remove_dir)
     }
 
     fn sync(&self) -> io::Result<()> {
-        let dirs = [self.backup.join("old"), self.backup.join("new"), self.backup.clone(), self.dir.clone()];
+        let dirs =
+            [self.backup_dir.join("old"), self.backup_dir.join("new"), self.backup_dir.clone(), self.log_dir.clone()];
         dirs.iter().filter(|path| exists(path)).try_for_each(|path| File::open(path)?.sync_all())
     }
 }
@@ -295,20 +301,21 @@ impl<'a> NodeRepair<'a> {
         for dir in dirs {
             let sums = read_checksums(dir)?;
             // Nothing else shows whose an empty disk is.
-            let config = ServerProperties::read(&dir.join("../server.properties")).ok().filter(|_| sums.is_empty());
+            let config =
+                ServerProperties::read_from_disk(&dir.join("../server.properties")).ok().filter(|_| sums.is_empty());
             if let Some(other) = config.and_then(|file| file.node_id()).filter(|other| *other != node) {
                 let message = format!("the server.properties beside {} is that of node {other}", dir.display());
                 return Err(Reason::DiskMismatch.refuse(message, "check --node"));
             }
             let repair = |(index, disk): &(usize, &'a DiskPlan)| DiskRepair {
                 plan: disk,
-                dir: dir.clone(),
-                backup: dir.join(format!("{BACKUP_DIR_PREFIX}{id}-{index}-{suffix}")),
+                log_dir: dir.clone(),
+                backup_dir: dir.join(format!("{BACKUP_DIR_PREFIX}{id}-{index}-{suffix}")),
             };
             let paths = [dir.clone(), dir.canonicalize().unwrap_or_default()];
             let has_name = |disk: &DiskPlan| paths.iter().any(|path| path.ends_with(&disk.name));
             let match_score = |entry: &(usize, &'a DiskPlan)| {
-                (exists(&repair(entry).backup), entry.1.checksum == combine_checksums(&sums), has_name(entry.1))
+                (exists(&repair(entry).backup_dir), entry.1.checksum == combine_checksums(&sums), has_name(entry.1))
             };
             let best = unmatched_disks.iter().copied().max_set_by_key(match_score);
             if best.iter().any(|entry| match_score(entry).1 && entry.1.has_metadata != best[0].1.has_metadata) {
@@ -329,24 +336,24 @@ impl<'a> NodeRepair<'a> {
 
     /// Each log directory, with its part of the plan and its backup directory.
     pub fn disk_repairs(&self) -> impl Iterator<Item = (&Path, &DiskPlan, &Path)> {
-        self.disk_repairs.iter().map(|repair| (&*repair.dir, repair.plan, &*repair.backup))
+        self.disk_repairs.iter().map(|repair| (&*repair.log_dir, repair.plan, &*repair.backup_dir))
     }
 
     /// The steps that are left to apply the plan. Empty if it is applied.
-    pub fn steps(&self) -> Vec<Step> {
+    pub fn remaining_steps(&self) -> Vec<Step> {
         let mut phases: [Vec<Step>; 5] = Default::default();
         for (index, repair) in self.disk_repairs.iter().enumerate() {
             let moved_in = repair.completed_moves_into_dir();
             phases[0].extend((!repair.is_staged()).then_some(Step::Stage(index)));
             for name in repair
                 .names_to_move_out()
-                .filter(|name| !moved_in.contains_key(*name) && exists(&repair.dir.join(name)))
+                .filter(|name| !moved_in.contains_key(*name) && exists(&repair.log_dir.join(name)))
             {
-                let step = Step::Rename(repair.dir.join(name), repair.backup_path("old", name));
+                let step = Step::Rename(repair.log_dir.join(name), repair.backup_path("old", name));
                 phases[if name == META_PROPERTIES { 1 } else { 2 }].push(step);
             }
             for (from, name) in repair.moves_into_dir().into_iter().filter(|(_, name)| !moved_in.contains_key(name)) {
-                phases[if name == META_PROPERTIES { 4 } else { 3 }].push(Step::Rename(from, repair.dir.join(name)));
+                phases[if name == META_PROPERTIES { 4 } else { 3 }].push(Step::Rename(from, repair.log_dir.join(name)));
             }
         }
         join_phases_with_syncs(phases)
@@ -360,13 +367,13 @@ impl<'a> NodeRepair<'a> {
             for (from, name) in
                 repair.moves_into_dir().into_iter().rev().filter(|(_, name)| moved_in.contains_key(name))
             {
-                phases[usize::from(name != META_PROPERTIES)].push(Step::Rename(repair.dir.join(name), from));
+                phases[usize::from(name != META_PROPERTIES)].push(Step::Rename(repair.log_dir.join(name), from));
             }
             for name in repair.names_to_move_out().filter(|name| exists(&repair.backup_path("old", name))) {
                 phases[if name == META_PROPERTIES { 3 } else { 2 }]
-                    .push(Step::Rename(repair.backup_path("old", name), repair.dir.join(name)));
+                    .push(Step::Rename(repair.backup_path("old", name), repair.log_dir.join(name)));
             }
-            phases[4].extend(exists(&repair.backup).then_some(Step::Unstage(index)));
+            phases[4].extend(exists(&repair.backup_dir).then_some(Step::Unstage(index)));
         }
         join_phases_with_syncs(phases)
     }
@@ -377,11 +384,11 @@ impl<'a> NodeRepair<'a> {
     /// When the disk refuses. Nothing is lost then.
     pub fn execute(&self, step: &Step) -> Result<(), Refusal> {
         let (path, result) = match step {
-            Step::Stage(index) => (&self.disk_repairs[*index].backup, self.disk_repairs[*index].stage(self.plan)),
-            Step::Unstage(index) => (&self.disk_repairs[*index].backup, self.disk_repairs[*index].unstage()),
+            Step::Stage(index) => (&self.disk_repairs[*index].backup_dir, self.disk_repairs[*index].stage(self.plan)),
+            Step::Unstage(index) => (&self.disk_repairs[*index].backup_dir, self.disk_repairs[*index].unstage()),
             Step::Rename(_, to) if exists(to) => (to, Err(io::ErrorKind::AlreadyExists.into())),
             Step::Rename(from, to) => (from, fs::rename(from, to)),
-            Step::Sync => (&self.disk_repairs[0].dir, self.disk_repairs.iter().try_for_each(DiskRepair::sync)),
+            Step::Sync => (&self.disk_repairs[0].log_dir, self.disk_repairs.iter().try_for_each(DiskRepair::sync)),
         };
         let hint =
             "nothing is lost. Do not start this node; remove the cause and run the same command again, or add --undo";

@@ -12,7 +12,7 @@ const TESTED_METADATA_VERSIONS: [i16; 2] = [21, 33];
 /// The finalized features of the repaired cluster.
 pub(super) struct FeatureLevels {
     pub metadata_version: &'static Level,
-    pub others: BTreeMap<String, i16>,
+    pub other_features: BTreeMap<String, i16>,
     pub is_guess: bool,
 }
 
@@ -28,15 +28,16 @@ pub(super) fn feature_levels(
     // A log that was begun after the loss has feature levels too, but not those of the data.
     let is_replaced =
         copies.source_lacks_all_disk_topics() || options.release.is_some() && copies.source_lacks_any_disk_topic();
-    let image = copies.image().filter(|image| image.features().metadata_version().is_some() && !is_replaced);
+    let image = copies.source_image().filter(|image| image.features().metadata_version().is_some() && !is_replaced);
     let (number, others): (i16, BTreeMap<String, i16>) = match (image, &options.release) {
         (Some(image), None) => {
             let others = image.features().non_metadata_features().map(|(name, level, _)| (name.to_string(), level));
             (image.features().level(METADATA_VERSION), others.collect())
         }
         (None, Some(release)) => {
-            let number =
-                levels::level_by_name(release).map(|level| level.level).or_else(|| levels::level_of_release(release));
+            let number = levels::level_by_name(release)
+                .map(|level| level.level)
+                .or_else(|| levels::parse_release_level(release));
             let number = number.ok_or_else(|| {
                 Reason::UnusedOption.refuse(format!("there is no release {release}"), "give one such as 3.9 or 4.0-IV3")
             })?;
@@ -61,7 +62,7 @@ pub(super) fn feature_levels(
     {
         return Err(unsupported(format!("the feature {name}")));
     }
-    if copies.image().and_then(Image::zk_migration).is_some_and(|(state, _)| matches!(state, 1 | 2)) {
+    if copies.source_image().and_then(Image::zk_migration).is_some_and(|(state, _)| matches!(state, 1 | 2)) {
         return Err(unsupported("a migration from ZooKeeper under way".to_owned()));
     }
     if image.is_none() {
@@ -71,5 +72,5 @@ pub(super) fn feature_levels(
     if !TESTED_METADATA_VERSIONS.contains(&number) {
         notes.add(NoteCode::UnprovenLevel, format!("feature:{METADATA_VERSION}"), MetadataVersionText(number));
     }
-    Ok(FeatureLevels { metadata_version: level, others, is_guess: image.is_none() })
+    Ok(FeatureLevels { metadata_version: level, other_features: others, is_guess: image.is_none() })
 }

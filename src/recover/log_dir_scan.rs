@@ -35,7 +35,7 @@ pub(super) struct Replica<'a> {
     pub dir: &'a PartitionDir,
     pub summary: &'a PartitionSummary,
     /// The gaps between its segments that compaction is not known to explain, newest first.
-    pub gaps: &'a [Range<Offset>],
+    pub unexplained_gaps: &'a [Range<Offset>],
 }
 
 /// The directories of one topic, by partition.
@@ -45,7 +45,7 @@ pub(super) type TopicDirs<'a> = BTreeMap<i32, Vec<Replica<'a>>>;
 #[derive(Default)]
 pub(super) struct PartitionDirs<'a> {
     pub by_topic: BTreeMap<Uuid, TopicDirs<'a>>,
-    pub without_id: Vec<Replica<'a>>,
+    pub without_topic_id: Vec<Replica<'a>>,
 }
 
 impl Replica<'_> {
@@ -63,7 +63,7 @@ impl Replica<'_> {
 
     /// The offsets that it should have, and has not.
     pub(super) fn lost_ranges(&self) -> impl Iterator<Item = Range<Offset>> {
-        self.summary.lost_prefix().into_iter().chain(self.gaps.iter().rev().cloned())
+        self.summary.lost_prefix().into_iter().chain(self.unexplained_gaps.iter().rev().cloned())
     }
 
     /// How far its log got. Of two replicas, the greater one has all that was acknowledged.
@@ -109,7 +109,7 @@ pub(super) fn read_disks(evidence: &Evidence) -> Result<Vec<Disk<'_>>, Refusal> 
             if dir.is_copy_without_segments {
                 return Err(refuse_unreadable(&dir.path, "this copy lacks the segments of its partitions"));
             }
-            disks.push(Disk { node_id, node, dir, summaries: summarize(dir)? });
+            disks.push(Disk { node_id, node, dir, summaries: summarize_partitions(dir)? });
         }
     }
     disks.sort_by_key(|disk| (disk.node_id, disk.dir.path.file_name(), disk.dir.directory_id()));
@@ -125,7 +125,7 @@ fn has_unfinished_repair(dir: &Path, options: &LogOptions) -> bool {
     entries.iter().filter(is_backup).any(|backup| files.is_file(&backup.join(UNFINISHED_REPAIR_MARKER)))
 }
 
-pub(super) fn summarize(dir: &LogDir) -> Result<Vec<PartitionSummary>, Refusal> {
+pub(super) fn summarize_partitions(dir: &LogDir) -> Result<Vec<PartitionSummary>, Refusal> {
     if let Err(MetaPropertiesError::Unreadable(reason)) = &dir.meta_properties {
         return Err(refuse_unreadable(&dir.path.join(META_PROPERTIES), reason));
     }
@@ -143,10 +143,10 @@ pub(super) fn index_partitions<'a>(disks: &'a [Disk<'a>], notes: &mut Notes) -> 
     let mut dirs = PartitionDirs::default();
     for (disk_index, disk) in disks.iter().enumerate() {
         for (dir, log) in disk.dir.partitions.iter().zip(&disk.summaries) {
-            let replica = Replica { disk_index, disk, dir, summary: log, gaps: &log.gaps };
+            let replica = Replica { disk_index, disk, dir, summary: log, unexplained_gaps: &log.gaps };
             match dir.valid_topic_id().filter(|id| *id != Uuid::ZERO) {
                 Some(id) => dirs.by_topic.entry(id).or_default().entry(dir.partition).or_default().push(replica),
-                None if !replica.has_messages() => dirs.without_id.push(replica),
+                None if !replica.has_messages() => dirs.without_topic_id.push(replica),
                 None if dir.suffix.is_some() => notes.add(NoteCode::UnknownDirectory, replica.path().display(), ""),
                 None => {
                     let message = format!("{} has messages, but no topic id", replica.path().display());
@@ -158,7 +158,7 @@ pub(super) fn index_partitions<'a>(disks: &'a [Disk<'a>], notes: &mut Notes) -> 
         }
         for old in disk.dir.recovery_backups.iter().map(|(_, backup)| backup.join("old")) {
             let Ok(dir) = LogDir::read(&old, disk.node.log.options()) else { continue };
-            for partition in dir.partitions.iter().filter(|partition| partition.has_messages()) {
+            for partition in dir.partitions.iter().filter(|partition| partition.may_have_messages()) {
                 notes.add(NoteCode::SetAsideEarlier, old.join(&*partition.name).display(), "");
             }
         }
@@ -176,7 +176,7 @@ pub(super) fn entry_checksums(dir: &LogDir, summaries: &[PartitionSummary]) -> R
             (dir.name.to_string(), log.gaps.iter().map(checksum).fold(checksum(&ends), u32::wrapping_add))
         })
         .collect();
-    if let Ok((bytes, _)) = files.head(&dir.path.join(META_PROPERTIES), 1 << 20) {
+    if let Ok((bytes, _)) = files.head_and_size(&dir.path.join(META_PROPERTIES), 1 << 20) {
         sums.insert(META_PROPERTIES.to_owned(), crc32c(&bytes));
     }
     let metadata = dir.path.join(METADATA_DIR);

@@ -57,7 +57,7 @@ pub struct Recovery {
     /// The copy that it starts from; `None` if no metadata is left.
     pub source: Option<SourceCopy>,
     /// The size of the repaired cluster.
-    pub outcome: RepairedCluster,
+    pub repaired_cluster: RepairedCluster,
     /// By section, losses first.
     pub notes: Vec<Note>,
     /// What `apply` needs.
@@ -162,7 +162,7 @@ pub fn recover(evidence: &Evidence, backups: &Evidence, options: &RecoverOptions
         NodePlanner::new(&disks, &copies, features.metadata_version.level, snapshot_id, options, &mut notes)?;
     let topics = topics::reconcile_with_disks(&copies, &dirs, &mut nodes, options, &mut notes)?;
     let content = snapshot::SnapshotContent { copies: &copies, nodes: &nodes, topics: &topics, features: &features };
-    let snapshot = content.write(snapshot_id.1, options, &mut notes)?;
+    let snapshot = content.to_snapshot_bytes(snapshot_id.1, options, &mut notes)?;
     let outcome = RepairedCluster {
         metadata_version: features.metadata_version.level,
         is_dynamic: !nodes.voter_endpoints.is_empty(),
@@ -174,5 +174,5 @@ pub fn recover(evidence: &Evidence, backups: &Evidence, options: &RecoverOptions
     let plan = nodes.into_plan(snapshot_id, features.metadata_version.level, snapshot)?;
     verify::check_repair(&plan, &outcome, &mut notes)?;
     let notes = notes.finish();
-    Ok(Recovery { source: copies.describe_source(), outcome, notes, plan })
+    Ok(Recovery { source: copies.source_summary(), repaired_cluster: outcome, notes, plan })
 }

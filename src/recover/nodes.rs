@@ -27,10 +27,10 @@ pub(super) type Endpoint = (String, String, u16);
 pub(super) struct NodePlanner<'a> {
     pub disks: &'a [Disk<'a>],
     /// The indexes of each node's disks.
-    disk_ranges: BTreeMap<i32, Range<usize>>,
+    disk_indexes_by_node: BTreeMap<i32, Range<usize>>,
     /// For each disk, its directory id after the repair and the changes to it.
     pub directory_ids: Vec<Uuid>,
-    plans: Vec<DiskPlan>,
+    disk_plans: Vec<DiskPlan>,
     cluster_id: String,
     pub brokers: Vec<i32>,
     pub controllers: Vec<i32>,
@@ -53,27 +53,27 @@ impl<'a> NodePlanner<'a> {
         }
         let mut nodes = Self {
             disks,
-            disk_ranges,
+            disk_indexes_by_node: disk_ranges,
             directory_ids: Vec::new(),
-            plans: Vec::new(),
+            disk_plans: Vec::new(),
             cluster_id: choose_cluster_id(disks, copies)?,
             brokers: Vec::new(),
             controllers: Vec::new(),
             voter_endpoints: BTreeMap::new(),
         };
         nodes.assign_roles(copies, options, notes)?;
-        for (id, range) in nodes.disk_ranges.clone() {
-            let metadata_disk = nodes.choose_metadata_disk(id, copies.image())?;
+        for (id, range) in nodes.disk_indexes_by_node.clone() {
+            let metadata_disk = nodes.choose_metadata_disk(id, copies.source_image())?;
             for index in range {
                 nodes.plan_disk(index, index == metadata_disk, level, snapshot_id, notes)?;
             }
         }
-        nodes.plan_quorum(copies.image(), level, options, notes)?;
+        nodes.plan_quorum(copies.source_image(), level, options, notes)?;
         Ok(nodes)
     }
 
     fn disks_of(&self, id: i32) -> &'a [Disk<'a>] {
-        self.disk_ranges.get(&id).map_or(&[], |range| &self.disks[range.clone()])
+        self.disk_indexes_by_node.get(&id).map_or(&[], |range| &self.disks[range.clone()])
     }
 
     pub(super) fn config(&self, id: i32) -> Option<&'a ServerProperties> {
@@ -87,16 +87,17 @@ impl<'a> NodePlanner<'a> {
 
     /// The directory ids of a broker's `log.dirs`.
     pub(super) fn data_dir_ids(&self, id: i32) -> Vec<Uuid> {
-        let range = self.disk_ranges.get(&id).cloned().unwrap_or_default();
+        let range = self.disk_indexes_by_node.get(&id).cloned().unwrap_or_default();
         let is_alone = range.len() == 1;
-        let has_own_disk = |index: usize| self.plans[index].has_metadata && self.disks[index].dir.partitions.is_empty();
+        let has_own_disk =
+            |index: usize| self.disk_plans[index].has_metadata && self.disks[index].dir.partitions.is_empty();
         let ids = range.filter(|&index| is_alone || !has_own_disk(index)).map(|index| self.directory_ids[index]);
         ids.filter(|id| *id != Uuid::ZERO).collect()
     }
 
     /// The directory id of the disk with a node's metadata.
     pub(super) fn metadata_dir_id(&self, id: i32) -> Uuid {
-        let index = self.plans.iter().position(|plan| plan.node == id && plan.has_metadata);
+        let index = self.disk_plans.iter().position(|plan| plan.node == id && plan.has_metadata);
         index.map_or(Uuid::ZERO, |index| self.directory_ids[index])
     }
 
@@ -111,9 +112,9 @@ impl<'a> NodePlanner<'a> {
             brokers.extend(image.cluster().brokers().keys());
             voters.extend(image.quorum().voter_ids().iter().map(|id| id.0));
         }
-        let configured = self.disk_ranges.keys().filter_map(|id| self.config(*id)?.static_voters().ok());
+        let configured = self.disk_indexes_by_node.keys().filter_map(|id| self.config(*id)?.static_voters().ok());
         voters.extend(configured.flatten().collect::<Vec<_>>());
-        let is_missing = |id: &&i32| !self.disk_ranges.contains_key(id) && !options.lost_nodes.contains(id);
+        let is_missing = |id: &&i32| !self.disk_indexes_by_node.contains_key(id) && !options.lost_nodes.contains(id);
         let missing: Vec<&i32> = brokers.union(&voters).filter(is_missing).collect();
         if !missing.is_empty() {
             let message = format!("the log directories of these nodes are not here: {}", missing.iter().join(", "));
@@ -122,14 +123,14 @@ impl<'a> NodePlanner<'a> {
             return Err(Reason::Incomplete.refuse(message, hint));
         }
         for id in &options.lost_nodes {
-            if self.disk_ranges.contains_key(id) {
+            if self.disk_indexes_by_node.contains_key(id) {
                 let message = format!("node {id} is declared lost, but its log directory is here");
                 return Err(Reason::UnusedOption.refuse(message, "leave out the option or the directory"));
             }
             let is_known = brokers.contains(id) || voters.contains(id);
             notes.add(NoteCode::LostNode, format!("node {id}"), if is_known { "" } else { "no metadata has this id" });
         }
-        for &id in self.disk_ranges.keys() {
+        for &id in self.disk_indexes_by_node.keys() {
             let roles = self.config(id).and_then(|file| file.get("process.roles"));
             let has_partitions = self.disks_of(id).iter().any(|disk| !disk.dir.partitions.is_empty());
             let is_broker = roles.map_or(has_partitions || brokers.contains(&id), |roles| roles.contains("broker"));
@@ -198,7 +199,7 @@ impl<'a> NodePlanner<'a> {
             disks.iter().map(shared).enumerate().max_set_by_key(|(_, shared)| *shared).into_iter().exactly_one().ok()
         };
         let index = with_log.first().copied().or((disks.len() == 1).then_some(0)).or_else(|| Some(disk_by_config()?.0));
-        index.map(|index| self.disk_ranges[&id].start + index).ok_or_else(|| {
+        index.map(|index| self.disk_indexes_by_node[&id].start + index).ok_or_else(|| {
             let message = format!("nothing shows which of {paths} is for the metadata of node {id}");
             Reason::NeedsOption
                 .refuse(message, format!("give its --server-properties, or create an empty {METADATA_DIR} there"))
@@ -231,7 +232,7 @@ impl<'a> NodePlanner<'a> {
         }
         let checksum = combine_checksums(&entry_checksums(dir, summaries)?);
         self.directory_ids.push(directory_id.unwrap_or(Uuid::ZERO));
-        self.plans.push(DiskPlan { node: *node_id, name, checksum, has_metadata, files, ..DiskPlan::default() });
+        self.disk_plans.push(DiskPlan { node: *node_id, name, checksum, has_metadata, files, ..DiskPlan::default() });
         Ok(())
     }
 
@@ -243,7 +244,7 @@ impl<'a> NodePlanner<'a> {
         notes: &mut Notes,
     ) -> Result<(), Refusal> {
         let lists = self
-            .disk_ranges
+            .disk_indexes_by_node
             .keys()
             .filter_map(|id| self.config(*id))
             .map(|file| (file, file.static_voters().unwrap_or_default().into_iter().collect::<BTreeSet<i32>>()));
@@ -296,19 +297,19 @@ impl<'a> NodePlanner<'a> {
     /// Takes a directory out of Kafka's reach. It never touches one that is already a stray.
     pub(super) fn set_aside(&mut self, replica: &Replica<'_>) {
         if replica.dir.suffix != Some(DirSuffix::Stray) {
-            self.plans[replica.disk_index].set_aside.push(replica.dir.name.to_string());
+            self.disk_plans[replica.disk_index].set_aside.push(replica.dir.name.to_string());
         }
     }
 
     /// Replaces a partition's list of epochs by one that only says that `epoch` wrote its last message.
     pub(super) fn replace_epoch_checkpoint(&mut self, replica: &Replica<'_>, epoch: Epoch) {
         let text = format!("0\n1\n{epoch} {}\n", replica.summary.end_offset.plus(-1));
-        self.plans[replica.disk_index].files.insert(format!("{}/{EPOCH_CHECKPOINT_FILE}", replica.dir.name), text);
+        self.disk_plans[replica.disk_index].files.insert(format!("{}/{EPOCH_CHECKPOINT_FILE}", replica.dir.name), text);
     }
 
     /// Gives a directory its plain name again.
     pub(super) fn restore_dir_name(&mut self, replica: &Replica<'_>) {
-        self.plans[replica.disk_index].restore.push(replica.dir.name.to_string());
+        self.disk_plans[replica.disk_index].restore.push(replica.dir.name.to_string());
     }
 
     pub(super) fn into_plan(
@@ -317,10 +318,10 @@ impl<'a> NodePlanner<'a> {
         metadata_version: i16,
         snapshot: Vec<u8>,
     ) -> Result<RecoveryPlan, Refusal> {
-        for (disk, plan) in self.disks.iter().zip(&mut self.plans) {
+        for (disk, plan) in self.disks.iter().zip(&mut self.disk_plans) {
             remove_checkpoints_of_replaced_dirs(disk, plan)?;
         }
-        let (cluster_id, disks) = (self.cluster_id, self.plans);
+        let (cluster_id, disks) = (self.cluster_id, self.disk_plans);
         Ok(RecoveryPlan { cluster_id, end_offset, epoch, metadata_version, disks, snapshot })
     }
 }
@@ -333,8 +334,9 @@ fn remove_checkpoints_of_replaced_dirs(disk: &Disk<'_>, plan: &mut DiskPlan) -> 
     for name in OFFSET_CHECKPOINT_FILES.into_iter().filter(|_| !replaced.is_empty()) {
         let path = disk.dir.path.join(name);
         let Ok(files) = disk.node.log.options().open_storage(&path) else { continue };
-        let (bytes, _) =
-            files.head(&path, u64::MAX).map_err(|error| super::log_dir_scan::refuse_unreadable(&path, error))?;
+        let (bytes, _) = files
+            .head_and_size(&path, u64::MAX)
+            .map_err(|error| super::log_dir_scan::refuse_unreadable(&path, error))?;
         let text = String::from_utf8_lossy(&bytes);
         let kept: Vec<&str> =
             text.lines().skip(2).filter(|line| !replaced.contains(&line.split(' ').take(2).join("-"))).collect();

@@ -100,16 +100,16 @@ impl RecoveryPlan {
 
     /// A checksum of all of it, by which people and `apply` recognize it.
     pub fn id(&self) -> String {
-        format!("{:08x}", crc32c_append(crc32c(&self.header()), &self.snapshot))
+        format!("{:08x}", crc32c_append(crc32c(&self.json_header()), &self.snapshot))
     }
 
-    fn header(&self) -> Vec<u8> {
+    fn json_header(&self) -> Vec<u8> {
         serde_json::to_vec(self).unwrap_or_default()
     }
 
     /// The content of its file.
     pub fn to_bytes(&self) -> Vec<u8> {
-        [format!("{MAGIC} {}\n", self.id()).as_bytes(), &self.header(), b"\n", &self.snapshot].concat()
+        [format!("{MAGIC} {}\n", self.id()).as_bytes(), &self.json_header(), b"\n", &self.snapshot].concat()
     }
 
     /// Reads the content of a plan file.

@@ -72,9 +72,10 @@ impl ReplicaPlacer<'_, '_, '_> {
         let rank =
             |replica: &Replica<'_>| old.replicas.iter().position(|id| *id == replica.broker()).unwrap_or(usize::MAX);
         let mut all = all.to_vec();
-        let compacted_below = all.iter().filter_map(|own| own.dir.offset_in(&own.disk.dir.compacted_offsets)).max();
+        let compacted_below = all.iter().filter_map(|own| own.dir.offset_in(&own.disk.dir.cleaner_offsets)).max();
         for own in &mut all {
-            own.gaps = if topic.may_be_compacted() { &[] } else { own.summary.gaps_after(compacted_below) };
+            own.unexplained_gaps =
+                if topic.may_be_compacted() { &[] } else { own.summary.unexplained_gaps(compacted_below) };
         }
         // Among equals the most complete log leads, then the longest: followers drop what is before their leader's start.
         all.sort_by_key(|own| {
@@ -140,7 +141,7 @@ impl ReplicaPlacer<'_, '_, '_> {
                 .collect(),
             None => replicas.clone(),
         };
-        loses_messages |= self.note_missing_segments(&all, subject) | self.note_missing_messages(&old, &used, subject);
+        loses_messages |= self.note_missing_segments(&all, subject) | self.note_lost_log_end(&old, &used, subject);
         if loses_messages && topic.name == CONSUMER_OFFSETS_TOPIC {
             self.notes.add(NoteCode::GroupOffsets, subject, "it loses messages");
         }
@@ -205,7 +206,7 @@ impl ReplicaPlacer<'_, '_, '_> {
     }
 
     /// Announces the newest messages, if no disk has them. Returns whether there may be any.
-    fn note_missing_messages(&mut self, old: &Assignment, used: &[Replica<'_>], subject: &str) -> bool {
+    fn note_lost_log_end(&mut self, old: &Assignment, used: &[Replica<'_>], subject: &str) -> bool {
         let Some(leader) = used.first() else {
             self.notes.add(NoteCode::NoReplica, subject, "");
             return true;
@@ -251,7 +252,7 @@ impl ReplicaPlacer<'_, '_, '_> {
         let split =
             self.copies.split_brain.as_ref().filter(|split| split.separates(replica.disk.node, leader.disk.node));
         let is_shared =
-            |epoch: &Epoch| split.is_none_or(|split| Some(*epoch) <= split.last_common_epoch(topic.id, number));
+            |epoch: &Epoch| split.is_none_or(|split| Some(*epoch) <= split.last_common_leader_epoch(topic.id, number));
         let has = |log: &Replica<'_>, epoch: &Epoch| {
             log.summary.last_epoch == Some(*epoch) || log.summary.epochs.iter().any(|(own, _)| own == epoch)
         };
@@ -286,6 +287,6 @@ fn differs_by_lost_segments(replica: &Replica<'_>, leader: &Replica<'_>) -> bool
         one.summary.lost_prefix().is_some() && one.summary.start_offset > other.summary.start_offset
     };
     let is_corrupt = replica.summary.end_behind_damage.is_some() && !std::ptr::eq(replica.summary, leader.summary);
-    let hides_messages = is_corrupt || replica.gaps.iter().any(|gap| leader.summary.has_any_in(gap));
+    let hides_messages = is_corrupt || replica.unexplained_gaps.iter().any(|gap| leader.summary.has_any_in(gap));
     starts_later(replica, leader) || starts_later(leader, replica) || hides_messages
 }

@@ -12,7 +12,7 @@ use crate::kafka::features::ELR_VERSION;
 use crate::kafka::levels;
 use crate::log::writer::SnapshotWriter;
 use crate::model::Id;
-use crate::model::availability::MIN_ISR;
+use crate::model::availability::MIN_ISR_KEY;
 use crate::record::{Fields, KRaftVersionRecord, RecordBuilder, VotersRecord, fields, record};
 use crate::source::RecordRef;
 use std::collections::BTreeSet;
@@ -40,13 +40,18 @@ fn config_record(kind: ConfigResourceType, name: &str, key: &str, value: &str) -
 
 impl SnapshotContent<'_> {
     // Kafka: MetadataImage.write has this order.
-    pub(super) fn write(&self, epoch: Epoch, options: &RecoverOptions, notes: &mut Notes) -> Result<Vec<u8>, Refusal> {
-        let time = self.copies.image().map_or(Timestamp(0), |image| image.provenance().time.max(Timestamp(0)));
+    pub(super) fn to_snapshot_bytes(
+        &self,
+        epoch: Epoch,
+        options: &RecoverOptions,
+        notes: &mut Notes,
+    ) -> Result<Vec<u8>, Refusal> {
+        let time = self.copies.source_image().map_or(Timestamp(0), |image| image.provenance().time.max(Timestamp(0)));
         let control = self.quorum_records()?;
         let control: Vec<(i16, &[u8])> = control.iter().map(|(kind, value)| (*kind, value.as_slice())).collect();
         let mut writer = SnapshotWriter::new(epoch, time, time, &control);
         let mut push = |record: RecordBuilder| encode(&record).map(|value| writer.push(&value));
-        let others = self.features.others.iter().map(|(name, level)| (name.as_str(), *level));
+        let others = self.features.other_features.iter().map(|(name, level)| (name.as_str(), *level));
         for (name, level) in [(METADATA_VERSION, self.features.metadata_version.level)].into_iter().chain(others) {
             push(record("FeatureLevelRecord", 0).set("Name", name).set("FeatureLevel", level))?;
         }
@@ -60,13 +65,13 @@ impl SnapshotContent<'_> {
                 .try_for_each(|(key, value)| push(config_record(ConfigResourceType::TOPIC, &topic.name, key, value)))?;
         }
         // Kafka: ActivationRecordsGenerator sets it for a new cluster, since eligible leader replicas depend on it.
-        if self.features.is_guess && self.features.others.contains_key(ELR_VERSION) {
-            let value = self.nodes.static_config_values(MIN_ISR).next().unwrap_or("1");
-            push(config_record(ConfigResourceType::BROKER, "", MIN_ISR, value))?;
+        if self.features.is_guess && self.features.other_features.contains_key(ELR_VERSION) {
+            let value = self.nodes.static_config_values(MIN_ISR_KEY).next().unwrap_or("1");
+            push(config_record(ConfigResourceType::BROKER, "", MIN_ISR_KEY, value))?;
         }
         push(record("ProducerIdsRecord", 0).set("BrokerId", -1).set("NextProducerId", self.next_producer_id()?))?;
-        if let Some(image) = self.copies.image() {
-            let handles = self.unchanged_records(image, options, notes);
+        if let Some(image) = self.copies.source_image() {
+            let handles = self.records_to_copy(image, options, notes);
             handles
                 .into_iter()
                 .filter_map(|handle| image.log().record_value(handle))
@@ -106,9 +111,9 @@ impl SnapshotContent<'_> {
         if level.level >= levels::DIRECTORY_ASSIGNMENT {
             new = new.set("LogDirs", self.nodes.data_dir_ids(id));
         }
-        let old = self.copies.image().and_then(|image| image.broker_view(image.cluster().brokers().get(&id)?));
+        let old = self.copies.source_image().and_then(|image| image.broker_view(image.cluster().brokers().get(&id)?));
         let Some(old) = old.map(|view| view.registration) else {
-            let others = self.features.others.iter().map(|(name, level)| range(name, 0, *level));
+            let others = self.features.other_features.iter().map(|(name, level)| range(name, 0, *level));
             let features: Vec<Fields> = others.chain([range(METADATA_VERSION, level.level, level.level)]).collect();
             return new.set("Features", features).set("Rack", None::<&str>);
         };
@@ -156,7 +161,7 @@ impl SnapshotContent<'_> {
     }
 
     /// The records that are copied as they are. Each of their types has only one version.
-    fn unchanged_records(&self, image: &Image, options: &RecoverOptions, notes: &mut Notes) -> Vec<RecordRef> {
+    fn records_to_copy(&self, image: &Image, options: &RecoverOptions, notes: &mut Notes) -> Vec<RecordRef> {
         let controllers = image.cluster().controllers().values().filter(|own| !options.lost_nodes.contains(&own.id));
         let mut handles: Vec<RecordRef> = controllers.map(|own| own.registration).collect();
         handles.extend(image.zk_migration().map(|(_, handle)| handle));

@@ -28,7 +28,7 @@ pub(super) struct MetadataCopy<'a> {
     /// The topics on the disks that its log deletes. Only known for heads.
     pub deleted_topics: BTreeMap<Uuid, TopicDefinition>,
     /// How many of the topics on the disks it has or deletes.
-    known_topic_count: usize,
+    known_disk_topic_count: usize,
 }
 
 /// All copies of the metadata.
@@ -54,12 +54,12 @@ impl SplitBrain<'_> {
     pub(super) fn separates(&self, one: &Node, other: &Node) -> bool {
         let side = |node: &Node| {
             let has_node = |index: &usize| std::ptr::eq(&*self.cluster.nodes[*index], node);
-            self.cluster.histories.iter().position(|history| history.nodes.iter().any(has_node))
+            self.cluster.lineages.iter().position(|history| history.nodes.iter().any(has_node))
         };
         side(one) != side(other) || !one.has_records() || !other.has_records()
     }
 
-    pub(super) fn last_common_epoch(&self, topic: Uuid, partition: i32) -> Option<Epoch> {
+    pub(super) fn last_common_leader_epoch(&self, topic: Uuid, partition: i32) -> Option<Epoch> {
         Some(self.last_common_state.as_ref()?.image().topics().by_id(topic)?.partition(partition)?.leader_epoch())
     }
 }
@@ -68,7 +68,7 @@ impl SplitBrain<'_> {
 fn leaves_state_incomplete(node: &Node, defect: &Defect) -> bool {
     let file = defect.location.file.as_deref();
     let is_in_base = file.is_some() && file == node.log.snapshot().map(|snapshot| &*snapshot.path);
-    let last = defect.lost.as_ref().and_then(|lost| lost.offsets).map(|(_, last)| last);
+    let last = defect.lost.as_ref().and_then(|lost| lost.first_and_last_offset).map(|(_, last)| last);
     let is_replayed = file.is_some_and(|file| node.log.has_segment(file))
         && (last.is_none() && defect.code < Code::BadFrame
             || last.or(defect.location.offset).is_none_or(|offset| offset >= node.log.first_applied_offset()));
@@ -97,7 +97,7 @@ impl<'a> MetadataCopy<'a> {
             let epoch = node.log.batch_at_offset(end.plus(-1)).map(|batch| batch.header.epoch);
             (epoch.max(node.log.snapshot().and_then(|file| file.kind.epoch())).unwrap_or(Epoch(-1)), end)
         };
-        Self { node, has_damaged_header, complete_until, deleted_topics: BTreeMap::new(), known_topic_count: 0 }
+        Self { node, has_damaged_header, complete_until, deleted_topics: BTreeMap::new(), known_disk_topic_count: 0 }
     }
 
     pub(super) fn image(&self) -> &'a Image {
@@ -107,7 +107,7 @@ impl<'a> MetadataCopy<'a> {
     /// Whether both come from one cluster's life, and not from before and after formatting.
     fn shares_history(&self, other: &Self) -> bool {
         let shares_topic = self.image().topics().iter().any(|own| other.image().topics().by_id(own.id()).is_some());
-        shares_topic || overlap(&self.node.log, &other.node.log).common_records > 0
+        shares_topic || overlap(&self.node.log, &other.node.log).common_record_count > 0
     }
 
     /// Whether `other` has all that this copy has.
@@ -135,7 +135,7 @@ impl<'a> MetadataCopy<'a> {
                 }
             });
         }
-        self.known_topic_count = dirs.by_topic.len() - unknown + self.deleted_topics.len();
+        self.known_disk_topic_count = dirs.by_topic.len() - unknown + self.deleted_topics.len();
     }
 
     fn refuse_unknown_records(&self) -> Result<(), Refusal> {
@@ -191,7 +191,7 @@ impl<'a> MetadataCopies<'a> {
                 branch_tips.push(copy);
             }
         }
-        branch_tips.sort_by_key(|copy| Reverse((is_chosen(copy), copy.known_topic_count)));
+        branch_tips.sort_by_key(|copy| Reverse((is_chosen(copy), copy.known_disk_topic_count)));
         let split_brain = evidence.clusters.iter().find_map(|cluster| {
             let forks = cluster.forks.iter().filter(|fork| matches!(fork.kind, ForkKind::SplitBrain | ForkKind::Reset));
             let last = forks.map(|fork| fork.last_common).min()?;
@@ -207,24 +207,24 @@ impl<'a> MetadataCopies<'a> {
         self.branch_tips.first()
     }
 
-    pub(super) fn image(&self) -> Option<&'a Image> {
+    pub(super) fn source_image(&self) -> Option<&'a Image> {
         self.source().map(MetadataCopy::image)
     }
 
     /// The states of the source, and of the other heads that know a topic on the disks.
     pub(super) fn relevant_images(&self) -> impl Iterator<Item = &'a Image> {
-        let others = self.branch_tips.iter().skip(1).filter(|copy| copy.known_topic_count > 0);
+        let others = self.branch_tips.iter().skip(1).filter(|copy| copy.known_disk_topic_count > 0);
         self.source().into_iter().chain(others).map(MetadataCopy::image)
     }
 
     /// Whether the metadata of the topics on the disks is gone, as after formatting all nodes.
     pub(super) fn source_lacks_all_disk_topics(&self) -> bool {
-        self.source().is_none_or(|source| source.known_topic_count == 0 && self.disk_topic_count > 0)
+        self.source().is_none_or(|source| source.known_disk_topic_count == 0 && self.disk_topic_count > 0)
     }
 
     /// Whether the disks have topics that the source knows nothing of.
     pub(super) fn source_lacks_any_disk_topic(&self) -> bool {
-        self.source().is_none_or(|source| source.known_topic_count < self.disk_topic_count)
+        self.source().is_none_or(|source| source.known_disk_topic_count < self.disk_topic_count)
     }
 
     /// The end offset and the epoch of the new snapshot.
@@ -239,18 +239,20 @@ impl<'a> MetadataCopies<'a> {
         Ok((end.plus(OFFSET_MARGIN), Epoch(epoch.0 + EPOCH_MARGIN)))
     }
 
-    pub(super) fn describe_source(&self) -> Option<SourceCopy> {
+    pub(super) fn source_summary(&self) -> Option<SourceCopy> {
         let source = self.source()?;
         let why = match self.branch_tips.get(1) {
             _ if self.has_explicit_source => "--source names it",
-            Some(next) if next.known_topic_count < source.known_topic_count => "no other copy knows as many topics",
+            Some(next) if next.known_disk_topic_count < source.known_disk_topic_count => {
+                "no other copy knows as many topics"
+            }
             Some(_) => "no other copy is complete up to a later epoch and offset",
             None if self.superseded.is_empty() => "it is the only copy",
             None => "it has all that the other copies have",
         };
         let reason = format!(
             "{why}; it knows {} of the {} topics on the disks",
-            source.known_topic_count, self.disk_topic_count
+            source.known_disk_topic_count, self.disk_topic_count
         );
         let last = source.image().provenance();
         let path = source.node.path().display().to_string();

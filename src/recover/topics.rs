@@ -37,9 +37,9 @@ pub(super) struct TopicDefinition {
 /// Where a topic comes from.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum TopicOrigin {
-    Source,
+    SourceCopy,
     OtherCopy,
-    Disks,
+    DisksOnly,
 }
 
 struct CandidateTopic<'a> {
@@ -85,7 +85,7 @@ impl TopicDefinition {
             || self.configs.get(CLEANUP_POLICY).is_some_and(|own| own.contains("compact"))
     }
 
-    fn subject(&self) -> String {
+    fn note_subject(&self) -> String {
         format!("topic:{}", self.name)
     }
 
@@ -109,7 +109,7 @@ impl<'a> CandidateTopic<'a> {
     fn discard(&self, code: NoteCode, nodes: &mut NodePlanner<'_>, notes: &mut Notes) {
         self.replicas().for_each(|replica| nodes.set_aside(replica));
         if code == NoteCode::NameTaken || self.replicas().any(Replica::has_messages) {
-            notes.add(code, self.topic.subject(), self.describe());
+            notes.add(code, self.topic.note_subject(), self.describe());
         }
     }
 }
@@ -122,13 +122,16 @@ pub(super) fn reconcile_with_disks(
     options: &RecoverOptions,
     notes: &mut Notes,
 ) -> Result<Vec<TopicDefinition>, Refusal> {
-    dirs.without_id.iter().filter(|replica| replica.dir.suffix.is_none()).for_each(|replica| nodes.set_aside(replica));
+    dirs.without_topic_id
+        .iter()
+        .filter(|replica| replica.dir.suffix.is_none())
+        .for_each(|replica| nodes.set_aside(replica));
     let wanted = collect_candidates(copies, dirs, nodes, options, notes)?;
     let wanted = resolve_name_conflicts(wanted, nodes, options, notes)?;
     check_supported(&wanted, nodes)?;
     let is_set = |key: &str| {
         wanted.iter().any(|own| own.topic.configs.contains_key(key))
-            || copies.image().is_some_and(|image| image.configs().iter().any(|(_, own)| own.contains_key(key)))
+            || copies.source_image().is_some_and(|image| image.configs().iter().any(|(_, own)| own.contains_key(key)))
     };
     if let Some(key) = options.drop_configs.iter().find(|key| !is_set(key)) {
         let message = format!("--drop-config {key}: no dynamic config has this key");
@@ -153,26 +156,26 @@ pub(super) fn reconcile_with_disks(
     let drops_retention =
         options.drop_configs.iter().any(|key| key.contains("retention") || key.contains(CLEANUP_POLICY));
     let disables_retention = !options.keep_retention && (has_stale_metadata || has_disputed_config || drops_retention);
-    let allows_unclean = may_elect_unclean(copies.image(), nodes);
+    let allows_unclean = may_elect_unclean(copies.source_image(), nodes);
     let mut topics = Vec::new();
     for CandidateTopic { mut topic, origin, dirs } in wanted {
-        let has_stale_metadata = has_stale_metadata || origin != TopicOrigin::Source;
+        let has_stale_metadata = has_stale_metadata || origin != TopicOrigin::SourceCopy;
         ReplicaPlacer { copies, nodes, notes, has_stale_metadata }.place_topic(
             &mut topic,
             dirs,
-            origin != TopicOrigin::Disks,
+            origin != TopicOrigin::DisksOnly,
         );
         let old_retention = RETENTION_KEYS.map(|key| (key, topic.configs.get(key).cloned()));
         for key in options.drop_configs.iter().filter(|key| topic.configs.remove(*key).is_some()) {
             notes.add(NoteCode::DroppedConfig, format!("config:TOPIC:{}/{key}", topic.name), "");
         }
-        if origin == TopicOrigin::Disks {
+        if origin == TopicOrigin::DisksOnly {
             let is_compacted = COMPACTED_TOPICS.contains(&&*topic.name);
             topic.configs.insert(CLEANUP_POLICY.into(), if is_compacted { "compact" } else { "delete" }.into());
             topic.configs.extend(RETENTION_KEYS.map(|key| (key.into(), "-1".into())));
             notes.add(
                 NoteCode::AdoptedTopic,
-                topic.subject(),
+                topic.note_subject(),
                 counted(topic.partitions.len(), "partition", "partitions"),
             );
         } else if disables_retention && topic.config_equals(CLEANUP_POLICY, "compact") != Some(true) {
@@ -180,13 +183,13 @@ pub(super) fn reconcile_with_disks(
             let mut old = old_retention.iter().filter(|(_, value)| value.as_deref() != Some("-1")).peekable();
             if old.peek().is_some() {
                 let old = old.map(|(key, value)| format!("{key} was {}", value.as_deref().unwrap_or("not set")));
-                notes.add(NoteCode::RetentionOff, topic.subject(), { old }.join(", "));
+                notes.add(NoteCode::RetentionOff, topic.note_subject(), { old }.join(", "));
             }
         }
         let has_lagging = topic.partitions.values().any(|own| own.isr.len() < own.replicas.len());
         if has_lagging && topic.config_equals(UNCLEAN_ELECTION, "true").unwrap_or(allows_unclean) {
             topic.configs.insert(UNCLEAN_ELECTION.into(), "false".into());
-            notes.add(NoteCode::UncleanElectionOff, topic.subject(), "");
+            notes.add(NoteCode::UncleanElectionOff, topic.note_subject(), "");
         }
         topics.push(topic);
     }
@@ -224,7 +227,7 @@ fn collect_candidates<'a>(
     options: &RecoverOptions,
     notes: &mut Notes,
 ) -> Result<Vec<CandidateTopic<'a>>, Refusal> {
-    let known = copies.image().into_iter().flat_map(|image| image.topics().iter().map(|topic| topic.id()));
+    let known = copies.source_image().into_iter().flat_map(|image| image.topics().iter().map(|topic| topic.id()));
     let (mut all, mut unused): (Vec<_>, BTreeSet<&String>) = (Vec::new(), options.undelete.iter().collect());
     for id in known.chain(dirs.by_topic.keys().copied()).collect::<BTreeSet<_>>() {
         let dirs = dirs.by_topic.get(&id).unwrap_or(&NO_DIRS);
@@ -235,7 +238,7 @@ fn collect_candidates<'a>(
         let (topic, origin, is_deleted) = find_definition(copies, id).unwrap_or_else(|| {
             let name = dirs.values().flatten().next().map_or("", |replica| replica.dir.topic());
             // Configs that were set after a lost TopicRecord.
-            let image = copies.image().filter(|image| image.topics().by_name(name).is_none());
+            let image = copies.source_image().filter(|image| image.topics().by_name(name).is_none());
             let configs = image.map(|image| read_configs(image.records(), topic_configs(image, name)));
             let topic = TopicDefinition {
                 name: name.to_owned(),
@@ -243,7 +246,7 @@ fn collect_candidates<'a>(
                 configs: configs.unwrap_or_default(),
                 ..TopicDefinition::default()
             };
-            (topic, TopicOrigin::Disks, has_only_suffixes(&[DirSuffix::Delete]))
+            (topic, TopicOrigin::DisksOnly, has_only_suffixes(&[DirSuffix::Delete]))
         });
         let wanted = CandidateTopic { topic, origin, dirs };
         if let Some(replica) = wanted.replicas().find(|replica| replica.dir.topic() != wanted.topic.name) {
@@ -260,16 +263,16 @@ fn collect_candidates<'a>(
         }
         if is_deleted || has_only_suffixes(&[DirSuffix::Delete]) {
             names.iter().for_each(|name| _ = unused.remove(name));
-            notes.add(NoteCode::GroupOffsets, wanted.topic.subject(), "Kafka deletes them with the topic");
+            notes.add(NoteCode::GroupOffsets, wanted.topic.note_subject(), "Kafka deletes them with the topic");
         }
         if !is_deleted
             && (has_only_suffixes(&[DirSuffix::Delete])
-                || origin == TopicOrigin::Disks && has_only_suffixes(&[DirSuffix::Stray, DirSuffix::Delete]))
+                || origin == TopicOrigin::DisksOnly && has_only_suffixes(&[DirSuffix::Stray, DirSuffix::Delete]))
         {
-            notes.add(NoteCode::StrayTopic, wanted.topic.subject(), wanted.describe());
+            notes.add(NoteCode::StrayTopic, wanted.topic.note_subject(), wanted.describe());
         }
         if origin == TopicOrigin::OtherCopy {
-            notes.add(NoteCode::RestoredTopic, wanted.topic.subject(), wanted.describe());
+            notes.add(NoteCode::RestoredTopic, wanted.topic.note_subject(), wanted.describe());
         }
         all.push(wanted);
     }
@@ -284,8 +287,8 @@ fn collect_candidates<'a>(
 
 /// A topic according to the metadata, and whether it was deleted.
 fn find_definition(copies: &MetadataCopies<'_>, id: Uuid) -> Option<(TopicDefinition, TopicOrigin, bool)> {
-    if let Some(topic) = TopicDefinition::from_image(copies.image()?, id) {
-        return Some((topic, TopicOrigin::Source, false));
+    if let Some(topic) = TopicDefinition::from_image(copies.source_image()?, id) {
+        return Some((topic, TopicOrigin::SourceCopy, false));
     }
     let deleted_topics = copies.branch_tips.iter().find_map(|copy| Some((copy.deleted_topics.get(&id)?.clone(), true)));
     let elsewhere = || {
@@ -321,7 +324,7 @@ fn resolve_name_conflicts<'a>(
                 u8::from(own.replicas().any(Replica::has_messages))
             }
         };
-        same_name_topics.sort_by_cached_key(|own| (name_priority(own), own.origin == TopicOrigin::Source));
+        same_name_topics.sort_by_cached_key(|own| (name_priority(own), own.origin == TopicOrigin::SourceCopy));
         if let [.., second, first] = same_name_topics.as_slice()
             && name_priority(second) > 0
             && name_priority(second) == name_priority(first)

@@ -1,6 +1,6 @@
 //! An answer as people read it: built once, drawn by the command line and by the browser.
 //!
-//! Texts in it are raw; [`Page::lines`] escapes them.
+//! Texts in it are raw; [`Page::pane_lines`] escapes them.
 
 pub(crate) mod formats;
 pub(crate) mod pages;
@@ -10,11 +10,11 @@ mod wrap;
 
 pub(crate) use pages::change::{UNKNOWN_DELETER_NOTE, action_mark, event_summary, event_tone, field_rows};
 pub(crate) use pages::compare_and_verify::describe_agreement;
-pub use pages::details::details;
+pub use pages::details::details_page;
 pub(crate) use pages::details::stopped_cluster_note;
 pub(crate) use pages::info::{cluster_label, describe_collisions, evidence_gaps_row, roles};
 pub(crate) use pages::plan::{fix_rows, loss_rows, step_rows};
-pub(crate) use pages::preflight::preflight;
+pub(crate) use pages::preflight::preflight_page;
 pub(crate) use pages::problem::{evidence_rows, partition_filter_for};
 pub(crate) use wrap::wrap_text;
 
@@ -86,7 +86,7 @@ impl Row {
     }
 
     /// `and 5 more`, if a list left out any entries.
-    pub(crate) fn more(count: u64) -> Option<Self> {
+    pub(crate) fn and_n_more(count: u64) -> Option<Self> {
         (count > 0).then(|| Self::new("", format!("and {} more", Thousands(count))))
     }
 
@@ -152,11 +152,11 @@ impl Page {
 
     /// The lines at a width in columns. Without one nothing is wrapped, as for a pipe. A command that is too
     /// wide is continued with backslashes, since a pane would cut it off.
-    pub fn lines(&self, width: Option<usize>) -> Vec<StyledLine> {
+    pub fn pane_lines(&self, width: Option<usize>) -> Vec<StyledLine> {
         self.lay_out(width, true)
     }
 
-    /// Like [`Page::lines`], but each command stays on one line. A terminal folds it, and it can be pasted as it is.
+    /// Like [`Page::pane_lines`], but each command stays on one line. A terminal folds it, and it can be pasted as it is.
     pub(crate) fn terminal_lines(&self, width: Option<usize>) -> Vec<StyledLine> {
         self.lay_out(width, false)
     }
@@ -284,9 +284,9 @@ mod tests {
     fn wrapped_row_keeps_link_on_every_line() {
         let mut page = Page::default();
         page.rows(vec![Row::new("topic", "word ".repeat(20).trim_end()).with_link("/x")]);
-        let lines = page.lines(Some(60));
+        let lines = page.pane_lines(Some(60));
         assert_eq!(lines.len(), 3);
         assert!(lines.iter().all(|line| line.link.as_deref() == Some("/x")));
-        assert_eq!(page.lines(None).len(), 1);
+        assert_eq!(page.pane_lines(None).len(), 1);
     }
 }

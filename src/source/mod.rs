@@ -126,7 +126,7 @@ const MIN_MAPPED_SIZE: u64 = 1 << 20;
 
 /// Opens a file read-only, without locking. Its length is read once, here.
 fn read_or_map(path: &Path, mmap: bool) -> io::Result<Bytes> {
-    let file = open(path)?;
+    let file = open_with_pipe_timeout(path)?;
     let metadata = file.metadata()?;
     if metadata.is_dir() {
         return Err(io::ErrorKind::IsADirectory.into());
@@ -171,7 +171,7 @@ pub(crate) const STDIN: &str = "-";
 const PIPE_OPEN_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Opens a file, with a timeout for named pipes, which block until there is a writer.
-fn open(path: &Path) -> io::Result<File> {
+fn open_with_pipe_timeout(path: &Path) -> io::Result<File> {
     if path == Path::new(STDIN) {
         let stdin = std::os::fd::AsFd::as_fd(&io::stdin()).try_clone_to_owned();
         return stdin.map(File::from);

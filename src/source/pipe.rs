@@ -1,6 +1,6 @@
 //! Piped input, which can be read only once and may never end.
 
-use super::open;
+use super::open_with_pipe_timeout;
 use std::io::{self, BufRead, Read};
 use std::path::Path;
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
@@ -22,7 +22,7 @@ impl PipeReader {
     pub(super) fn open(path: &Path) -> io::Result<Self> {
         /// The size of one read from the pipe.
         const CHUNK_SIZE: usize = 64 << 10;
-        let mut file = open(path)?;
+        let mut file = open_with_pipe_timeout(path)?;
         if io::IsTerminal::is_terminal(&file) {
             return Err(io::Error::other("it is a terminal: pipe a tar of a log directory into it, or give a path"));
         }

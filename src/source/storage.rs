@@ -28,7 +28,7 @@ pub(crate) enum Storage {
 /// Where the content of a path is, once overlays are resolved.
 enum ResolvedPath<'a> {
     Disk(Cow<'a, Path>),
-    Member(&'a Archive, Cow<'a, Path>),
+    ArchiveMember(&'a Archive, Cow<'a, Path>),
     Memory(&'a [u8]),
     Missing,
 }
@@ -76,7 +76,7 @@ impl Storage {
         let path = path.into();
         match self {
             Self::Disk => ResolvedPath::Disk(path),
-            Self::Archive(archive) => ResolvedPath::Member(archive, path),
+            Self::Archive(archive) => ResolvedPath::ArchiveMember(archive, path),
             Self::Overlay(base, overlay) => overlay.resolve(base, path),
         }
     }
@@ -87,7 +87,7 @@ impl Storage {
     }
 
     /// The archive defects that affect `path` or anything below it.
-    pub(crate) fn defects(&self, path: &Path) -> Defects {
+    pub(crate) fn archive_defects(&self, path: &Path) -> Defects {
         let archive = self.archive();
         archive.map_or_else(Defects::default, |archive| archive.defects(path))
     }
@@ -102,7 +102,7 @@ impl Storage {
     ) -> Result<BufferId> {
         let content = match self.resolve(path) {
             ResolvedPath::Disk(path) => read_or_map(&path, mmap).map(|bytes| (bytes, None)),
-            ResolvedPath::Member(archive, path) => archive.bytes(&path, None),
+            ResolvedPath::ArchiveMember(archive, path) => archive.bytes(&path, None),
             ResolvedPath::Memory(content) => Ok((Bytes::Owned(content.into()), None)),
             ResolvedPath::Missing => Err(io::ErrorKind::NotFound.into()),
         };
@@ -115,8 +115,8 @@ impl Storage {
     }
 
     /// Returns at most `limit` bytes from the start of a regular file, and its total size.
-    pub(crate) fn head(&self, path: &Path, limit: u64) -> io::Result<(Vec<u8>, u64)> {
-        if let ResolvedPath::Member(archive, path) = self.resolve(path) {
+    pub(crate) fn head_and_size(&self, path: &Path, limit: u64) -> io::Result<(Vec<u8>, u64)> {
+        if let ResolvedPath::ArchiveMember(archive, path) = self.resolve(path) {
             let start = FileReader::Memory(archive.bytes(&path, Some(limit))?.0);
             return Ok((start.read_at(0, limit)?, archive.size(&path).unwrap_or(0)));
         }
@@ -126,7 +126,7 @@ impl Storage {
 
     /// Returns at most `limit` bytes from the end of a regular file.
     pub(crate) fn tail(&self, path: &Path, limit: usize) -> io::Result<Vec<u8>> {
-        if let ResolvedPath::Member(archive, path) = self.resolve(path) {
+        if let ResolvedPath::ArchiveMember(archive, path) = self.resolve(path) {
             return archive.tail(&path, limit);
         }
         let file = self.reader(path)?;
@@ -137,7 +137,7 @@ impl Storage {
     pub(crate) fn reader(&self, path: &Path) -> io::Result<FileReader> {
         Ok(match self.resolve(path) {
             ResolvedPath::Disk(path) => FileReader::open(&path)?,
-            ResolvedPath::Member(archive, path) => FileReader::Memory(archive.bytes(&path, None)?.0),
+            ResolvedPath::ArchiveMember(archive, path) => FileReader::Memory(archive.bytes(&path, None)?.0),
             ResolvedPath::Memory(content) => FileReader::Memory(Bytes::Owned(content.into())),
             ResolvedPath::Missing => return Err(io::ErrorKind::NotFound.into()),
         })
@@ -147,7 +147,7 @@ impl Storage {
     fn stat(&self, path: &Path) -> Option<(EntryKind, u64)> {
         match self.resolve(path) {
             ResolvedPath::Disk(path) => path.metadata().ok().map(|m| (EntryKind::new(m.file_type()), m.len())),
-            ResolvedPath::Member(archive, path) => match archive.size(&path) {
+            ResolvedPath::ArchiveMember(archive, path) => match archive.size(&path) {
                 Some(size) => Some((EntryKind::File, size)),
                 None => archive.is_dir(&path).then_some((EntryKind::Dir, 0)),
             },
@@ -197,7 +197,7 @@ impl Storage {
             ResolvedPath::Disk(path) => {
                 path.metadata().ok().map(|m| FilePermissions { uid: m.uid(), gid: m.gid(), mode: m.mode() & 0o7777 })
             }
-            ResolvedPath::Member(archive, path) => archive.permissions(&path),
+            ResolvedPath::ArchiveMember(archive, path) => archive.permissions(&path),
             _ => None,
         }
     }
@@ -218,7 +218,7 @@ impl Storage {
                 Ok(archive.list(dir).ok_or(io::ErrorKind::NotFound)?.into_iter().filter_map(entry).collect())
             }
             Self::Overlay(base, overlay) => {
-                let mut entries = match overlay.find(dir) {
+                let mut entries = match overlay.find_covering_entry(dir) {
                     None => base.entries(dir)?,
                     Some((OverlayEntry::CopyOf(files, original), rest)) => {
                         files.entries(&original.iter().chain(rest).collect::<PathBuf>())?
@@ -358,12 +358,12 @@ impl Overlay {
     }
 
     /// The change that covers a path, and the rest of the path below it.
-    fn find<'p>(&self, path: &'p Path) -> Option<(&OverlayEntry, &'p Path)> {
+    fn find_covering_entry<'p>(&self, path: &'p Path) -> Option<(&OverlayEntry, &'p Path)> {
         path.ancestors().find_map(|ancestor| Some((self.0.get(ancestor)?, path.strip_prefix(ancestor).ok()?)))
     }
 
     fn resolve<'a>(&'a self, base: &'a Storage, path: Cow<'a, Path>) -> ResolvedPath<'a> {
-        match self.find(&path) {
+        match self.find_covering_entry(&path) {
             None => base.resolve(path),
             Some((OverlayEntry::CopyOf(files, original), rest)) => {
                 files.resolve(original.iter().chain(rest).collect::<PathBuf>())

@@ -43,7 +43,7 @@ const PROMPT_LINES: [&str; 16] = [
 ];
 
 pub(super) fn settings(executor: Executor) -> Settings {
-    Settings { secrets: Secrets::Masked, may_reveal_secrets: true, executor, cli_args: Vec::new(), now: None }
+    Settings { secrets: Secrets::Masked, may_reveal_secrets: true, executor, read_option_args: Vec::new(), now: None }
 }
 
 /// Reads a path as the browser does.
@@ -130,7 +130,7 @@ impl HeadlessApp {
 /// Logs that are read and diagnosed once, for many scripts to be played on.
 #[derive(Debug)]
 pub struct FuzzDriver {
-    logs: Vec<LoadedState>,
+    loaded_states: Vec<LoadedState>,
     /// The keys that are not printable ASCII.
     special_keys: Vec<Key>,
 }
@@ -152,7 +152,7 @@ impl FuzzDriver {
             logs.push(loaded);
         }
         let named = BINDINGS.iter().flat_map(|b| b.keys).copied().filter(|key| !matches!(key, Key::Char(_)));
-        Ok(Self { logs, special_keys: named.chain(UNUSUAL_CHARS.map(Key::Char)).collect() })
+        Ok(Self { loaded_states: logs, special_keys: named.chain(UNUSUAL_CHARS.map(Key::Char)).collect() })
     }
 
     /// Plays bytes as events: printable ASCII and `\n` are those keys, the rest are other keys, the mouse and sizes of
@@ -204,7 +204,7 @@ impl FuzzDriver {
     }
 
     fn load_action(&self, log: usize) -> Option<Action> {
-        let loaded = self.logs.get(log).or(self.logs.first())?;
+        let loaded = self.loaded_states.get(log).or(self.loaded_states.first())?;
         Some(Action::Loaded(Box::new(Ok(loaded.clone()))))
     }
 }

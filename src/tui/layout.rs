@@ -20,11 +20,11 @@ const MIN_HEIGHT_FOR_TABS: u16 = 16;
 /// The least height at which a panel is worth drawing, borders included.
 const MIN_PANEL_HEIGHT: u16 = 6;
 /// A panel that wants no more than this is completed before long lists grow.
-const SHORT_PANEL_HEIGHT: u16 = 14;
+const MAX_SHORT_PANEL_HEIGHT: u16 = 14;
 
 /// Where a view wants the details of its selection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Placement {
+pub(super) enum DetailPlacement {
     /// Beside the view from this width on, taking this percentage. On a narrower screen below, if there is room.
     Beside { min_width: u16, width_percent: u16 },
     /// Always below: the rows are wide, and the details explain them.
@@ -44,9 +44,9 @@ pub(super) struct LayoutRequest {
     pub(super) detail_lines: usize,
     pub(super) active_panel: usize,
     /// Whether the panels are those of the overview.
-    pub(super) is_dashboard: bool,
+    pub(super) is_overview: bool,
     pub(super) banner_lines: usize,
-    pub(super) detail_placement: Placement,
+    pub(super) detail_placement: DetailPlacement,
     /// Whether the user opened the details.
     pub(super) expands_details: bool,
     pub(super) has_time_bar: bool,
@@ -92,14 +92,14 @@ impl Layout {
                 .areas(Rect::new(0, 0, width, height));
         let wanted = request.panel_lines.iter().enumerate().map(|(index, lines)| match lines {
             0 if index == request.active_panel => bordered_height(1),
-            0 if !request.is_dashboard => 1,
+            0 if !request.is_overview => 1,
             _ => bordered_height(*lines),
         });
         let wanted: Vec<u16> = wanted.collect();
         let filler_heights: Vec<u16> = request.filler_lines.iter().copied().map(bordered_height).collect();
         let (area, detail, spare) = split_body(body, wanted.iter().sum(), filler_heights.iter().sum(), request);
-        let panels = if request.is_dashboard {
-            layout_dashboard(area, &wanted, request.active_panel)
+        let panels = if request.is_overview {
+            layout_overview(area, &wanted, request.active_panel)
         } else {
             layout_stacked(area, &wanted, request.active_panel)
         };
@@ -120,14 +120,15 @@ fn bordered_height(lines: usize) -> u16 {
 /// Divides the body into the areas of the panels, the details and the fillers, given the heights that they want.
 fn split_body(body: Rect, wanted: u16, filler_panels: u16, request: &LayoutRequest) -> (Rect, Rect, Rect) {
     let details = bordered_height(request.detail_lines);
-    let is_beside = matches!(request.detail_placement, Placement::Beside { min_width: from, .. } if body.width >= from);
+    let is_beside =
+        matches!(request.detail_placement, DetailPlacement::Beside { min_width: from, .. } if body.width >= from);
     let spare = body.height.saturating_sub(if is_beside { wanted.max(details) } else { wanted + details });
     let spare = if spare < MIN_PANEL_HEIGHT || request.expands_details { 0 } else { spare.min(filler_panels) };
     let height = body.height - spare;
     let [body, spare] = Split::vertical([height, spare].map(Constraint::Length)).areas(body);
     let panels = match request.detail_placement {
-        _ if request.is_dashboard => height * u16::from(!request.expands_details),
-        Placement::Beside { width_percent: percent, .. } if is_beside => {
+        _ if request.is_overview => height * u16::from(!request.expands_details),
+        DetailPlacement::Beside { width_percent: percent, .. } if is_beside => {
             let [panels, detail] =
                 Split::horizontal([Constraint::Fill(1), Constraint::Percentage(percent)]).areas(body);
             return (panels, detail, spare);
@@ -137,7 +138,7 @@ fn split_body(body: Rect, wanted: u16, filler_panels: u16, request: &LayoutReque
         _ if details == 0 => height,
         _ if wanted + details <= height => wanted,
         _ if height < 2 * MIN_PANEL_HEIGHT => height,
-        Placement::Below => wanted.min(height - details.min(height / 5 * 2).max(MIN_PANEL_HEIGHT)),
+        DetailPlacement::Below => wanted.min(height - details.min(height / 5 * 2).max(MIN_PANEL_HEIGHT)),
         _ if height >= 5 * MIN_PANEL_HEIGHT => wanted.min(height - details.min(height / 3)),
         _ if wanted + MIN_PANEL_HEIGHT <= height => wanted,
         _ => height,
@@ -166,7 +167,7 @@ fn layout_stacked(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
 }
 
 /// The overview, whose panels are brokers, controllers, problems, cluster facts, events, topics and the strip of time.
-fn layout_dashboard(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
+fn layout_overview(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
     /// A row has the index and the share of the width of each of its panels.
     type Row = &'static [(usize, u16)];
     // The rows from top to bottom, and the order in which they get room.
@@ -208,7 +209,10 @@ fn allocate_heights(wanted: &[u16], minimum: u16, order: Vec<usize>, first_row_l
         }
     }
     let shown: Vec<usize> = order.into_iter().filter(|row| heights[*row] > minimum).collect();
-    shown.iter().filter(|row| wanted[**row] <= SHORT_PANEL_HEIGHT).for_each(|row| grow(&mut heights, *row, u16::MAX));
+    shown
+        .iter()
+        .filter(|row| wanted[**row] <= MAX_SHORT_PANEL_HEIGHT)
+        .for_each(|row| grow(&mut heights, *row, u16::MAX));
     for goal in 1..=available {
         shown.iter().for_each(|row| grow(&mut heights, *row, goal));
     }

@@ -42,11 +42,11 @@ pub(crate) struct Options {
     pub theme: Theme,
     pub read_options: ReadOptions,
     /// The same as command-line options, without `--at` and `--reveal`. The key `$` prints them.
-    pub cli_args: Vec<String>,
+    pub read_option_args: Vec<String>,
 }
 
 /// How the browser was left.
-pub(crate) struct Exit {
+pub(crate) struct BrowseExit {
     /// The number of the signal that asked for it, if one did: whoever sent it expects the process to end
     /// by it.
     pub signal: Option<i32>,
@@ -98,7 +98,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
 ///
 /// # Errors
 /// When the first reading fails (the terminal is then the shell's again), or the terminal does.
-pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<Exit, BrowseError> {
+pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<BrowseExit, BrowseError> {
     terminal::install_panic_hook();
     let (sender, events) = channel();
     let progress = TaskProgress::default();
@@ -107,7 +107,7 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<Exit, BrowseE
     let mut next = match events.recv_timeout(FIRST_FRAME_DELAY) {
         // Report an unreadable path before taking over the screen.
         Ok(Event::Loaded(Err(error))) => return Err(BrowseError::Load(error)),
-        Ok(Event::Terminate(signal)) => return Ok(Exit { signal, copied_texts: Vec::new() }),
+        Ok(Event::Terminate(signal)) => return Ok(BrowseExit { signal, copied_texts: Vec::new() }),
         first => first.ok(),
     };
     let now = SystemTime::now().duration_since(UNIX_EPOCH).ok().and_then(|now| now.as_millis().try_into().ok());
@@ -117,7 +117,7 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<Exit, BrowseE
         secrets: Secrets::Masked,
         may_reveal_secrets: options.secrets == Secrets::Revealed,
         executor: Executor::Background(sender.clone()),
-        cli_args: options.cli_args,
+        read_option_args: options.read_option_args,
         now: now.map(Timestamp),
     };
     let mut model = Model::new(LoadingState { paths: paths.clone(), progress }, settings, screen.size()?);
@@ -165,7 +165,7 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<Exit, BrowseE
     let copied = std::mem::take(&mut model.copied_texts);
     // The process ends: millions of partitions need not be freed one by one.
     std::mem::forget(model);
-    Ok(Exit { signal, copied_texts: copied })
+    Ok(BrowseExit { signal, copied_texts: copied })
 }
 
 /// Why something could not be read, in one line.

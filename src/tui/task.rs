@@ -84,7 +84,7 @@ impl Progress for TaskProgress {
 
 impl TaskProgress {
     /// None if the task was canceled.
-    pub(super) fn check_canceled(&self) -> Option<()> {
+    pub(super) fn continue_unless_canceled(&self) -> Option<()> {
         self.advance(0).then_some(())
     }
 

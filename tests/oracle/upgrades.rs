@@ -177,11 +177,11 @@ fn cluster(random: &mut Random, shapes: &mut BTreeMap<Shape, u32>) -> RandomClus
         if random.percent(10) {
             configured.push(5000);
         }
-        overrides.voters = Some((configured.clone(), VoterSource::CommandLine));
+        overrides.static_voters = Some((configured.clone(), VoterSource::CommandLine));
     }
     records.push(change);
     if software == Release::new(4, 4) && random.percent(50) {
-        overrides.release = Some(software);
+        overrides.active_controller_release = Some(software);
     }
     RandomCluster { records, leader, voters: configured, kraft_version: i16::from(dynamic), overrides }
 }
@@ -285,7 +285,7 @@ fn preflight_matches_kafka() {
         if matches!(cluster.active_controller.source, RangeSource::Brokers | RangeSource::Controllers) {
             // The Kafka that is asked runs its own release.
             let overrides = ClusterOverrides {
-                release: levels::releases().last().map(|(release, _)| release),
+                active_controller_release: levels::releases().last().map(|(release, _)| release),
                 ..generated.overrides.clone()
             };
             cluster = ClusterFeatures::from_image(state.image(), &overrides);

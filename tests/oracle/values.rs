@@ -6,7 +6,7 @@ use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
 use kraftlens::internal::log::writer::{BatchWriter, segment_name};
 use kraftlens::internal::record::json::record_json;
 use kraftlens::internal::record::schema::{Record, Schemas, Struct, Type};
-use kraftlens::internal::record::{Fields, OwnedValue, decode_as_kafka, encode, put_frame};
+use kraftlens::internal::record::{Fields, OwnedValue, decode_as_kafka, encode_body, put_frame};
 use std::ffi::OsString;
 use std::fs;
 
@@ -81,8 +81,8 @@ fn value(random: &mut Random) -> Vec<u8> {
     let version = random.within(schema.versions.lowest().into(), schema.versions.highest().into());
     let fields = fields(random, &schema.layout, version as i16);
     let mut value = Vec::new();
-    put_frame(&mut value, schema.key, version as i16);
-    value.extend(encode(schema, version as i16, &fields).expect("made by the schema"));
+    put_frame(&mut value, schema.type_id, version as i16);
+    value.extend(encode_body(schema, version as i16, &fields).expect("made by the schema"));
     if random.percent(50) {
         damage(random, schema, &mut value);
     }

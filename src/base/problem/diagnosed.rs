@@ -15,7 +15,7 @@ pub struct Problem {
     /// What is wrong, and where.
     pub defect: Defect,
     /// Further facts for people, each with a label.
-    pub details: Vec<(String, String)>,
+    pub labeled_facts: Vec<(String, String)>,
     /// The affected objects.
     pub affected: Option<AffectedObjects>,
     /// The effects on partitions.
@@ -31,7 +31,7 @@ impl Problem {
     }
 
     pub(crate) fn without_advice(defect: Defect) -> Self {
-        Self { defect, details: Vec::new(), affected: None, consequences: Vec::new(), fixes: Vec::new() }
+        Self { defect, labeled_facts: Vec::new(), affected: None, consequences: Vec::new(), fixes: Vec::new() }
     }
 
     /// Overrides the code's default severity.
@@ -182,8 +182,8 @@ pub struct Command {
 }
 
 impl Command {
-    /// A command that works without a running cluster: `Command::local(["mv", from, to])`.
-    pub(crate) fn local(argv: impl IntoIterator<Item = impl Into<String>>) -> Self {
+    /// A command that works without a running cluster: `Command::without_cluster(["mv", from, to])`.
+    pub(crate) fn without_cluster(argv: impl IntoIterator<Item = impl Into<String>>) -> Self {
         Self { argv: argv.into_iter().map(Into::into).collect(), needs_leader: false }
     }
 }
@@ -228,7 +228,7 @@ pub struct AffectedObjects {
     /// How many there are, listed or not.
     pub count: u64,
     /// The first few objects.
-    pub objects: Vec<AffectedObject>,
+    pub first_objects: Vec<AffectedObject>,
     /// Whether the problem's summary already describes the only object.
     pub is_described_by_summary: bool,
 }
@@ -239,7 +239,7 @@ pub struct AffectedObject {
     /// The display name, such as `partition orders-0`.
     pub name: String,
     /// Its node in the tree: `/image/topics/byName/orders/0`.
-    pub path: String,
+    pub tree_path: String,
     /// What is wrong with the object.
     pub description: String,
     /// The record that caused it.

@@ -25,7 +25,7 @@ impl CodeHelp {
 const BYTES_CHANGED: &str = "The bytes changed after they were written: a bad disk, a bad copy, or an edited file.";
 const KAFKA_TRUNCATES: &str =
     "At start Kafka truncates the segment there and deletes all later ones. A damaged snapshot stops the node.";
-const KAFKA_STOPS: &str = "Kafka stops reading at this batch: no node starts on this log.";
+const KAFKA_STOPS_AT_BATCH: &str = "Kafka stops reading at this batch: no node starts on this log.";
 const SAVE_COPY: &str = "Save a copy of the metadata directory before the node starts.";
 const FETCH_FROM_LEADER: &str = "If the other controllers have a leader, move the metadata directory away and start the node: it copies the \
                     log. If they have none, start the other voters first, and never a voter with an empty directory.";
@@ -37,7 +37,7 @@ const EARLIER_RECORD_MISSING: &str =
     "An earlier record is missing or damaged, or a controller wrote one that it should not have written.";
 const STOPS_CONTROLLERS: &str =
     "A controller stops at this record each time that it reads it. Brokers skip it and continue.";
-const KEEP_CLEAN_COPY: &str = "Compare the copies of all controllers with `kraftlens compare`, and keep one that lacks the record. If \
+const KEEP_COPY_WITHOUT_RECORD: &str = "Compare the copies of all controllers with `kraftlens compare`, and keep one that lacks the record. If \
                         all have it, do not format a controller, because that does not help.";
 const CHECK_MIXED_COPIES: &str = "Check whether files from two copies were mixed.";
 const COMPARE_COPIES: &str =
@@ -73,10 +73,12 @@ impl Code {
                 help("The file is damaged there, or a part of it comes from another file.", KAFKA_TRUNCATES, SAVE_COPY)
                     .quorum_advice(FETCH_FROM_LEADER)
             }
-            Self::UnsupportedMagic => help("The file is damaged, or it is not a metadata log.", KAFKA_STOPS, SAVE_COPY)
-                .quorum_advice(FETCH_FROM_LEADER),
+            Self::UnsupportedMagic => {
+                help("The file is damaged, or it is not a metadata log.", KAFKA_STOPS_AT_BATCH, SAVE_COPY)
+                    .quorum_advice(FETCH_FROM_LEADER)
+            }
             Self::BadCompression | Self::BadRecordFrame | Self::RecordCountMismatch => {
-                help(BYTES_CHANGED, KAFKA_STOPS, SAVE_COPY).quorum_advice(FETCH_FROM_LEADER)
+                help(BYTES_CHANGED, KAFKA_STOPS_AT_BATCH, SAVE_COPY).quorum_advice(FETCH_FROM_LEADER)
             }
             Self::BatchTooLarge => help(
                 "kraftlens limits decompression, because a small file could fill the memory.",
@@ -84,7 +86,7 @@ impl Code {
                 "Give a higher --max-batch if you trust the file.",
             ),
             Self::UnexpectedRecordForm => {
-                help(NOT_WRITTEN_BY_KAFKA, KAFKA_STOPS, SAVE_COPY).quorum_advice(FETCH_FROM_LEADER)
+                help(NOT_WRITTEN_BY_KAFKA, KAFKA_STOPS_AT_BATCH, SAVE_COPY).quorum_advice(FETCH_FROM_LEADER)
             }
             Self::OffsetGap => help(
                 "A segment was deleted, truncated, or left out of the copy.",
@@ -244,39 +246,41 @@ impl Code {
                 CHECK_MIXED_COPIES,
             )
             .quorum_advice(COMPARE_COPIES),
-            Self::BadControlRecord => help(BYTES_CHANGED, KAFKA_STOPS, SAVE_COPY).quorum_advice(FETCH_FROM_LEADER),
+            Self::BadControlRecord => {
+                help(BYTES_CHANGED, KAFKA_STOPS_AT_BATCH, SAVE_COPY).quorum_advice(FETCH_FROM_LEADER)
+            }
             Self::UnknownTopic
             | Self::UnknownPartition
             | Self::UnknownBroker
             | Self::UnknownController
             | Self::UnknownAcl
             | Self::RemovesAbsentObject => {
-                help(EARLIER_RECORD_MISSING, STOPS_CONTROLLERS, SAVE_COPY).quorum_advice(KEEP_CLEAN_COPY)
+                help(EARLIER_RECORD_MISSING, STOPS_CONTROLLERS, SAVE_COPY).quorum_advice(KEEP_COPY_WITHOUT_RECORD)
             }
             Self::BrokerEpochMismatch => help(
                 "The record was meant for an earlier or later registration of the broker.",
                 STOPS_CONTROLLERS,
                 SAVE_COPY,
             )
-            .quorum_advice(KEEP_CLEAN_COPY),
+            .quorum_advice(KEEP_COPY_WITHOUT_RECORD),
             Self::DuplicateTopicName | Self::DuplicateTopicId => help(
                 "Two controllers led at once, or parts of two logs were put together.",
                 "A controller stops at the second record. Brokers keep both topics, but find only one by name.",
                 SAVE_COPY,
             )
-            .quorum_advice(KEEP_CLEAN_COPY),
+            .quorum_advice(KEEP_COPY_WITHOUT_RECORD),
             Self::InvalidValue | Self::DirectoryCountMismatch => help(
                 "The record is damaged, or a controller wrote what it should not have written.",
                 STOPS_CONTROLLERS,
                 SAVE_COPY,
             )
-            .quorum_advice(KEEP_CLEAN_COPY),
+            .quorum_advice(KEEP_COPY_WITHOUT_RECORD),
             Self::BadTransaction => help(
                 "A transaction began inside another one, or ended without a beginning.",
                 STOPS_CONTROLLERS,
                 SAVE_COPY,
             )
-            .quorum_advice(KEEP_CLEAN_COPY),
+            .quorum_advice(KEEP_COPY_WITHOUT_RECORD),
             Self::RecordsAfterAbort => help(
                 "Records follow the end of an aborted transaction in one batch.",
                 "Controllers drop the aborted records. Brokers apply them, so the two disagree.",

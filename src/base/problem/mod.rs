@@ -84,7 +84,7 @@ pub struct Defect {
     /// The data that is lost to it.
     pub lost: Option<DataLoss>,
     /// Batches at or after this location that are readable but not applied.
-    pub salvageable: Vec<SalvageableBatch>,
+    pub salvageable_batches: Vec<SalvageableBatch>,
     /// A description of what Kafka does about it at startup.
     pub kafka_behavior: Option<String>,
     /// What it does to the start of a node. Readers set it where they know; a diagnosis completes it.
@@ -105,13 +105,13 @@ pub struct Defect {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DefectDetail {
     /// Because of this snapshot Kafka drops a log with records that the snapshot lacks.
-    SnapshotDropsLog,
+    LogDroppedForSnapshot,
     /// The snapshot's contents are older than its name claims.
     RenamedSnapshot,
     /// The defect only affects the earlier state that was asked for.
     HistoricalStateOnly,
     /// The missing state may be in this `*.deleted` snapshot.
-    DeletedSnapshot(String),
+    MayBeInDeletedSnapshot(String),
     /// The defect is in a snapshot that Kafka does not load.
     UnusedSnapshot,
     /// `quorum-state` lists other voters than the log.
@@ -126,7 +126,7 @@ pub struct DataLoss {
     /// The number of records, if known.
     pub records: Option<u64>,
     /// First and last offset, when known.
-    pub offsets: Option<(Offset, Offset)>,
+    pub first_and_last_offset: Option<(Offset, Offset)>,
     /// The size on disk, if known.
     pub bytes: Option<u64>,
 }
@@ -135,7 +135,7 @@ impl DataLoss {
     /// The loss of one record for each offset in the range.
     pub(crate) fn from_offsets(Range { start, end }: Range<Offset>) -> Self {
         let records = u64::try_from(end.0.saturating_sub(start.0)).ok();
-        Self { records, offsets: Some((start, end.plus(-1))), bytes: None }
+        Self { records, first_and_last_offset: Some((start, end.plus(-1))), bytes: None }
     }
 
     /// The loss of bytes whose records are unknown.
@@ -153,13 +153,13 @@ pub struct SalvageableBatch {
     /// The number of bytes present.
     pub bytes: u64,
     /// Offsets of its first and last record that can be read.
-    pub offsets: (Offset, Offset),
+    pub first_and_last_offset: (Offset, Offset),
     /// Its leader epoch.
     pub epoch: Epoch,
     /// The number of complete records.
     pub records: u64,
     /// The stored CRC if it matches the bytes; `None` if it cannot be checked.
-    pub crc: Option<u32>,
+    pub verified_crc: Option<u32>,
 }
 
 impl Defect {
@@ -183,7 +183,7 @@ impl Defect {
             expected: None,
             found: None,
             lost: None,
-            salvageable: Vec::new(),
+            salvageable_batches: Vec::new(),
             kafka_behavior: None,
             effect: None,
             suggested_rename: None,
@@ -213,8 +213,8 @@ impl Defect {
     }
 
     /// Sets the readable but unapplied batches, keeping at most [`Defect::MAX_SALVAGEABLE`].
-    pub(crate) fn salvageable(mut self, salvageable: impl IntoIterator<Item = SalvageableBatch>) -> Self {
-        self.salvageable = salvageable.into_iter().take(Self::MAX_SALVAGEABLE).collect();
+    pub(crate) fn with_salvageable_batches(mut self, salvageable: impl IntoIterator<Item = SalvageableBatch>) -> Self {
+        self.salvageable_batches = salvageable.into_iter().take(Self::MAX_SALVAGEABLE).collect();
         self
     }
 
@@ -252,7 +252,7 @@ impl Defect {
         size_of::<Self>()
             + lengths.sum::<usize>()
             + self.summary.len()
-            + self.salvageable.len() * size_of::<SalvageableBatch>()
+            + self.salvageable_batches.len() * size_of::<SalvageableBatch>()
     }
 
     /// Sets the other side of the conflict.

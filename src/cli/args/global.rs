@@ -145,7 +145,7 @@ impl GlobalArgs {
             |file: &SkippedFile| format!("{} ({})", file.path.file_name().unwrap_or_default().display(), file.reason);
         let skipped: Vec<_> = supplied.skipped.iter().map(describe).collect();
         if !skipped.is_empty() {
-            self.note(format!("--schema: skipped {}", join_and(&skipped)));
+            self.queue_note(format!("--schema: skipped {}", join_and(&skipped)));
         }
         Ok(())
     }
@@ -155,13 +155,13 @@ impl GlobalArgs {
     }
 
     /// Queues a note for stderr, unless it is a duplicate.
-    pub(crate) fn note(&self, message: String) {
+    pub(crate) fn queue_note(&self, message: String) {
         self.notes.push(message);
     }
 
     /// Prints the pending notes and warnings about how the inputs were read.
     pub(crate) fn print_notes(&self, err: &mut dyn Write) {
-        for note in self.notes.take().into_iter().chain(self.warnings.take()) {
+        for note in self.notes.take_new().into_iter().chain(self.warnings.take_new()) {
             let _ = writeln!(err, "kraftlens: {}", Escaped(&note));
         }
     }
@@ -257,7 +257,7 @@ impl GlobalArgs {
         value
     }
 
-    pub(crate) fn secrets(&self) -> Secrets {
+    pub(crate) fn secrets_mode(&self) -> Secrets {
         if self.reveal { Secrets::Revealed } else { Secrets::Masked }
     }
 }

@@ -46,7 +46,7 @@ pub(crate) fn parse_moment(text: &str) -> Result<MomentSpec, String> {
 
 /// The part of a history to show.
 #[derive(Clone, Copy, Debug, clap::Args)]
-pub(crate) struct BoundsArgs {
+pub(crate) struct FromToArgs {
     /// Start here; also last-healthy, or yesterday and -2h before the log ends
     #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_moment, allow_hyphen_values = true)]
     pub(crate) from: Option<MomentSpec>,
@@ -56,7 +56,7 @@ pub(crate) struct BoundsArgs {
     to: Option<MomentSpec>,
 }
 
-impl BoundsArgs {
+impl FromToArgs {
     /// Resolves them against the log at a path.
     pub(crate) fn resolve(self, path: &Path, global: &GlobalArgs) -> Result<HistoryBounds, Failure> {
         let resolve = |when: Option<MomentSpec>| when.map(|when| when.resolve(path, global)).transpose();
@@ -94,7 +94,7 @@ impl MomentSpec {
                 Ok(Moment::Offset(log.end_offset().map_or(Offset(-1), |end| end.plus(-1))))
             }
             Self::LastHealthy => {
-                let log = global.with_moment(None).open_log_from(path, BaseSnapshot::EarliestWithDeleted)?;
+                let log = global.with_moment(None).open_log_with_base(path, BaseSnapshot::EarliestWithDeleted)?;
                 let progress = TerminalProgress::new("looking for last-healthy", &global.interrupted);
                 let history = ClusterHistory::replay(&log, &HistoryOptions::default(), &progress)
                     .ok_or_else(interrupted_error)?;
@@ -109,7 +109,7 @@ impl MomentSpec {
                 };
                 let offset = history.last_healthy_offset(&log);
                 let offset = offset.ok_or_else(|| usage(format!("the log has no healthy state; {reason}")))?;
-                global.note(format!("last-healthy is offset {offset}, {reason}"));
+                global.queue_note(format!("last-healthy is offset {offset}, {reason}"));
                 Ok(Moment::Offset(offset))
             }
         }

@@ -20,14 +20,14 @@ impl GlobalArgs {
 
     /// Opens a log.
     pub(crate) fn open_log(&self, path: &Path) -> Result<Arc<Log>> {
-        self.open_log_from(path, BaseSnapshot::Newest)
+        self.open_log_with_base(path, BaseSnapshot::Newest)
     }
 
     /// Opens a log. If the path has several copies that agree, opens the newest intact one.
-    pub(crate) fn open_log_from(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
+    pub(crate) fn open_log_with_base(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
         match self.open_single_copy(path, base) {
             Err(error) if matches!(error.kind(), ErrorKind::MultipleMetadataDirs { .. } | ErrorKind::NoMetadata) => {
-                self.open_single_copy(&self.choose_copy(path)?, base)
+                self.open_single_copy(&self.choose_copy_cached(path)?, base)
             }
             result => result,
         }
@@ -42,7 +42,7 @@ impl GlobalArgs {
                     || found.metadata_dirs.is_empty()
                         && !(found.standalone_snapshots.is_empty() && found.archives.is_empty()) =>
             {
-                self.choose_copy(path)
+                self.choose_copy_cached(path)
             }
             // Any error is reported when the path is opened.
             _ => Ok(path.to_owned()),
@@ -50,7 +50,7 @@ impl GlobalArgs {
     }
 
     /// Chooses a copy once.
-    fn choose_copy(&self, path: &Path) -> Result<PathBuf> {
+    fn choose_copy_cached(&self, path: &Path) -> Result<PathBuf> {
         let mut chosen = self.chosen_copies.lock().unwrap_or_else(PoisonError::into_inner);
         if !chosen.contains_key(path) {
             chosen.insert(path.to_owned(), choose_copy(&[path.to_owned()], self)?);
@@ -63,13 +63,13 @@ impl GlobalArgs {
         let options = LogOptions { base, ..self.log_options() };
         let log = Log::open(path, &options)?;
         self.check_moment_in_range(&log)?;
-        log.trust_note().into_iter().chain(log.deleted_files_note()).for_each(|note| self.note(note));
+        log.damage_handling_note().into_iter().chain(log.deleted_files_note()).for_each(|note| self.queue_note(note));
         if self.reveal && log.is_masked() {
-            self.note("there is nothing to reveal: these files are from a masked bundle".to_owned());
+            self.queue_note("there is nothing to reveal: these files are from a masked bundle".to_owned());
         }
         let denied: Vec<_> = log.unreadable_dirs().iter().map(|dir| dir.display()).collect();
         if !denied.is_empty() {
-            self.note(format!(
+            self.queue_note(format!(
                 "not searched: {} (permission denied, and other copies may be there)",
                 join_and(&denied)
             ));
@@ -113,13 +113,13 @@ pub(crate) fn choose_copy(paths: &[PathBuf], global: &GlobalArgs) -> Result<Path
         [cluster] => {
             let (path, count) = (log_path(cluster.best_node()), cluster.nodes.len());
             if count > 1 {
-                global.note(format!(
+                global.queue_note(format!(
                     "reading {}, the newest intact of {count} copies: {}",
                     cluster.node_name(cluster.best_node_index),
                     path.display()
                 ));
             }
-            unreadable.iter().for_each(|error| global.note(format!("not read: {error}")));
+            unreadable.iter().for_each(|error| global.queue_note(format!("not read: {error}")));
             return Ok(path);
         }
         all => format!("copies of {} are here", counted(all.len(), "cluster", "different clusters")),

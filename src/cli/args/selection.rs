@@ -28,7 +28,7 @@ impl SelectionArgs {
     }
 
     /// Fails if a comparison with `selection`, which was parsed from these arguments, cannot find what `--only` names.
-    pub(crate) fn check_only_can_differ(&self, selection: &Selection, images: [&Image; 2]) -> Result<(), Failure> {
+    pub(crate) fn validate_only_for_diff(&self, selection: &Selection, images: [&Image; 2]) -> Result<(), Failure> {
         let mut terms = terms(&self.only).zip(&selection.only);
         match terms.find_map(|(text, term)| Some((text, selection.unmatchable_reason(term, images)?))) {
             Some((text, reason)) => Err(usage(format!("--only: {text} would never differ: {reason}"))),

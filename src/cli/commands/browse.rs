@@ -33,10 +33,10 @@ pub(crate) fn run(args: BrowseArgs, global: &GlobalArgs, console: &mut Console<'
     }
     let server_properties = read_all_server_properties(&args.server_properties)?;
     let options = tui::Options {
-        secrets: global.secrets(),
+        secrets: global.secrets_mode(),
         theme: if console.paint.is_enabled() { tui::Theme::Color } else { tui::Theme::Monochrome },
         read_options: tui::ReadOptions { log: global.log_options(), server_properties },
-        cli_args: global.input_flags(),
+        read_option_args: global.input_flags(),
     };
     match tui::run(args.path, options) {
         // The browser has already shown the problems.

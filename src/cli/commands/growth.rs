@@ -88,7 +88,7 @@ pub(crate) fn run(args: &GrowthArgs, global: &GlobalArgs, console: &mut Console<
     let summary = GrowthSummary {
         path: args.path.to_string_lossy(),
         span: activity.span,
-        active_ms: activity.active_ms(),
+        active_ms: activity.total_uptime_ms(),
         batches: activity.batch_count,
         records: activity.record_count(),
         bytes: activity.bytes(),
@@ -202,7 +202,7 @@ fn flapping_rows(node: &FlappingNode<'_>) -> Vec<Row> {
             format!("{host}, {}, {}", process.incarnation, counted(process.registration_count, "time", "times")),
         )
     }));
-    rows.extend(Row::more(node.processes.len().saturating_sub(MAX_LISTED) as u64));
+    rows.extend(Row::and_n_more(node.processes.len().saturating_sub(MAX_LISTED) as u64));
     rows
 }
 

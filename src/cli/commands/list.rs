@@ -135,7 +135,7 @@ pub(crate) fn run(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_
     let derived = DerivedState::with_server_properties(&state, &files).with_full_replay();
     let table = Table::from_derived(derived, *kind, global.reveal);
     let rows = print(&table, selector, &request, args, console)?;
-    if let (Selector::Acls(resource, name), RowFormat::Text) = (selector, args.format) {
+    if let (Selector::AclsForResource(resource, name), RowFormat::Text) = (selector, args.format) {
         console.show(&allowed_principals_page(&Acls::from_image(state.image()), *resource, name))?;
     }
     console.out.flush()?;
@@ -148,7 +148,7 @@ pub(crate) fn run(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_
             stopped_cluster_note(state.image()).map(|note| format!("{note}; --at last-healthy shows the state before"))
         }
         Kind::EffectiveConfig | Kind::ConfigDifference => {
-            let notes = [describe_refused_configs(&state, &files), describe_static_sources(table.derived(), &files)];
+            let notes = [describe_refused_configs(&state, &files), static_config_source_note(table.derived(), &files)];
             notes.into_iter().flatten().reduce(|one, other| format!("{one}; {other}"))
         }
         Kind::Acl if rows == 0 && !args.filters.is_empty() => Some(
@@ -175,7 +175,7 @@ fn describe_refused_configs(state: &State, files: &[ServerProperties]) -> Option
 }
 
 /// Says where static configs come from, unless all brokers reported theirs.
-fn describe_static_sources(derived: &DerivedState<'_>, files: &[ServerProperties]) -> Option<String> {
+fn static_config_source_note(derived: &DerivedState<'_>, files: &[ServerProperties]) -> Option<String> {
     let brokers = derived.state().image().cluster().brokers();
     let mut notes = Vec::new();
     for file in files {
@@ -288,13 +288,13 @@ fn print(
         let mut counts = count_by_field(table, &rows, field);
         counts.truncate(limit);
         let columns = [
-            Column(field.name, field.value_type.element().unwrap_or(field.value_type)),
+            Column(field.name, field.value_type.element_type().unwrap_or(field.value_type)),
             Column("count", FieldType::Number),
         ];
         let write = |buffer: &mut RowBuffer<'_>| {
             while let Some((value, count)) = buffer.next_row(&counts) {
-                buffer.cell(|sink| sink.put(value));
-                buffer.cell(|sink| sink.scalar(&Value::Count(*count)));
+                buffer.push_cell(|sink| sink.put(value));
+                buffer.push_cell(|sink| sink.scalar(&Value::Count(*count)));
             }
         };
         return writer("counts", &columns).print(counts.len(), &write, console.out).map(|()| counts.len());
@@ -307,7 +307,7 @@ fn print(
     let shared = |field: &Field| (field.same_per_topic, field.same_per_snapshot);
     let runs: Vec<_> = request.columns.chunk_by(|one, next| shared(one) == shared(next)).collect();
     let has_snapshot_fields =
-        !table.derived().has_full_replay() && request.columns.iter().any(|field| field.same_per_snapshot);
+        !table.derived().is_full_replay_enabled() && request.columns.iter().any(|field| field.same_per_snapshot);
     let write = |buffer: &mut RowBuffer<'_>| {
         let mut cursor = table.cursor();
         let (mut topic, mut origin) = (None, None);
@@ -332,7 +332,7 @@ fn print(
                 }
                 written.start = buffer.position();
                 for field in run {
-                    buffer.cell(
+                    buffer.push_cell(
                         #[inline(always)]
                         |sink| field.write(object, Some(table.derived()), sink),
                     );
@@ -365,14 +365,14 @@ fn help(args: &ListArgs, console: &mut Console<'_>) -> CommandResult {
     let write = |buffer: &mut RowBuffer<'_>| {
         while let Some(field) = buffer.next_row(&fields) {
             let star = if field.is_default_column { "*" } else { "" };
-            buffer.cell(|sink| sink.put(format!("{}{star}", field.name)));
-            buffer.cell(|sink| sink.put(field.value_type.to_string()));
-            buffer.cell(|sink| sink.put(field.unit));
-            buffer.cell(|sink| sink.put(field.description));
+            buffer.push_cell(|sink| sink.put(format!("{}{star}", field.name)));
+            buffer.push_cell(|sink| sink.put(field.value_type.to_string()));
+            buffer.push_cell(|sink| sink.put(field.unit));
+            buffer.push_cell(|sink| sink.put(field.description));
         }
     };
     writer.print(fields.len(), &write, console.out)?;
-    let legend = console.paint.text(Tone::Dim, "* shown by default in text output");
+    let legend = console.paint.colorize(Tone::Dim, "* shown by default in text output");
     writeln!(console.out, "\n{legend}")?;
     Ok(Outcome::default())
 }

@@ -128,13 +128,17 @@ pub(crate) fn run(args: &PreflightArgs, global: &GlobalArgs, console: &mut Conso
         Some(Voters(ids)) => Some((ids.clone(), VoterSource::CommandLine)),
         None => static_voters(state.image(), &files)?,
     };
-    let overrides = ClusterOverrides { release: args.release, voters, is_past_state: global.at.is_some() };
+    let overrides = ClusterOverrides {
+        active_controller_release: args.release,
+        static_voters: voters,
+        is_past_state: global.at.is_some(),
+    };
     let preflight = preflight(&state, &request, &overrides, variants, &files);
     match args.format {
         RowFormat::Json => {
             json::print(&Document { copy: CopyIdentity::new(&state, &args.path), preflight: &preflight }, console.out)?;
         }
-        RowFormat::Text => console.show(&render::preflight(&preflight, args.verbose))?,
+        RowFormat::Text => console.show(&render::preflight_page(&preflight, args.verbose))?,
         RowFormat::Jsonl | RowFormat::Csv => {
             let mut writer = RowWriter::begin(args.format, (&(), ""), CSV_HEADER, console.out)?;
             let mut blockers = preflight.variants.iter().flat_map(|answer| &answer.blockers);
@@ -148,7 +152,7 @@ pub(crate) fn run(args: &PreflightArgs, global: &GlobalArgs, console: &mut Conso
 
 /// `controller.quorum.voters` from the leader's file, or else from the first file that sets it.
 fn static_voters(image: &Image, files: &[ServerProperties]) -> Result<Option<(Vec<i32>, VoterSource)>> {
-    let leader = image.quorum().leaders().last().map(|leader| leader.leader.0);
+    let leader = image.quorum().leader_history().last().map(|leader| leader.leader.0);
     let file = files.iter().find(|file| leader.is_some() && file.node_id() == leader);
     let file = file.or_else(|| files.iter().find(|file| file.get(STATIC_VOTERS_KEY).is_some()));
     file.map(|file| Ok((file.static_voters()?, VoterSource::Config(file.path.clone())))).transpose()

@@ -168,7 +168,7 @@ pub(crate) fn run(args: &WhatifArgs, global: &GlobalArgs, console: &mut Console<
         }
         RowFormat::Json => {
             let shutdown = audit
-                .shutdown
+                .shutdown_and_prior_state
                 .as_ref()
                 .map(|(end, _)| PointInTime { offset: end.last_event_offset, time: end.last_event_time });
             let answers = outages.iter().map(|outage| Answer { outage, partitions: outage }).collect();

@@ -28,7 +28,7 @@ pub(crate) fn write_listing(
     for (index, (name, children)) in dirs.enumerate().filter(|(_, (_, children))| !children.is_empty()) {
         if has_headings {
             let separator = if index == 0 && leaves.is_empty() { "" } else { "\n" };
-            writeln!(console.out, "{separator}{}:", console.paint.text(Tone::Heading, format(&name)))?;
+            writeln!(console.out, "{separator}{}:", console.paint.colorize(Tone::Heading, format(&name)))?;
         }
         write_block(&children, format, console)?;
     }
@@ -48,7 +48,12 @@ fn write_block(entries: &[ListingEntry], format: NameFormat, console: &mut Conso
     let width = widths.filter(|width| *width <= MAX_NAME_WIDTH).max().unwrap_or(0);
     entries.iter().try_for_each(|ListingEntry { name, note }| match note {
         Some((tone, note)) => {
-            writeln!(console.out, "{}  {}", PadRight(&format(name), width), console.paint.text(*tone, Escaped(note)))
+            writeln!(
+                console.out,
+                "{}  {}",
+                PadRight(&format(name), width),
+                console.paint.colorize(*tone, Escaped(note))
+            )
         }
         None => writeln!(console.out, "{}", format(name)),
     })

@@ -25,7 +25,7 @@ impl MessageQueue {
     }
 
     /// Takes the messages that are new since the last call.
-    pub(crate) fn take(&self) -> Vec<String> {
+    pub(crate) fn take_new(&self) -> Vec<String> {
         let (messages, taken) = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
         messages[std::mem::replace(taken, messages.len())..].to_vec()
     }
@@ -35,14 +35,14 @@ impl MessageQueue {
 pub(crate) struct WarningWriter<'a> {
     pub(crate) out: &'a mut dyn Write,
     pub(crate) warnings: MessageQueue,
-    pub(crate) has_started: bool,
+    pub(crate) has_output_started: bool,
 }
 
 impl WarningWriter<'_> {
     /// Prints the pending warnings, unless output has already begun.
     pub(crate) fn print_warnings(&mut self) -> io::Result<()> {
-        if !std::mem::replace(&mut self.has_started, true) {
-            for line in self.warnings.take() {
+        if !std::mem::replace(&mut self.has_output_started, true) {
+            for line in self.warnings.take_new() {
                 writeln!(self.out, "{}", Escaped(&line))?;
             }
         }

@@ -12,7 +12,7 @@ const SHOW_BAR_AFTER: Duration = Duration::from_millis(500);
 pub(crate) struct TerminalProgress<'a> {
     message: &'static str,
     template: &'static str,
-    stop: &'a AtomicBool,
+    is_cancelled: &'a AtomicBool,
     started: Instant,
     bar: OnceCell<ProgressBar>,
     /// Bytes done, and all bytes.
@@ -22,7 +22,14 @@ pub(crate) struct TerminalProgress<'a> {
 impl<'a> TerminalProgress<'a> {
     pub(crate) fn new(message: &'static str, stop: &'a AtomicBool) -> Self {
         let template = "{msg} {wide_bar} {bytes} of {total_bytes}, {eta} left";
-        Self { message, template, stop, started: Instant::now(), bar: OnceCell::new(), done_and_total: Cell::default() }
+        Self {
+            message,
+            template,
+            is_cancelled: stop,
+            started: Instant::now(),
+            bar: OnceCell::new(),
+            done_and_total: Cell::default(),
+        }
     }
 
     /// Counts the rows of a table in place of bytes.
@@ -51,7 +58,7 @@ impl crate::image::Progress for TerminalProgress<'_> {
             bar.set_length(total as u64);
             bar.set_position(done as u64);
         }
-        !self.stop.load(Ordering::Relaxed)
+        !self.is_cancelled.load(Ordering::Relaxed)
     }
 }
 

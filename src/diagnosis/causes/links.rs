@@ -109,7 +109,8 @@ fn leads_symptom_partitions(cause: &Cause, symptom: &Cause) -> bool {
 
 fn covers_symptom_objects(cause: &Cause, symptom: &Cause) -> bool {
     let (Some(all), Some(some)) = (&cause.problem.affected, &symptom.problem.affected) else { return false };
-    some.count <= all.count && some.objects.iter().all(|object| all.objects.iter().any(|own| own.path == object.path))
+    some.count <= all.count
+        && some.first_objects.iter().all(|object| all.first_objects.iter().any(|own| own.tree_path == object.tree_path))
 }
 
 fn link_applies((causes, symptoms, condition): &CausalLink, cause: &Cause, symptom: &Cause) -> bool {
@@ -161,10 +162,10 @@ pub(crate) fn link_rule_problems(problems: Vec<Problem>, defects: &Defects) -> V
             demote_to_symptom(problem, &end.location, "this may have changed in the missing records");
         }
         // No release writes such a record at this level, so it does not reflect a controller's decision.
-        let listed = problem.affected.as_ref().filter(|all| all.count == all.objects.len() as u64);
+        let listed = problem.affected.as_ref().filter(|all| all.count == all.first_objects.len() as u64);
         let mut early = defects.stored().iter().filter(|defect| defect.code == Code::PrematureRecordVersion);
-        let early =
-            early.find(|defect| listed.is_some_and(|all| all.objects.iter().all(|o| o.location == defect.location)));
+        let early = early
+            .find(|defect| listed.is_some_and(|all| all.first_objects.iter().all(|o| o.location == defect.location)));
         if let Some(defect) = early.filter(|_| problem.severity == Severity::Warning) {
             demote_to_symptom(problem, &defect.location, &defect.summary);
         }
@@ -178,7 +179,7 @@ fn add_as_consequence(cause: &mut Problem, symptom: &Problem) {
     if let Some((kind, affected)) =
         kind.filter(|kind| cause.consequence(*kind).is_none()).zip(symptom.affected.as_ref())
     {
-        let first = affected.objects.first().map(|object| object.name.clone());
+        let first = affected.first_objects.first().map(|object| object.name.clone());
         cause.consequences.push(Consequence { kind, partition_count: affected.count, first_partition: first });
     }
 }

@@ -43,7 +43,7 @@ pub(super) fn check_quorum(election: &Election<'_>) -> Vec<Cause> {
 }
 
 /// A problem between nodes, located at the first of them.
-fn cause(cluster: &Cluster, code: Code, nodes: &[NodeIndex], summary: String) -> Cause {
+fn quorum_cause(cluster: &Cluster, code: Code, nodes: &[NodeIndex], summary: String) -> Cause {
     let location = nodes.first().map_or_else(Location::default, |&node| Location::file(cluster.nodes[node].path()));
     Cause::new(Problem::new(code, location, summary), Scope::Quorum, nodes.iter().copied())
 }
@@ -66,7 +66,7 @@ pub(crate) fn format_voters(ids: &[NodeId]) -> String {
 fn check_partly_applied_plan(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
     let report = |(plan, nodes): (&str, Vec<NodeIndex>)| {
         let summary = format!("recovery plan {plan} is not applied on {}", cluster.node_names(&nodes));
-        cause(cluster, Code::PartlyAppliedPlan, &nodes, summary)
+        quorum_cause(cluster, Code::PartlyAppliedPlan, &nodes, summary)
     };
     cluster.partly_applied_plan().map(report).into_iter().collect()
 }
@@ -76,7 +76,7 @@ fn check_damaged_headers(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> 
         let summary =
             format!("a batch on {} has a damaged offset or epoch, which no CRC covers", cluster.node_name(node));
         let kafka = "may take this log for the newest, and then truncates the intact ones";
-        cause(cluster, Code::DamagedHeader, &[node], summary).map_problem(|p| {
+        quorum_cause(cluster, Code::DamagedHeader, &[node], summary).map_problem(|p| {
             Problem { defect: Defect { location: location.clone(), ..p.defect }, ..p }.kafka_behavior(kafka)
         })
     };
@@ -131,15 +131,15 @@ fn check_forks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
                 ),
             ),
         };
-        let mut cause = cause(cluster, code, &other, summary);
-        cause.problem.details.extend(fork.reasons.iter().map(|reason| ("because".to_owned(), reason.clone())));
+        let mut cause = quorum_cause(cluster, code, &other, summary);
+        cause.problem.labeled_facts.extend(fork.reasons.iter().map(|reason| ("because".to_owned(), reason.clone())));
         for (nodes, rest) in
             [(&winning, &other), (&other, &winning)].into_iter().filter(|_| fork.kind != ForkKind::UncommittedTail)
         {
             let objects =
                 lost_objects_detail(&cluster.nodes[nodes[0]], fork.offset, Some(cluster.nodes[rest[0]].state()));
             let detail = objects.map(|(_, text)| (format!("only on {}", cluster.node_names(nodes)), text));
-            cause.problem.details.extend(detail);
+            cause.problem.labeled_facts.extend(detail);
         }
         Some(match fork.kind {
             ForkKind::Reformatted => cause.map_problem(|problem| {
@@ -178,7 +178,8 @@ fn check_standalone_voters(Election { cluster, voters, .. }: &Election<'_>) -> V
         let summary =
             format!("{} was formatted as the only voter, but the cluster has others", cluster.node_name(node));
         let kafka = "lets it elect itself with an empty log, and other nodes may follow it";
-        cause(cluster, Code::StandaloneVoter, &[node], summary).map_problem(|problem| problem.kafka_behavior(kafka))
+        quorum_cause(cluster, Code::StandaloneVoter, &[node], summary)
+            .map_problem(|problem| problem.kafka_behavior(kafka))
     };
     cluster.one_copy_per_node().into_iter().filter(is_standalone).map(report).collect()
 }
@@ -210,7 +211,7 @@ fn check_cluster_id_mismatches(Election { cluster, .. }: &Election<'_>) -> Vec<C
                 "write cluster.id={cluster_id} into every meta.properties; no record exists yet, so nothing is lost"
             );
         }
-        cause(cluster, Code::ClusterIdMismatch, &nodes, summary).map_problem(|problem| {
+        quorum_cause(cluster, Code::ClusterIdMismatch, &nodes, summary).map_problem(|problem| {
             let problem = problem.expected_found(format!("cluster.id={cluster_id}"), format!("cluster.id={id}"));
             problem.kafka_behavior("refuses all votes and fetches between them").fix(Fix::new(fix))
         })
@@ -235,7 +236,7 @@ fn check_repeated_node_ids(Election { cluster, voters, .. }: &Election<'_>) -> V
                 format!("both {} claim to be node {id}, and {} is not here", join_and(&labels), format_voters(&absent));
             let fix = "start only one of them, and look for the missing disk: a clone lacks its records and partitions";
             return (is_as_long && absent.len() == 1 && voting == voters.ids.len()).then(|| {
-                cause(cluster, Code::DuplicateNodeId, &[older, newer], summary)
+                quorum_cause(cluster, Code::DuplicateNodeId, &[older, newer], summary)
                     .map_problem(|problem| problem.severity(Severity::Warning).fix(Fix::new(fix)))
             });
         }
@@ -244,7 +245,7 @@ fn check_repeated_node_ids(Election { cluster, voters, .. }: &Election<'_>) -> V
         if current.len() == 1 && node.has_records() || disks.contains(&own_dir) && disks.contains(&other_dir) {
             let summary = format!("node {id} has two metadata directories, and that in {} is the newer one", labels[1]);
             let fix = Fix::new(format!("make sure that metadata.log.dir points to {}", other.path().display()));
-            return Some(cause(cluster, Code::TwoMetadataLogs, &[older], summary).map_problem(|problem| {
+            return Some(quorum_cause(cluster, Code::TwoMetadataLogs, &[older], summary).map_problem(|problem| {
                 problem
                     .startup_effect(
                         StartupEffect::Refuses,
@@ -255,7 +256,8 @@ fn check_repeated_node_ids(Election { cluster, voters, .. }: &Election<'_>) -> V
         }
         let summary = format!("{} are different disks, but both claim to be node {id}", join_and(&labels));
         let fix = Fix::new("find out whose disk each is, and correct node.id in the meta.properties of the wrong one");
-        is_as_long.then(|| cause(cluster, Code::DuplicateNodeId, &[older, newer], summary).map_problem(|p| p.fix(fix)))
+        is_as_long
+            .then(|| quorum_cause(cluster, Code::DuplicateNodeId, &[older, newer], summary).map_problem(|p| p.fix(fix)))
     };
     cluster.node_indexes().filter(|node| !current.contains(node)).filter_map(report).collect()
 }
@@ -267,7 +269,7 @@ fn check_voter_list_mismatches(Election { cluster, voters, .. }: &Election<'_>) 
         let file = cluster.nodes[node].log.side_files().quorum_state.as_ref();
         let mut ids = file.and_then(|file| file.current_voters.clone()).unwrap_or_default();
         ids.sort_unstable();
-        if !ids.is_empty() && voters.directories.is_empty() {
+        if !ids.is_empty() && voters.directory_ids.is_empty() {
             lists.entry(ids).or_default().push(node);
         }
     }
@@ -282,7 +284,7 @@ fn check_voter_list_mismatches(Election { cluster, voters, .. }: &Election<'_>) 
     let nodes: Vec<NodeIndex> = lists.into_values().flatten().collect();
     let fix = "stop all controllers, and give every node the same controller.quorum.voters. Delete quorum-state where it \
                has another list, and nothing else. Then start them all";
-    vec![cause(cluster, Code::VoterListsDiffer, &nodes, summary).map_problem(|problem| {
+    vec![quorum_cause(cluster, Code::VoterListsDiffer, &nodes, summary).map_problem(|problem| {
         problem
             .kafka_behavior("can have two leaders at once, because each list has its own majority")
             .fix(Fix::new(fix))
@@ -321,10 +323,10 @@ fn check_records_at_risk(election: &Election<'_>) -> Vec<Cause> {
     let nodes: Vec<NodeIndex> = lacking.into_iter().map(|(_, node)| node).collect();
     let kafka =
         format!("lets {} elect a leader without these records, which are then lost", cluster.node_names(&nodes));
-    vec![cause(cluster, Code::RecordsAtRisk, &nodes, summary).map_problem(|mut problem| {
-        problem.details.extend(lost_objects_detail(&cluster.nodes[source], from, None));
+    vec![quorum_cause(cluster, Code::RecordsAtRisk, &nodes, summary).map_problem(|mut problem| {
+        problem.labeled_facts.extend(lost_objects_detail(&cluster.nodes[source], from, None));
         let records = u64::try_from(last.0.saturating_sub(from.0).saturating_add(1)).ok();
-        problem.kafka_behavior(kafka).lost(DataLoss { records, offsets: Some((from, last)), bytes: None })
+        problem.kafka_behavior(kafka).lost(DataLoss { records, first_and_last_offset: Some((from, last)), bytes: None })
     })]
 }
 
@@ -350,14 +352,15 @@ fn check_too_few_voters(election: &Election<'_>) -> Vec<Cause> {
         format!("{} cannot vote with {disks} now, which leaves {votes}", cluster.node_names(&lost))
     };
     let severity = if has_newcomer || !lost.is_empty() { Severity::Error } else { Severity::Info };
-    vec![cause(cluster, Code::TooFewVoters, &current, summary).map_problem(|problem| problem.severity(severity))]
+    vec![quorum_cause(cluster, Code::TooFewVoters, &current, summary).map_problem(|problem| problem.severity(severity))]
 }
 
 fn check_empty_voters(election: &Election<'_>) -> Vec<Cause> {
     let cluster = election.cluster;
     let mut nodes = election.voting_nodes();
-    nodes
-        .retain(|&node| !cluster.nodes[node].has_records() && cluster.nodes[node].log.find_missing_records().is_none());
+    nodes.retain(|&node| {
+        !cluster.nodes[node].has_records() && cluster.nodes[node].log.find_record_loss_defect().is_none()
+    });
     if nodes.is_empty() || !cluster.best_node().has_records() {
         return Vec::new();
     }
@@ -368,7 +371,7 @@ fn check_empty_voters(election: &Election<'_>) -> Vec<Cause> {
     );
     let is_needed = election.voters.ids.len() - nodes.len() < election.voters.majority();
     let kafka = "lets an empty voter vote for any candidate, also for one that lacks committed records";
-    vec![cause(cluster, Code::EmptyVoter, &nodes, summary).map_problem(|problem| {
+    vec![quorum_cause(cluster, Code::EmptyVoter, &nodes, summary).map_problem(|problem| {
         let is_safe = !is_needed && cluster.absent_voters().is_empty();
         problem.kafka_behavior(kafka).severity(if is_safe { Severity::Warning } else { Severity::Error })
     })]
@@ -384,7 +387,7 @@ fn check_never_elected(election: &Election<'_>) -> Vec<Cause> {
     }
     let summary = format!("{} were started, but none of them has ever seen a leader", cluster.node_names(&nodes));
     let fix = Fix::new("check the addresses, certificates and authentication between the controllers; do not format");
-    vec![cause(cluster, Code::NeverElected, &nodes, summary).map_problem(|problem| problem.fix(fix))]
+    vec![quorum_cause(cluster, Code::NeverElected, &nodes, summary).map_problem(|problem| problem.fix(fix))]
 }
 
 fn check_differing_snapshots(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
@@ -396,9 +399,9 @@ fn check_differing_snapshots(Election { cluster, .. }: &Election<'_>) -> Vec<Cau
             cluster.node_names(&[*one, *other]),
             counted(Thousands(mismatch.differing_count), "object", "objects")
         );
-        cause(cluster, Code::SnapshotsDisagree, &[*one, *other], summary).map_problem(|mut problem| {
+        quorum_cause(cluster, Code::SnapshotsDisagree, &[*one, *other], summary).map_problem(|mut problem| {
             problem.location = Location::file(Arc::clone(path));
-            problem.details.push(("differs".to_owned(), join_and(&mismatch.object_paths)));
+            problem.labeled_facts.push(("differs".to_owned(), join_and(&mismatch.object_paths)));
             problem.kafka_behavior("does not notice, and nodes that load them disagree permanently")
         })
     });
@@ -411,7 +414,7 @@ fn check_stuck_followers(election: &Election<'_>) -> Vec<Cause> {
     let report = |node| {
         let summary =
             format!("the log of {} ends inside a batch of {}", cluster.node_name(node), cluster.node_name(leader));
-        cause(cluster, Code::LogEndsInsideBatch, &[node], summary)
+        quorum_cause(cluster, Code::LogEndsInsideBatch, &[node], summary)
             .map_problem(|problem| problem.kafka_behavior("stops it at its first fetch"))
     };
     cluster.one_copy_per_node().into_iter().filter(is_stuck).map(report).collect()
@@ -430,7 +433,7 @@ fn check_voters_without_meta_properties(election: &Election<'_>) -> Vec<Cause> {
         let voter = absent.first().filter(|_| {
             is_voter && cluster.nodes.len() >= voters.ids.len() && own.damage_error_and_warning_counts().0 == 0
         })?;
-        let directory = voters.directories.get(voter).map_or_else(String::new, |id| format!(", directory.id={id}"));
+        let directory = voters.directory_ids.get(voter).map_or_else(String::new, |id| format!(", directory.id={id}"));
         let summary =
             format!("there is no meta.properties in {}, and a node cannot start without it", cluster.path_label(node));
         let fix = format!(
@@ -438,7 +441,7 @@ fn check_voters_without_meta_properties(election: &Election<'_>) -> Vec<Cause> {
             cluster.id()?
         );
         Some(
-            cause(cluster, Code::NoMetaProperties, &[node], summary)
+            quorum_cause(cluster, Code::NoMetaProperties, &[node], summary)
                 .map_problem(|p| p.severity(Severity::Warning).fix(Fix::new(fix))),
         )
     };
@@ -451,7 +454,7 @@ fn informational_causes(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
             "the logs of {} have no offset in common, and cannot be compared",
             cluster.node_names(&[one, other])
         );
-        cause(cluster, Code::UnconnectedLogs, &[other], summary)
+        quorum_cause(cluster, Code::UnconnectedLogs, &[other], summary)
     });
     let two_leaders = cluster.node_indexes().filter(|&node| node != cluster.best_node_index).find_map(|node| {
         let offset = overlap(&cluster.best_node().log, &cluster.nodes[node].log).harmless_difference?;
@@ -459,7 +462,7 @@ fn informational_causes(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
             "{} differ at offset {offset}, but not in their state: an epoch had two leaders when the voters were changed",
             cluster.node_names(&[cluster.best_node_index, node])
         );
-        Some(cause(cluster, Code::HarmlessFork, &[node], summary))
+        Some(quorum_cause(cluster, Code::HarmlessFork, &[node], summary))
     });
     unconnected.chain(two_leaders).collect()
 }

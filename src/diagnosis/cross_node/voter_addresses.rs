@@ -9,7 +9,7 @@ use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 const BOOTSTRAP_SERVERS: &str = "controller.quorum.bootstrap.servers";
 
 /// A controller's id, and a host and port at which it can be reached.
-type Endpoint = (i32, String, u16);
+type ControllerAddress = (i32, String, u16);
 
 /// Finds nodes whose `server.properties` has the host of a controller with another port. Other hosts prove nothing:
 /// they may be aliases or proxies. Files in which `known` has found a mistake are skipped.
@@ -24,9 +24,11 @@ pub(in crate::diagnosis) fn check_voter_addresses(cluster: &Cluster, known: &[Ca
         let endpoints = controller_endpoints(cluster, file);
         let entries: Vec<_> = file.addresses(key).collect();
         let mut wrong = entries.iter().filter_map(|&(voter, host, port)| {
-            let is_meant = |(id, own, _): &&Endpoint| own == host && voter.is_none_or(|voter| voter == id.to_string());
+            let is_meant =
+                |(id, own, _): &&ControllerAddress| own == host && voter.is_none_or(|voter| voter == id.to_string());
             let (id, _, actual) = endpoints.iter().find(is_meant)?;
-            let is_served = |(id, ..): &Endpoint| endpoints.iter().any(|(other, _, own)| other == id && *own == port);
+            let is_served =
+                |(id, ..): &ControllerAddress| endpoints.iter().any(|(other, _, own)| other == id && *own == port);
             (!endpoints.iter().filter(is_meant).any(is_served))
                 .then(|| format!("{key} has {host}:{port}, but controller {id} listens on port {actual}"))
         });
@@ -48,11 +50,11 @@ pub(in crate::diagnosis) fn check_voter_addresses(cluster: &Cluster, known: &[Ca
 
 /// Where the controllers listen: by their own files, or else by their registrations. Those may be out of date if
 /// `checked_file` is the file of a controller, because the ports of all may be about to change.
-fn controller_endpoints(cluster: &Cluster, checked_file: &ServerProperties) -> Vec<Endpoint> {
+fn controller_endpoints(cluster: &Cluster, checked_file: &ServerProperties) -> Vec<ControllerAddress> {
     let is_controller =
         |file: &&ServerProperties| file.get("process.roles").is_some_and(|roles| roles.contains("controller"));
     let files = cluster.nodes.iter().filter_map(|node| node.config.as_ref()).filter(is_controller);
-    let mut endpoints: Vec<Endpoint> = Vec::new();
+    let mut endpoints: Vec<ControllerAddress> = Vec::new();
     for (file, id) in files.filter_map(|file| Some((file, file.node_id()?))) {
         let names = file.get("controller.listener.names").unwrap_or_default();
         let listeners = ["listeners", "advertised.listeners"].into_iter().flat_map(|key| file.addresses(key));
@@ -63,7 +65,7 @@ fn controller_endpoints(cluster: &Cluster, checked_file: &ServerProperties) -> V
     let image = cluster.best_node().state().image();
     for controller in image.cluster().controllers().values().filter(|_| !is_controller(&checked_file)) {
         if endpoints.iter().all(|(id, ..)| *id != controller.id) {
-            let registered = image.records().addresses(controller.registration);
+            let registered = image.records().listener_addresses(controller.registration);
             endpoints.extend(registered.into_iter().map(|(host, port)| (controller.id, host, port)));
         }
     }

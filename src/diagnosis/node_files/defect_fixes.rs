@@ -16,8 +16,8 @@ impl From<Defect> for Problem {
 fn advise_on_detail(detail: &DefectDetail, defect: &Defect) -> String {
     const MOVE_AWAY: &str = "move it away before the node starts";
     match detail {
-        DefectDetail::SnapshotDropsLog => {
-            let last = defect.lost.as_ref().and_then(|lost| lost.offsets).map(|(_, last)| last);
+        DefectDetail::LogDroppedForSnapshot => {
+            let last = defect.lost.as_ref().and_then(|lost| lost.first_and_last_offset).map(|(_, last)| last);
             let inspect = last.map_or_else(String::new, |last| format!("look at the records with --at {last}; "));
             format!("{inspect}unless the node has just fetched this snapshot from the leader, {MOVE_AWAY}")
         }
@@ -27,7 +27,7 @@ fn advise_on_detail(detail: &DefectDetail, defect: &Defect) -> String {
         DefectDetail::HistoricalStateOnly => {
             "choose a later time or offset: the files do not have the full state at this one".to_owned()
         }
-        DefectDetail::DeletedSnapshot(name) => {
+        DefectDetail::MayBeInDeletedSnapshot(name) => {
             format!("{name} may have it: in a copy of the directory remove .deleted from its name")
         }
         DefectDetail::UnusedSnapshot => "check the disk for errors; the state is not affected".to_owned(),

@@ -113,9 +113,9 @@ pub(super) fn check_registration(
     }
     // Controllers register from 3.7-IV0 on, and leader changes list the voters.
     let lists_all_nodes =
-        metadata_version(image) >= Some(levels::CONTROLLER_REGISTRATION) || !image.quorum().leaders().is_empty();
+        metadata_version(image) >= Some(levels::CONTROLLER_REGISTRATION) || !image.quorum().leader_history().is_empty();
     let is_known = brokers.contains_key(&id.0) || is_controller(image, id);
-    if !is_known && lists_all_nodes && image.log().find_missing_records().is_none() {
+    if !is_known && lists_all_nodes && image.log().find_record_loss_defect().is_none() {
         let summary = format!("node.id {id} belongs to no registered broker or controller, and to no voter");
         let known = brokers.keys().chain(image.cluster().controllers().keys()).sorted().dedup().collect_vec();
         let expected = if known.is_empty() { "none".to_owned() } else { format!("one of {}", join_and(&known)) };
@@ -160,10 +160,10 @@ fn absent_dir_problem(broker: NodeId, directory: Uuid, inventory: &ReplicaInvent
         "keeps its replicas offline while the failed directory is in log.dirs; once it is removed from log.dirs, \
          recreates them in the others",
     );
-    let Some(replicas) = replicas.filter(|replicas| !replicas.lost_last_replicas.is_empty()) else {
+    let Some(replicas) = replicas.filter(|replicas| !replicas.first_lost_partitions.is_empty()) else {
         return problem;
     };
-    let names = join_and(&replicas.lost_last_replicas);
+    let names = join_and(&replicas.first_lost_partitions);
     let fix = format!("do not start this broker without that disk: no other replica has all records of {names}");
     problem.severity(Severity::Error).fix(Fix::new(fix))
 }

@@ -50,7 +50,7 @@ pub(crate) fn check_files(node: &Node, full_replay: Option<&State>, options: &Di
         problems.push(problem);
     }
     // Repairing such files one by one would only let Kafka start an empty cluster.
-    if let Some(missing) = node.log.find_missing_records().filter(|_| has_only_empty_files(&node.log)) {
+    if let Some(missing) = node.log.find_record_loss_defect().filter(|_| has_only_empty_files(&node.log)) {
         let summary = "every file in the metadata directory is empty, so this copy is useless".to_owned();
         let fix = Fix::new("find another copy; do not repair these files");
         let defect = Defect { summary, kafka_behavior: None, ..missing.clone() };
@@ -93,7 +93,7 @@ fn check_file_owners(log: &Log) -> Option<Defect> {
 }
 
 /// Orders a node's problems, and gives those that affect its start their effect and their final severity.
-pub(crate) fn rank_by_startup_effect(problems: &Problems, election: &Election<'_>, node: NodeIndex) -> Vec<Problem> {
+pub(crate) fn apply_startup_effects(problems: &Problems, election: &Election<'_>, node: NodeIndex) -> Vec<Problem> {
     let mut all = problems.stored().to_vec();
     all.sort_by_key(|problem| Reverse(problem.severity));
     // A file that is damaged in the archive may be fine on the node.
@@ -112,7 +112,9 @@ pub(crate) fn rank_by_startup_effect(problems: &Problems, election: &Election<'_
             |path| all.iter().any(|other| other.code == Code::NoFooter && other.location.file.as_ref() == Some(path));
         if let Some(path) = used.filter(|path| problem.code == Code::NoFooter && is_unfinished(path)) {
             let name = path.file_name().unwrap_or_default().display();
-            problem.details.push(("keep".to_owned(), format!("{name}: it has more of the state than the newer one")));
+            problem
+                .labeled_facts
+                .push(("keep".to_owned(), format!("{name}: it has more of the state than the newer one")));
         }
         for other in all.iter_mut().filter(|other| is_symptom_of(other, &problem, event)) {
             other.caused_by = Some((problem.location.clone(), problem.summary.clone()));
@@ -128,8 +130,10 @@ pub(crate) fn rank_by_startup_effect(problems: &Problems, election: &Election<'_
         }
         downgrade_if_refetchable(problem, election, node);
         let is_truncated = problem.effect == Some(StartupEffect::Truncates) && problem.severity == Severity::Error;
-        if let Some((from, _)) = problem.lost.as_ref().and_then(|lost| lost.offsets).filter(|_| is_truncated) {
-            problem.details.extend(lost_objects_detail(&election.cluster.nodes[node], from, None));
+        if let Some((from, _)) =
+            problem.lost.as_ref().and_then(|lost| lost.first_and_last_offset).filter(|_| is_truncated)
+        {
+            problem.labeled_facts.extend(lost_objects_detail(&election.cluster.nodes[node], from, None));
         }
     }
     first.sort_by_key(|problem| problem.code != Code::BadArchive);
@@ -144,7 +148,7 @@ pub(crate) fn lost_objects_detail(node: &Node, from: Offset, other: Option<&Stat
 
 /// Whether `other` is only what the damage of `problem` looks like from further on.
 fn is_symptom_of(other: &Problem, problem: &Problem, event: &StartupEvent) -> bool {
-    let last = |lost: &Option<DataLoss>| Some(lost.as_ref()?.offsets?.1);
+    let last = |lost: &Option<DataLoss>| Some(lost.as_ref()?.first_and_last_offset?.1);
     match (problem.code, other.code) {
         (Code::CrcMismatch | Code::NotABatch, Code::NotABatch) => other.location.file == problem.location.file,
         (Code::CrcMismatch | Code::NotABatch, Code::MissingLogEnd) => {
@@ -166,7 +170,7 @@ fn downgrade_if_refetchable(problem: &mut Problem, election: &Election<'_>, node
         return;
     }
     let (cluster, own) = (election.cluster, &election.cluster.nodes[node]);
-    let last = problem.lost.as_ref().and_then(|lost| lost.offsets).map(|(_, last)| last);
+    let last = problem.lost.as_ref().and_then(|lost| lost.first_and_last_offset).map(|(_, last)| last);
     let has_them = |&other: &NodeIndex| {
         let end = election.startups[other].log_end.1;
         other != node && election.has_usable_log(other) && last.map_or(!cluster.is_damaged(other), |last| end > last)

@@ -75,7 +75,7 @@ fn check_node(
     if let Some((metadata, id)) = metadata.zip(node.id()) {
         let registered = registered_dirs(metadata.state.image(), id.0);
         missing::check_missing_replicas(node, inventory, &registered, &mut problems);
-        if cluster.absent_voters().is_empty() && metadata.missing_records().is_none() {
+        if cluster.absent_voters().is_empty() && metadata.missing_records_error().is_none() {
             problems.extend(check_partition_epochs(node, metadata).into_iter().collect());
         }
         // The other disks may be fine elsewhere, unless the configuration has no others.
@@ -84,7 +84,7 @@ fn check_node(
             problems.downgrade_to_info(&[Code::MissingLogDir, Code::UnregisteredDirectory]);
         }
     }
-    if !cluster.nodes.iter().any(|node| node.has_records()) && node.log.find_missing_records().is_none() {
+    if !cluster.nodes.iter().any(|node| node.has_records()) && node.log.find_record_loss_defect().is_none() {
         problems.extend(
             check_no_metadata_log(node).or_else(|| check_formatted_without_log(cluster, node)).into_iter().collect(),
         );
@@ -137,7 +137,7 @@ fn metadata_applies_to(metadata: &StateWithDeletedTopics, node: &Node) -> bool {
     // A broker catches up with the leader before it looks at its partitions.
     let is_catching_up = is_observer && image.cluster().brokers().is_empty();
     let is_migrating = node.uses_zookeeper() && image.topics().is_empty();
-    (image.provenance().offset.0 >= 0 || metadata.missing_records().is_some()) && !is_catching_up && !is_migrating
+    (image.provenance().offset.0 >= 0 || metadata.missing_records_error().is_some()) && !is_catching_up && !is_migrating
 }
 
 /// Finds partitions that have seen leader epochs which the metadata has not handed out yet.
@@ -203,9 +203,9 @@ fn check_deleted_topics(node: &Node, metadata: &StateWithDeletedTopics) -> Optio
     let is_deleted = |dir: &&PartitionDir| {
         let has_no_topic = dir.valid_topic_id().is_some_and(|id| metadata.state.image().topics().by_id(id).is_none());
         dir.suffix == Some(DirSuffix::Delete)
-            && dir.has_messages()
+            && dir.may_have_messages()
             && has_no_topic
-            && metadata.missing_records().is_none()
+            && metadata.missing_records_error().is_none()
     };
     let deleted = node.log_dirs.iter().flat_map(|dir| &dir.partitions).filter(is_deleted);
     let topics: Vec<&str> = deleted.map(PartitionDir::topic).sorted().dedup().collect();

@@ -29,7 +29,7 @@ pub(super) fn check_partition_dirs<'a>(
     })
 }
 
-fn problem(code: Code, summary: String) -> Problem {
+fn problem_without_location(code: Code, summary: String) -> Problem {
     Problem::new(code, Location::default(), summary)
 }
 
@@ -37,15 +37,18 @@ fn problem(code: Code, summary: String) -> Problem {
 fn check_partition_dir(log_dir: &LogDir, dir: &PartitionDir, classification: &DirClassification) -> Option<Problem> {
     let (name, subject) = (&dir.name, || format!("partition {} of topic {}", dir.partition, dir.topic()));
     Some(match (classification.class, &dir.topic_id, classification.expected_topic_or_dir_id) {
-        (DirClass::Stray, ..) => problem(Code::StrayDirectory, format!("a broker renamed {} to -stray", subject()))
-            .kafka_behavior("never deletes it: delete it yourself if nobody needs its data"),
+        (DirClass::Stray, ..) => {
+            problem_without_location(Code::StrayDirectory, format!("a broker renamed {} to -stray", subject()))
+                .kafka_behavior("never deletes it: delete it yourself if nobody needs its data")
+        }
         (DirClass::NoTopicId, _, None) => {
-            problem(Code::NoTopicId, format!("{name} has no partition.metadata")).kafka_behavior(STRAY_BEHAVIOR)
+            problem_without_location(Code::NoTopicId, format!("{name} has no partition.metadata"))
+                .kafka_behavior(STRAY_BEHAVIOR)
         }
         (DirClass::NoTopicId, _, Some(id)) => {
             let summary =
                 format!("{name} has no partition.metadata; judging by its name, its topic id is probably {id}");
-            problem(Code::NoTopicId, summary).kafka_behavior(STRAY_BEHAVIOR).fix(Fix::new(format!(
+            problem_without_location(Code::NoTopicId, summary).kafka_behavior(STRAY_BEHAVIOR).fix(Fix::new(format!(
                 "to keep its data, copy partition.metadata from another replica of this topic (id {id}) before the \
                  broker starts"
             )))
@@ -53,24 +56,30 @@ fn check_partition_dir(log_dir: &LogDir, dir: &PartitionDir, classification: &Di
         (_, TopicIdFile::Malformed(reason), _) => {
             let fix = "restore the file from another partition of the same topic; without it Kafka treats the \
                        partition as a stray";
-            problem(Code::BadSideFile, format!("partition.metadata of {name} cannot be parsed: {reason}"))
-                .severity(Severity::Error)
-                .kafka_behavior("treats the whole log directory as failed, with all its replicas, or refuses to start")
-                .fix(Fix::new(fix))
+            problem_without_location(
+                Code::BadSideFile,
+                format!("partition.metadata of {name} cannot be parsed: {reason}"),
+            )
+            .severity(Severity::Error)
+            .kafka_behavior("treats the whole log directory as failed, with all its replicas, or refuses to start")
+            .fix(Fix::new(fix))
         }
         (_, TopicIdFile::Unreadable(reason), _) => {
-            problem(Code::UnreadableDirectory, format!("{name} was not read: {reason}"))
+            problem_without_location(Code::UnreadableDirectory, format!("{name} was not read: {reason}"))
         }
         (DirClass::Duplicate, _, assigned) => {
             let choice = assigned.map_or("see which of the two has the newer records".to_owned(), |id| {
                 format!("keep the one in directory {id}, which the metadata names")
             });
-            problem(Code::DuplicateDirectory, format!("{} has another directory in these log directories", subject()))
-                .kafka_behavior("refuses to start while both are there")
-                .fix(Fix::new(choice + ", and move the other one away"))
+            problem_without_location(
+                Code::DuplicateDirectory,
+                format!("{} has another directory in these log directories", subject()),
+            )
+            .kafka_behavior("refuses to start while both are there")
+            .fix(Fix::new(choice + ", and move the other one away"))
         }
         (DirClass::WrongLogDir, _, Some(assigned)) => {
-            problem(Code::WrongLogDir, format!("the metadata has {name} in another directory"))
+            problem_without_location(Code::WrongLogDir, format!("the metadata has {name} in another directory"))
                 .expected_found(format!("directory {assigned}"), format!("directory {}", log_dir.directory_id()?))
                 .kafka_behavior("opens it here, and reports the directory to the controller")
         }
@@ -90,29 +99,32 @@ fn check_unassigned_dir(
     let problem = match (class, deleted) {
         (DirClass::Misnamed, _) => {
             let owner = image.topics().by_id(id)?.name();
-            let problem = problem(Code::MisnamedDirectory, format!("{name} has the topic id of topic {owner}"));
+            let problem =
+                problem_without_location(Code::MisnamedDirectory, format!("{name} has the topic id of topic {owner}"));
             let kafka = "opens it under the name of the directory, and does not find it for its topic";
             return Some(problem.expected_found(format!("{owner}-{partition}"), &**name).kafka_behavior(kafka));
         }
         (DirClass::Recreated, _) => {
             let current = image.topics().by_name(dir.topic())?;
             let older = match deleted {
-                Some(deleted) => format!("an older topic, deleted {}", describe_origin(deleted.origin.as_ref())),
+                Some(deleted) => {
+                    format!("an older topic, deleted {}", describe_origin(deleted.deletion_origin.as_ref()))
+                }
                 None if metadata.has_full_history => "a topic that this cluster never had".to_owned(),
                 None => "an older topic, deleted before the log begins".to_owned(),
             };
             let created = describe_origin(image.log().origin(current.record()).as_ref());
             let summary =
                 format!("the data in {name} belongs to {older}; the topic that has the name now was created {created}");
-            problem(Code::RecreatedTopic, summary)
+            problem_without_location(Code::RecreatedTopic, summary)
                 .expected_found(format!("topic id {}", current.id()), format!("topic id {id}"))
                 .conflicts_with(record_location(image.log(), current.record()), "the topic that has the name now")
         }
         // The broker has not had the chance to clean up after a deletion that somebody asked for.
         (DirClass::UnknownTopic, Some(deleted)) => {
-            let when = describe_origin(deleted.origin.as_ref());
+            let when = describe_origin(deleted.deletion_origin.as_ref());
             let summary = format!("{name} belongs to topic {}, which was deleted {when}", deleted.name);
-            problem(Code::OrphanDirectory, summary).severity(Severity::Info)
+            problem_without_location(Code::OrphanDirectory, summary).severity(Severity::Info)
         }
         (DirClass::UnknownTopic, None) => {
             let (topic, why) = if metadata.has_full_history {
@@ -122,21 +134,22 @@ fn check_unassigned_dir(
                     "was deleted in records that are not here, or is newer than this copy, or from another cluster";
                 ("an unknown topic", why)
             };
-            problem(Code::OrphanDirectory, format!("{name} belongs to {topic} (id {id}): it {why}"))
+            problem_without_location(Code::OrphanDirectory, format!("{name} belongs to {topic} (id {id}): it {why}"))
         }
-        (DirClass::UnknownPartition, _) => {
-            problem(Code::OrphanDirectory, format!("topic {} has no partition {partition}", dir.topic()))
-        }
+        (DirClass::UnknownPartition, _) => problem_without_location(
+            Code::OrphanDirectory,
+            format!("topic {} has no partition {partition}", dir.topic()),
+        ),
         (DirClass::NotAReplica, _) => {
             let view = image.partition_view(image.topics().by_id(id)?.partition(partition)?);
-            problem(Code::NotAReplica, format!("broker {broker} has no replica of {name}"))
+            problem_without_location(Code::NotAReplica, format!("broker {broker} has no replica of {name}"))
                 .expected_found(format!("replicas {}", join_and(view.replicas.iter())), format!("broker {broker}"))
         }
         _ => return None,
     };
     let mut problem = problem.kafka_behavior(STRAY_BEHAVIOR);
     let reason = "its metadata records may be missing";
-    problem.caused_by = metadata.missing_records().map(|missing| (missing.location.clone(), reason.to_owned()));
+    problem.caused_by = metadata.missing_records_error().map(|missing| (missing.location.clone(), reason.to_owned()));
     Some(problem)
 }
 
@@ -164,7 +177,7 @@ pub(super) fn check_foreign_metadata(
     });
     let ids = unknown_ids.collect::<Option<Vec<_>>>()?;
     let topics = ids.iter().collect::<BTreeSet<_>>().len();
-    if topics < 2 || metadata.missing_records().is_some() {
+    if topics < 2 || metadata.missing_records_error().is_some() {
         return None;
     }
     let known = if metadata.state.image().topics().is_empty() { "no topic at all" } else { "other topics" };

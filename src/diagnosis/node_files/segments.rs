@@ -30,16 +30,16 @@ struct Replica<'a> {
     node: &'a Node,
     log_dir: &'a LogDir,
     dir: &'a PartitionDir,
-    log: &'a PartitionSummary,
+    log_summary: &'a PartitionSummary,
 }
 
 impl<'a> Replica<'a> {
     fn new(node: &'a Node, log_dir: &'a LogDir, dir: &'a PartitionDir) -> Option<Self> {
-        Some(Self { node, log_dir, dir, log: dir.known_summary()? })
+        Some(Self { node, log_dir, dir, log_summary: dir.loaded_summary()? })
     }
 
     /// All replicas of its partition that are here, itself included.
-    fn find_all(&self, cluster: &'a Cluster) -> Vec<Self> {
+    fn find_partition_replicas(&self, cluster: &'a Cluster) -> Vec<Self> {
         let nodes = cluster.one_copy_per_node().into_iter().map(|index| &*cluster.nodes[index]);
         let log_dirs = nodes.flat_map(|node| node.log_dirs.iter().map(move |log_dir| (node, log_dir)));
         log_dirs.filter_map(|(node, log_dir)| Self::new(node, log_dir, log_dir.find_replica_of(self.dir)?)).collect()
@@ -48,7 +48,7 @@ impl<'a> Replica<'a> {
 
 // Checked with Kafka 4.4.0: a leader without a segment serves the rest, and nothing reports the gap.
 fn check_replica(cluster: &Cluster, own: &Replica<'_>, image: &Image) -> Option<Problem> {
-    let (log, broker) = (own.log, own.node.id()?);
+    let (log, broker) = (own.log_summary, own.node.id()?);
     let config_has = |key: &str, text: &str| {
         let settings =
             EffectiveConfigs::new(image, own.node.config.as_ref()).topic_settings(own.dir.topic(), broker.0, key);
@@ -63,15 +63,15 @@ fn check_replica(cluster: &Cluster, own: &Replica<'_>, image: &Image) -> Option<
     if prefix.is_none() && !has_gaps && log.end_behind_damage.is_none() {
         return None;
     }
-    let all = own.find_all(cluster);
-    let compacted_below = all.iter().filter_map(|other| other.dir.offset_in(&other.log_dir.compacted_offsets)).max();
-    let gaps = log.gaps_after(compacted_below).iter().rev().filter(|_| has_gaps).cloned();
+    let all = own.find_partition_replicas(cluster);
+    let compacted_below = all.iter().filter_map(|other| other.dir.offset_in(&other.log_dir.cleaner_offsets)).max();
+    let gaps = log.unexplained_gaps(compacted_below).iter().rev().filter(|_| has_gaps).cloned();
     let corrupt = log.end_behind_damage.map(|end| log.end_offset.min(end.plus(-1))..end);
     let lost: Vec<Range<Offset>> = prefix.iter().cloned().chain(gaps).collect();
     let (code, fault, ranges, kafka) = match corrupt.filter(|_| lost.is_empty()) {
-        Some(range) => (Code::CorruptReplica, "has a corrupt batch within", vec![range], CORRUPT_BEHAVIOR),
+        Some(range) => (Code::CorruptReplica, "has a corrupt batch within", vec![range], CORRUPT_BATCH_BEHAVIOR),
         None if lost.is_empty() => return None,
-        None => (Code::MissingSegments, "lacks the segments with", lost, MISSING_BEHAVIOR),
+        None => (Code::MissingSegments, "lacks the segments with", lost, MISSING_SEGMENTS_BEHAVIOR),
     };
     let listed = ranges.iter().take(3).map(|range| format!("{} to {}", range.start, range.end.plus(-1))).join(", ");
     let more = if ranges.len() > 3 { " and more" } else { "" };
@@ -79,13 +79,13 @@ fn check_replica(cluster: &Cluster, own: &Replica<'_>, image: &Image) -> Option<
     let problem =
         Problem::new(code, Location::file(own.log_dir.path.join(&*own.dir.name)), summary).kafka_behavior(kafka);
 
-    let has_them = |other: &&Replica<'_>| ranges.iter().all(|range| other.log.has_all_in(range));
+    let has_them = |other: &&Replica<'_>| ranges.iter().all(|range| other.log_summary.has_all_in(range));
     let is_complete = |other: &&Replica<'_>| {
         let end = log.end_offset.max(log.end_behind_damage.unwrap_or_default());
         !other.dir.ends_too_early
-            && other.log.last_epoch >= log.last_epoch
-            && other.log.end_behind_damage.is_none()
-            && other.log.has_all_in(&(log.start_offset.max(compacted_below.unwrap_or_default())..end))
+            && other.log_summary.last_epoch >= log.last_epoch
+            && other.log_summary.end_behind_damage.is_none()
+            && other.log_summary.has_all_in(&(log.start_offset.max(compacted_below.unwrap_or_default())..end))
     };
     let source = all.iter().filter(has_them).find(is_complete).and_then(|other| other.node.id());
     Some(match source {
@@ -98,5 +98,6 @@ fn check_replica(cluster: &Cluster, own: &Replica<'_>, image: &Image) -> Option<
     })
 }
 
-const MISSING_BEHAVIOR: &str = "does not notice: while this replica leads, consumers skip those messages";
-const CORRUPT_BEHAVIOR: &str = "cuts the log there after an unclean shutdown; otherwise consumers fail at that batch";
+const MISSING_SEGMENTS_BEHAVIOR: &str = "does not notice: while this replica leads, consumers skip those messages";
+const CORRUPT_BATCH_BEHAVIOR: &str =
+    "cuts the log there after an unclean shutdown; otherwise consumers fail at that batch";

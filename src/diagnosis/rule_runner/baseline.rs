@@ -29,10 +29,10 @@ impl Baseline {
     /// Accepts the objects that violate a rule. If only some are listed, accepts any objects up to their count.
     pub(crate) fn add_objects(&mut self, code: Code, affected: &AffectedObjects) {
         let accepted = self.0.entry(code.to_string()).or_default();
-        if affected.count > affected.objects.len() as u64 {
+        if affected.count > affected.first_objects.len() as u64 {
             accepted.max_count = accepted.max_count.max(Some(affected.count));
         }
-        accepted.objects.extend(affected.objects.iter().map(|object| object.path.clone()));
+        accepted.objects.extend(affected.first_objects.iter().map(|object| object.tree_path.clone()));
     }
 
     /// Accepts a problem that is not about objects, by a key that identifies it.

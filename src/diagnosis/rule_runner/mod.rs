@@ -30,7 +30,7 @@ pub struct Audit {
     /// The state at the end of the log.
     pub state: State,
     /// The cluster-wide shutdown at the end of the log, and the state without its records, on which the rules run.
-    pub shutdown: Option<(Shutdown, State)>,
+    pub shutdown_and_prior_state: Option<(Shutdown, State)>,
     /// Problems found while reading: damage, and records that cannot be decoded or applied.
     pub read_problems: Problems,
     /// Problems found by rules, at most one per rule.
@@ -43,7 +43,7 @@ impl Audit {
     /// The state that determines cluster health. After a shutdown, this is the latest state with brokers and partitions
     /// as they were before the shutdown.
     pub fn audited_state(&self) -> &State {
-        self.shutdown.as_ref().map_or(&self.state, |(_, before)| before)
+        self.shutdown_and_prior_state.as_ref().map_or(&self.state, |(_, before)| before)
     }
 }
 
@@ -76,7 +76,7 @@ fn audit_to_end(log: &Arc<Log>, options: &AuditOptions) -> Audit {
 pub(crate) fn run_log_dir_rules(state: &State, identity: (NodeId, Option<Uuid>), has_metadata: bool) -> Vec<Problem> {
     let options = AuditOptions::default();
     let mut context = options.new_context(state, state.image().provenance().time);
-    context.identity = Some(identity);
+    context.node_and_directory_id = Some(identity);
     let selected = LOG_DIR_RULES.iter().filter(|(_, needs_metadata)| has_metadata || !needs_metadata);
     selected.filter_map(|(rule, _)| run_state_rule(rule, &context, &options)?.into_problem()).collect()
 }
@@ -109,14 +109,14 @@ fn reaudit_before_shutdown(mut audit: Audit, options: &AuditOptions) -> Audit {
     let Some(found) = Shutdown::detect(log).filter(|found| found.began_before_snapshot(log)) else {
         return audit;
     };
-    let earlier = log.reopen(log.cutoff_offset(), BaseSnapshot::Before(found.start_offset)).ok();
+    let earlier = log.reopen(log.cutoff_offset(), BaseSnapshot::NewestUpTo(found.start_offset)).ok();
     let earlier =
-        earlier.filter(|earlier| earlier.find_missing_records().is_none() && !found.began_before_snapshot(earlier));
+        earlier.filter(|earlier| earlier.find_record_loss_defect().is_none() && !found.began_before_snapshot(earlier));
     if let Some(earlier) = earlier {
         let earlier = audit_to_end(&Arc::new(earlier), options);
-        if earlier.shutdown.is_some() {
-            (audit.rule_problems, audit.baselined_count, audit.shutdown) =
-                (earlier.rule_problems, earlier.baselined_count, earlier.shutdown);
+        if earlier.shutdown_and_prior_state.is_some() {
+            (audit.rule_problems, audit.baselined_count, audit.shutdown_and_prior_state) =
+                (earlier.rule_problems, earlier.baselined_count, earlier.shutdown_and_prior_state);
         }
         return audit;
     }
@@ -133,7 +133,7 @@ fn reaudit_before_shutdown(mut audit: Audit, options: &AuditOptions) -> Audit {
             audit.rule_problems.insert(0, down);
             state = earliest;
         }
-        audit.shutdown = Some((found, state));
+        audit.shutdown_and_prior_state = Some((found, state));
     }
     audit
 }
@@ -159,7 +159,8 @@ fn replay_and_check(log: &Arc<Log>, options: &AuditOptions, progress: &dyn Progr
         batch_index = found.first_batch_index;
         pass.read_with_progress(0..batch_index, progress).then_some(())?;
         if found.stopped_entire_cluster(pass.replay().image()) {
-            let state = pass.finish_filtered(batch_index, |parsed| !Shutdown::may_have_caused(&parsed.record));
+            let state =
+                pass.state_after_filtered_rest(batch_index, |parsed| !Shutdown::may_have_caused(&parsed.record));
             shutdown = Some((found, state));
         }
     }
@@ -173,7 +174,7 @@ fn replay_and_check(log: &Arc<Log>, options: &AuditOptions, progress: &dyn Progr
     let (rule_problems, baselined_count) =
         if options.runs_rules { run_rules(audited_state, last_time, watchers, options) } else { (Vec::new(), 0) };
     let read_problems = state.defects().clone().into_problems();
-    Some(Audit { state, shutdown, read_problems, rule_problems, baselined_count })
+    Some(Audit { state, shutdown_and_prior_state: shutdown, read_problems, rule_problems, baselined_count })
 }
 
 /// Runs the rules on a state. Returns the problems and the number of objects the baseline accepted.
@@ -202,10 +203,10 @@ fn run_rules(state: &State, now: Timestamp, observer: LogRuleObserver, options: 
     }
     let accepted = all.iter().map(Violations::baselined_count).sum();
     let mut rule_problems: Vec<Problem> = all.into_iter().filter_map(Violations::into_problem).collect();
-    if let Some(missing) = context.missing_records {
+    if let Some(missing) = context.missing_records_defect {
         for problem in &mut rule_problems {
             if RULES_RELYING_ON_ABSENCE.iter().any(|r| r.code() == problem.code) {
-                downgrade_missing_object(problem, missing);
+                downgrade_absence_problem(problem, missing);
             }
         }
     }
@@ -215,7 +216,7 @@ fn run_rules(state: &State, now: Timestamp, observer: LogRuleObserver, options: 
 }
 
 /// Downgrades a problem about an absent object to info, because the object may be in the missing records.
-fn downgrade_missing_object(problem: &mut Problem, missing: &Defect) {
+fn downgrade_absence_problem(problem: &mut Problem, missing: &Defect) {
     let why = match missing.code {
         Code::LoneSegment | Code::NoBaseSnapshot => "the missing object may predate the log, whose beginning is lost",
         _ => "the missing object may be in unreadable records",

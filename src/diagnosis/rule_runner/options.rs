@@ -41,8 +41,8 @@ impl Default for AuditOptions {
 impl AuditOptions {
     /// Sets the node's own configuration, and takes the static voters from it unless they were given.
     pub(crate) fn set_server_properties(&mut self, config: Option<ServerProperties>) {
-        if let Some(config) = config.as_ref().filter(|_| self.overrides.voters.is_none()) {
-            self.overrides.voters =
+        if let Some(config) = config.as_ref().filter(|_| self.overrides.static_voters.is_none()) {
+            self.overrides.static_voters =
                 config.static_voters().ok().map(|ids| (ids, VoterSource::Config(Arc::clone(&config.path))));
         }
         self.server_properties = config;

@@ -40,7 +40,7 @@ fn scan_topics<'a>(context: &Context<'a>, options: &'a AuditOptions, topics: &[&
                     report_violation(rule, partition, violations);
                 }
             }
-            counter.count(name, partition);
+            counter.count_placements(name, partition);
             let waits_for_broker = state.is_offline()
                 && !partition.leader_candidates().electable_once_active.is_empty()
                 && partition.unclean_candidate_in_elr().is_none();
@@ -137,12 +137,16 @@ impl<'a> PlacementCounter<'a> {
         let awaited = partition.leader_candidates().electable_once_active;
         for broker in if awaited.is_empty() { partition.view.replicas.iter().collect() } else { awaited } {
             let placement = self.0.entry(broker);
-            placement.offline += 1;
-            placement.first_offline.get_or_insert(name);
+            placement.offline_waiting += 1;
+            placement.first_offline_waiting.get_or_insert(name);
         }
     }
 
-    fn count(&mut self, name: PartitionName<'a>, PartitionContext { view, state, .. }: &PartitionContext<'_>) {
+    fn count_placements(
+        &mut self,
+        name: PartitionName<'a>,
+        PartitionContext { view, state, .. }: &PartitionContext<'_>,
+    ) {
         for broker in view.replicas.iter() {
             self.entry(broker, name).replicas += 1;
         }

@@ -32,7 +32,7 @@ impl RiskAssessor<'_> {
             let own = record.and_then(|record| self.before.config_value(*record)).map(String::from);
             before = EffectiveValue::inherited(own.or_else(|| inherited_value(self.before, resource, total)));
         }
-        assess_key(kind, key, &before, &effective(self.after, new), found);
+        assess_config_change(kind, key, &before, &effective(self.after, new), found);
     }
 }
 
@@ -47,7 +47,7 @@ pub(super) fn assess_static_config(difference: &Difference, key: &str, found: &m
         None => EffectiveValue::inherited(default.map(str::to_owned)),
         text => EffectiveValue::explicit(text),
     });
-    assess_key(ConfigResourceType::BROKER, key, &before, &after, found);
+    assess_config_change(ConfigResourceType::BROKER, key, &before, &after, found);
 }
 
 /// The old and the new value. `None` if they are not selected, or if they are secret, which is reported.
@@ -58,14 +58,20 @@ fn non_secret_values<'a>(difference: &'a Difference, found: &mut RiskList) -> Op
     (!is_secret && values != [None, None]).then_some(values)
 }
 
-fn assess_key(kind: ConfigResourceType, key: &str, old: &EffectiveValue, new: &EffectiveValue, found: &mut RiskList) {
+fn assess_config_change(
+    kind: ConfigResourceType,
+    key: &str,
+    old: &EffectiveValue,
+    new: &EffectiveValue,
+    found: &mut RiskList,
+) {
     // The bare name of `listener.name.LISTENER.KEY`.
     let name = definition(kind, key).map_or(key, |definition| definition.name);
     if kind == ConfigResourceType::BROKER {
-        assess_value(topic_synonyms(name).next().map_or(name, |topic_config| topic_config.name), old, new, found);
+        assess_data_config(topic_synonyms(name).next().map_or(name, |topic_config| topic_config.name), old, new, found);
         assess_security(name, old, new, found);
     } else {
-        assess_value(name, old, new, found);
+        assess_data_config(name, old, new, found);
     }
 }
 
@@ -123,7 +129,7 @@ fn inherited_value(image: &Image, resource: &ConfigResource, key: &str) -> Optio
 }
 
 /// Assesses a config change. `name` is the topic config name if there is one, otherwise the broker config name.
-fn assess_value(name: &str, before: &EffectiveValue, after: &EffectiveValue, found: &mut RiskList) {
+fn assess_data_config(name: &str, before: &EffectiveValue, after: &EffectiveValue, found: &mut RiskList) {
     let numbers = before.number().zip(after.number());
     let is_lower = numbers.is_some_and(|(before, after)| after < before);
     let gains = |policy: &str| after.list_items().contains(policy) && !before.list_items().contains(policy);

@@ -28,7 +28,7 @@ impl<'a> PartitionState<'a> {
     /// Its min.insync.replicas, if it has a leader but fewer in-sync replicas than that.
     fn unmet_min_isr(&self, min_isr: &OnceLock<MinIsr<'a>>) -> Option<usize> {
         let min_isr = min_isr.get_or_init(|| MinIsr::new(self.image));
-        let min = usize::try_from(min_isr.value(self.topic, self.partition).0).ok()?;
+        let min = usize::try_from(min_isr.for_partition(self.topic, self.partition).0).ok()?;
         (self.partition.isr_count() < min && !self.partition.is_offline()).then_some(min)
     }
 }
@@ -38,7 +38,7 @@ impl RiskAssessor<'_> {
         // A partition shares the risk of its topic, or a selection without the topic would pass as harmless.
         let Some(new) = PartitionState::find(self.after, topic, number) else {
             let topics = self.after.topics();
-            let has_same_name_topic = difference.topic.as_ref().is_some_and(|name| topics.by_name(name).is_some());
+            let has_same_name_topic = difference.topic_name.as_ref().is_some_and(|name| topics.by_name(name).is_some());
             if topics.by_id(topic).is_some() || (has_same_name_topic && self.is_cross_cluster) {
                 return found.add(R::PartitionRemoved);
             }

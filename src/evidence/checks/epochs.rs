@@ -56,7 +56,7 @@ impl EpochTracker {
             Some(before) => epoch > before && self.next_offset == Some(base),
         };
         let is_same_epoch = self.epoch == Some(epoch);
-        let leader = leader_change(batch);
+        let leader = read_new_leader(batch);
         let mismatch = |message| {
             Defect::new(Code::LeaderChangeMismatch, batch.location(), message)
                 .kafka_behavior("does not look for it at start")
@@ -88,7 +88,7 @@ impl EpochTracker {
     // Kafka: LeaderEpochFileCache. Entries below the log's start may linger, and one at its end belongs
     // to a leader that has not written yet.
     fn check_leader_epochs(&self, file: &LeaderEpochs, log: &Log, defects: &mut Defects) {
-        let first_batch = log.segments().first().and_then(|segment| log.batch(segment.batch_range.start));
+        let first_batch = log.segments().first().and_then(|segment| log.batch(segment.batch_indexes.start));
         let Some((start, end)) = first_batch.map(|b| b.header.base_offset).zip(log.segments_end()) else {
             return;
         };
@@ -186,7 +186,7 @@ impl EpochTracker {
 }
 
 /// The new leader, if the batch starts with a leader change.
-fn leader_change(batch: &Batch<'_>) -> Option<NodeId> {
+fn read_new_leader(batch: &Batch<'_>) -> Option<NodeId> {
     if !batch.header.is_control() {
         return None;
     }

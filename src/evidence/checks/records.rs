@@ -8,7 +8,7 @@ use crate::record::{self, Frame, LeaderChangeMessage, SnapshotFooterRecord, Snap
 use rayon::prelude::*;
 
 /// Calls `check` for every trusted batch, on all cores. The defects are in the order of the log.
-fn for_each_batch(log: &Log, check: impl Fn(&Batch<'_>, &mut Defects) + Sync) -> Defects {
+fn check_trusted_batches(log: &Log, check: impl Fn(&Batch<'_>, &mut Defects) + Sync) -> Defects {
     let batches = (0..log.batch_count()).into_par_iter().with_min_len(64).filter_map(|index| log.batch(index));
     let parts = batches.filter(Batch::is_trusted).fold(Defects::default, |mut defects, batch| {
         check(&batch, &mut defects);
@@ -22,7 +22,7 @@ fn for_each_batch(log: &Log, check: impl Fn(&Batch<'_>, &mut Defects) + Sync) ->
 
 /// Checks the frames of the records that Kafka replays from the log.
 pub(super) fn check_replayed_framing(log: &Log) -> Defects {
-    for_each_batch(log, |batch, defects| {
+    check_trusted_batches(log, |batch, defects| {
         if is_replayed(batch, log) {
             check_batch_framing(batch, defects);
         }
@@ -44,7 +44,7 @@ fn check_batch_framing(batch: &Batch<'_>, defects: &mut Defects) {
 
 /// Decodes every record, and checks the frames that [`check_replayed_framing`] leaves out.
 pub(super) fn check_records(log: &Log) -> Defects {
-    for_each_batch(log, |batch, defects| {
+    check_trusted_batches(log, |batch, defects| {
         if !is_replayed(batch, log) {
             check_batch_framing(batch, defects);
         }
@@ -73,7 +73,7 @@ fn check_data_record(log: &Log, batch: &Batch<'_>, record: &Record<'_>, defects:
             return;
         }
     }
-    let mut strings = InvalidUtf8(None);
+    let mut strings = InvalidUtf8Finder(None);
     let parsed = record::read_with_spans(value, &mut strings);
     match &parsed {
         Ok(parsed) => {
@@ -101,7 +101,7 @@ fn check_data_record(log: &Log, batch: &Batch<'_>, record: &Record<'_>, defects:
 // version as 0.
 fn check_control_record(batch: &Batch<'_>, record: &Record<'_>, defects: &mut Defects) {
     let key = record.key.unwrap_or_default();
-    let mut strings = InvalidUtf8(None);
+    let mut strings = InvalidUtf8Finder(None);
     let Ok(parsed) = record::read_control_with_spans(key, record.value.unwrap_or_default(), &mut strings) else {
         return;
     };
@@ -138,9 +138,9 @@ fn belongs_in_snapshot(api_key: i16) -> bool {
 }
 
 /// The position of the first string in a record that is not UTF-8.
-struct InvalidUtf8(Option<usize>);
+struct InvalidUtf8Finder(Option<usize>);
 
-impl SpanSink for InvalidUtf8 {
+impl SpanSink for InvalidUtf8Finder {
     const CHECKS_UTF8: bool = true;
 
     fn invalid_utf8(&mut self, position: usize) {
@@ -148,7 +148,7 @@ impl SpanSink for InvalidUtf8 {
     }
 }
 
-impl InvalidUtf8 {
+impl InvalidUtf8Finder {
     fn report(&self, name: &str, location: impl Fn() -> Location, defects: &mut Defects) {
         if let Some(position) = self.0 {
             let message = format!("{name} with a string that is not UTF-8, at byte {position} of its value");

@@ -9,8 +9,9 @@ use crate::record::{SnapshotFooterRecord, SnapshotHeaderRecord};
 pub(super) fn check_header_and_footer(file: &LogFile, log: &Log, defects: &mut Defects) {
     for batch in log.file_batches(file).filter(|batch| batch.is_trusted() && batch.header.is_control()) {
         for (index, record) in (0..).zip(batch.records()).filter_map(|(index, record)| Some((index, record.ok()?))) {
-            let is_first = batch.index == file.batch_range.start && index == 0;
-            let is_last = batch.index + 1 == file.batch_range.end && index + 1 == i64::from(batch.header.count);
+            let is_first = batch.index == file.batch_indexes.start && index == 0;
+            let is_last =
+                batch.index + 1 == file.batch_indexes.end && index + 1 == i64::from(batch.header.record_count);
             let message = match record.key.and_then(control_type) {
                 Some(SnapshotHeaderRecord::TYPE) if !is_first => "a header inside the snapshot",
                 Some(SnapshotFooterRecord::TYPE) if !is_last => "a footer before the end of the snapshot",

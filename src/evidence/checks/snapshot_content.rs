@@ -31,7 +31,7 @@ pub fn check_snapshot_content(replayed: &State, loaded: &State) -> Defects {
 
 /// Explains a difference that is expected, because Kafka's snapshot writer cannot represent it at these feature levels.
 // Kafka: ImageWriterOptions.handleLoss, PartitionRegistration.toRecord.
-fn explain_difference(image: &Image, difference: &Difference) -> Option<String> {
+fn find_expected_cause(image: &Image, difference: &Difference) -> Option<String> {
     let level = image.features().metadata_version().map_or(1, |(level, _)| level);
     let has_elr = image.features().level(ELR_VERSION) > 0;
     let is_removed = difference.action == Action::Removed;
@@ -64,15 +64,17 @@ fn explain_difference(image: &Image, difference: &Difference) -> Option<String> 
 }
 
 fn difference_defect(difference: &Difference, replayed: &State, location: Location) -> Defect {
-    let (name, object) =
-        (location.file.as_ref().and_then(|file| file.file_name()).unwrap_or_default().display(), difference.describe());
+    let (name, object) = (
+        location.file.as_ref().and_then(|file| file.file_name()).unwrap_or_default().display(),
+        difference.object_description(),
+    );
     let summary = match difference.action {
         Action::Added => format!("{name} has {object}, which the log does not have"),
         Action::Removed => format!("{name} lacks {object}, which the log has"),
         Action::Recreated | Action::IdChanged => format!("{name} has another id for {object} than the log"),
         Action::Changed => format!("{name} has another value for {object} than the log"),
     };
-    let cause = explain_difference(replayed.image(), difference);
+    let cause = find_expected_cause(replayed.image(), difference);
     let summary = cause.iter().fold(summary, |summary, cause| format!("{summary}: {cause}"));
     let mut defect = Defect::new(Code::SnapshotDiffersFromLog, location.clone(), summary);
     if difference.action == Action::Changed {

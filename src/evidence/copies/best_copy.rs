@@ -14,7 +14,7 @@ impl Cluster {
             (has_intact, !is_rejected, if is_committed { history.nodes.len() } else { 0 })
         };
         // Of equal ones `max_by_key` takes the last, and the newest come first.
-        let history = self.histories.iter().rev().max_by_key(priority).unwrap_or(&self.histories[0]);
+        let history = self.lineages.iter().rev().max_by_key(priority).unwrap_or(&self.lineages[0]);
         let voters = Voters::from_node(&self.nodes[history.nodes[0]]);
         let rank = |&index: &NodeIndex| {
             let node = &self.nodes[index];

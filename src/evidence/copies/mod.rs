@@ -22,7 +22,7 @@ pub struct Cluster {
     /// Never empty. Sorted by node id and path.
     pub nodes: Vec<Arc<Node>>,
     /// The nodes, grouped by the records that they have. The history with the newest log comes first.
-    pub histories: Vec<LogLineage>,
+    pub lineages: Vec<LogLineage>,
     /// One for each pair of histories.
     pub forks: Vec<Fork>,
     /// Pairs of nodes with no offset in common, so that a shared history is assumed and not proven.
@@ -65,7 +65,7 @@ pub struct Voters {
     /// Sorted; empty if they are unknown.
     pub ids: Vec<NodeId>,
     /// Empty in a static quorum.
-    pub directories: BTreeMap<NodeId, Uuid>,
+    pub directory_ids: BTreeMap<NodeId, Uuid>,
 }
 
 impl Voters {
@@ -74,7 +74,7 @@ impl Voters {
         let voters = node.state().image().quorum().voters().into_iter().flat_map(|set| &set.voters);
         let directories =
             voters.filter(|voter| voter.directory_id != Uuid::ZERO).map(|voter| (voter.id, voter.directory_id));
-        Self { ids: node.voter_ids(), directories: directories.collect() }
+        Self { ids: node.voter_ids(), directory_ids: directories.collect() }
     }
 
     /// The number of votes that elect a leader.
@@ -85,7 +85,7 @@ impl Voters {
     /// Whether a node has a voter's id and, where that matters, its directory id.
     pub(crate) fn contains(&self, node: &Node) -> bool {
         node.id().is_some_and(|id| {
-            self.ids.contains(&id) && self.directories.get(&id).is_none_or(|dir| node.directory_id() == Some(*dir))
+            self.ids.contains(&id) && self.directory_ids.get(&id).is_none_or(|dir| node.directory_id() == Some(*dir))
         })
     }
 }
@@ -98,7 +98,7 @@ impl Cluster {
         let histories = histories.into_iter().map(history).collect();
         let mut cluster = Self {
             nodes,
-            histories,
+            lineages: histories,
             forks: Vec::new(),
             non_overlapping_pairs: unconnected,
             damaged_headers: BTreeMap::new(),
@@ -111,13 +111,13 @@ impl Cluster {
         let headers =
             cluster.node_indexes().filter_map(|node| Some((node, find_damaged_header(node, &cluster.nodes)?)));
         cluster.damaged_headers = headers.collect();
-        for (index, left) in cluster.histories.iter().enumerate() {
-            let later = cluster.histories[index + 1..].iter();
+        for (index, left) in cluster.lineages.iter().enumerate() {
+            let later = cluster.lineages[index + 1..].iter();
             cluster.forks.extend(later.filter_map(|right| find_fork(&cluster.nodes, &left.nodes, &right.nodes)));
         }
-        for index in 0..cluster.histories.len() {
-            if let Some((end, proof)) = cluster.find_commit_point(&cluster.histories[index]) {
-                let history = &mut cluster.histories[index];
+        for index in 0..cluster.lineages.len() {
+            if let Some((end, proof)) = cluster.find_commit_point(&cluster.lineages[index]) {
+                let history = &mut cluster.lineages[index];
                 (history.committed_below, history.commit_proof) = (end, Some(proof));
             }
         }
@@ -200,7 +200,7 @@ impl Cluster {
 
     /// The history of a node.
     pub(crate) fn lineage_of(&self, node: NodeIndex) -> &LogLineage {
-        self.histories.iter().find(|history| history.nodes.contains(&node)).unwrap_or(&self.histories[0])
+        self.lineages.iter().find(|history| history.nodes.contains(&node)).unwrap_or(&self.lineages[0])
     }
 
     /// Whether a node's log differs from the copy to keep only in length.
@@ -232,11 +232,12 @@ pub(super) fn split_lineages(nodes: &[Arc<Node>]) -> (Vec<Vec<NodeIndex>>, Vec<(
     for node in sorted {
         let agrees = |history: &mut Vec<NodeIndex>| {
             let shared = overlap(&nodes[history[0]].log, &nodes[node].log);
-            let is_connected = |other: &NodeIndex| overlap(&nodes[*other].log, &nodes[node].log).common_records > 0;
-            if shared.difference.is_some() {
+            let is_connected =
+                |other: &NodeIndex| overlap(&nodes[*other].log, &nodes[node].log).common_record_count > 0;
+            if shared.first_difference.is_some() {
                 return false;
             }
-            if shared.common_records == 0 && nodes[node].has_records() && !history[1..].iter().any(is_connected) {
+            if shared.common_record_count == 0 && nodes[node].has_records() && !history[1..].iter().any(is_connected) {
                 unconnected.push((history[0], node));
             }
             history.push(node);

@@ -16,7 +16,7 @@ pub(crate) fn find_damaged_header(node: NodeIndex, all_nodes: &[Arc<Node>]) -> O
     let log = &all_nodes[node].log;
     batches_around_breaks(&all_nodes[node]).into_iter().filter_map(|index| log.batch(index)).find_map(|batch| {
         let neighbor =
-            |step| batch.index.checked_add_signed(step).filter(|index| batch.file.batch_range.contains(index));
+            |step| batch.index.checked_add_signed(step).filter(|index| batch.file.batch_indexes.contains(index));
         let [before, after] = [-1, 1].map(|step| log.batch(neighbor(step)?));
         let FileKind::Segment { base_offset: base } = batch.file.kind else { return None };
         let offset = before.map_or(base, |before| before.header.next_offset());

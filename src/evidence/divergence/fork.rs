@@ -48,7 +48,7 @@ pub(crate) fn are_clones(left: &[Arc<Node>], right: &[Arc<Node>]) -> bool {
     /// An isolated leader resigns well within this many milliseconds.
     const MAX_RESIGNATION_MS: i64 = 60_000;
     let (left_node, right_node) = (&left[0], &right[0]);
-    let Some(difference) = overlap(&left_node.log, &right_node.log).difference else { return false };
+    let Some(difference) = overlap(&left_node.log, &right_node.log).first_difference else { return false };
     let ids = |side: &[Arc<Node>]| -> BTreeSet<Option<NodeId>> {
         side.iter().filter(|node| node.log_end().1 > difference.offset).map(|node| node.id()).collect()
     };
@@ -72,7 +72,7 @@ pub(crate) fn are_clones(left: &[Arc<Node>], right: &[Arc<Node>]) -> bool {
 }
 
 /// Which of two nodes had written its last record before the other wrote the first that differs: 0 or 1.
-fn older_side(left: &Node, right: &Node, difference: &RecordDifference) -> Option<usize> {
+fn side_that_ended_first(left: &Node, right: &Node, difference: &RecordDifference) -> Option<usize> {
     let ends_before = |old: &Node, new: &Node, record| {
         new.log.origin(record).is_some_and(|origin| old.state().image().provenance().time < origin.time)
     };
@@ -84,7 +84,7 @@ fn older_side(left: &Node, right: &Node, difference: &RecordDifference) -> Optio
 /// Whether these are two lives of the only voter's disk, one after the other.
 fn is_disk_rollback(left: &Node, right: &Node, difference: &RecordDifference) -> bool {
     let is_same_disk = left.directory_id().is_some() && left.directory_id() == right.directory_id();
-    is_same_disk && left.voter_ids().len() == 1 && older_side(left, right, difference).is_some()
+    is_same_disk && left.voter_ids().len() == 1 && side_that_ended_first(left, right, difference).is_some()
 }
 
 /// Compares two histories, each given by its nodes, newest first. `left` is the one further ahead.
@@ -92,10 +92,10 @@ pub(crate) fn find_fork(all_nodes: &[Arc<Node>], left: &[NodeIndex], right: &[No
     let nodes = [left[0], right[0]];
     let (left_node, right_node) = (&all_nodes[left[0]], &all_nodes[right[0]]);
     let shared = overlap(&left_node.log, &right_node.log);
-    let difference = shared.difference?;
+    let difference = shared.first_difference?;
     let (offset, last_common) = (difference.offset, shared.last_common.map(|(offset, _)| offset));
     let fork = |kind, rejected, reasons| Some(Fork { nodes, offset, last_common, kind, rejected, reasons });
-    match older_side(left_node, right_node, &difference) {
+    match side_that_ended_first(left_node, right_node, &difference) {
         Some(old) if is_disk_rollback(left_node, right_node, &difference) => {
             return fork(ForkKind::Reset, Some(nodes[old]), Vec::new());
         }
@@ -136,7 +136,7 @@ pub(crate) fn find_fork(all_nodes: &[Arc<Node>], left: &[NodeIndex], right: &[No
     // The typical case is a node that was started with a different voter list and elected itself.
     let mut minorities = nodes.into_iter().zip(leaders).filter_map(|(node, leader)| {
         let leader = leader.filter(|leader| !leader.granting_voters.is_empty())?;
-        let voters = voters_before(&all_nodes[node], offset)?;
+        let voters = static_voters_before(&all_nodes[node], offset)?;
         let granted = leader.granting_voters.iter().filter(|id| voters.contains(id)).count();
         (granted <= voters.len() / 2).then_some((node, leader, voters))
     });
@@ -165,7 +165,7 @@ pub(crate) fn find_fork(all_nodes: &[Arc<Node>], left: &[NodeIndex], right: &[No
 
 /// The first leader whose epoch begins at this offset or later.
 fn first_leader_from(node: &Node, from: Offset) -> Option<&Arc<EpochLeader>> {
-    let mut leaders = node.state().image().quorum().leaders().iter();
+    let mut leaders = node.state().image().quorum().leader_history().iter();
     leaders.find(|leader| {
         let origin = node.log.origin(leader.record);
         origin.is_some_and(|origin| !origin.in_snapshot && origin.offset >= from)
@@ -174,13 +174,13 @@ fn first_leader_from(node: &Node, from: Offset) -> Option<&Arc<EpochLeader>> {
 
 /// The voters of a static quorum before offset `at`. `None` for a dynamic quorum, whose voters may have changed since
 /// the last election.
-fn voters_before(node: &Node, offset: Offset) -> Option<&[NodeId]> {
+fn static_voters_before(node: &Node, offset: Offset) -> Option<&[NodeId]> {
     let quorum = node.state().image().quorum();
     let earlier = |leader: &&Arc<EpochLeader>| {
         let origin = node.log.origin(leader.record);
         origin.is_some_and(|origin| origin.in_snapshot || origin.offset < offset)
     };
-    let last = quorum.leaders().iter().rev().find(earlier);
+    let last = quorum.leader_history().iter().rev().find(earlier);
     let known = last.filter(|last| quorum.voters().is_none() && !last.voters.is_empty())?;
     Some(&known.voters)
 }

@@ -10,11 +10,11 @@ use crate::source::RecordRef;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Overlap {
     /// The number of identical records.
-    pub common_records: u64,
+    pub common_record_count: u64,
     /// Offset and epoch of the last of them.
     pub last_common: Option<(Offset, Epoch)>,
     /// The first record that differs.
-    pub difference: Option<RecordDifference>,
+    pub first_difference: Option<RecordDifference>,
     /// The first of some differing records that change no state, and after which the logs agree again. That is no
     /// `difference`: it happens when the voter list of a static quorum is changed early in its life.
     pub harmless_difference: Option<Offset>,
@@ -46,7 +46,11 @@ pub fn overlap(left: &Log, right: &Log) -> Overlap {
             && let (Some(x), Some(y)) = (a.batch, b.batch)
             && x.bytes() == y.bytes()
         {
-            overlap.add_common(u64::try_from(x.header.count).unwrap_or(0), x.header.last_offset(), x.header.epoch);
+            overlap.add_common(
+                u64::try_from(x.header.record_count).unwrap_or(0),
+                x.header.last_offset(),
+                x.header.epoch,
+            );
             a.next_batch();
             b.next_batch();
             continue;
@@ -65,7 +69,7 @@ pub fn overlap(left: &Log, right: &Log) -> Overlap {
             overlap.add_common(1, x.offset, epochs.0);
         } else {
             let (left_record, right_record) = ((x.reference, epochs.0), (y.reference, epochs.1));
-            overlap.difference.get_or_insert(RecordDifference {
+            overlap.first_difference.get_or_insert(RecordDifference {
                 offset: x.offset,
                 left: left_record,
                 right: right_record,
@@ -86,15 +90,15 @@ pub fn overlap(left: &Log, right: &Log) -> Overlap {
 impl Overlap {
     fn add_common(&mut self, count: u64, last: Offset, epoch: Epoch) {
         self.harmless_difference =
-            self.harmless_difference.or(self.difference.take().map(|difference| difference.offset));
-        self.common_records += count;
+            self.harmless_difference.or(self.first_difference.take().map(|difference| difference.offset));
+        self.common_record_count += count;
         self.last_common = Some((last, epoch));
     }
 }
 
 /// The first offset at which two copies of a log hold different records.
 pub(crate) fn first_difference(left: &Log, right: &Log) -> Option<Offset> {
-    Some(overlap(left, right).difference?.offset)
+    Some(overlap(left, right).first_difference?.offset)
 }
 
 fn records_equal(x: &Record<'_>, batch_x: &Batch<'_>, y: &Record<'_>, batch_y: &Batch<'_>) -> bool {

@@ -13,7 +13,7 @@ use std::sync::Arc;
 pub(crate) struct DeletedTopic {
     pub name: Arc<str>,
     /// The record that removed it.
-    pub origin: Option<Origin>,
+    pub deletion_origin: Option<Origin>,
 }
 
 /// The state that a node starts with, plus the deleted topics.
@@ -36,7 +36,7 @@ impl StateWithDeletedTopics {
         let replayed = earliest.flatten().map(Arc::new).map(|log| {
             State::read_with_changes(Arc::clone(&log), &mut |record, change| {
                 if let Change::TopicRemoved { before, .. } = change {
-                    let topic = DeletedTopic { name: before.name().clone(), origin: log.origin(record) };
+                    let topic = DeletedTopic { name: before.name().clone(), deletion_origin: log.origin(record) };
                     deleted_topics.insert(before.id(), topic);
                 }
             })
@@ -46,8 +46,8 @@ impl StateWithDeletedTopics {
     }
 
     /// The error that reports missing records, which may contain topics.
-    pub(crate) fn missing_records(&self) -> Option<&Defect> {
-        self.state.image().log().find_missing_records().filter(|problem| problem.severity == Severity::Error)
+    pub(crate) fn missing_records_error(&self) -> Option<&Defect> {
+        self.state.image().log().find_record_loss_defect().filter(|problem| problem.severity == Severity::Error)
     }
 }
 
@@ -55,7 +55,7 @@ fn has_full_history(state: &State) -> bool {
     let log = state.image().log();
     let first = log.batches().next();
     let is_cut = log.defects().counts().any(|(code, ..)| code == Code::TruncatedBatch);
-    if is_cut || log.find_missing_records().is_some() || state.open_transaction().is_some() {
+    if is_cut || log.find_record_loss_defect().is_some() || state.open_transaction().is_some() {
         return false;
     }
     // Topics from before the migration may have been deleted without a record.

@@ -86,7 +86,7 @@ impl PartitionDir {
     }
 
     /// Whether it may have messages. Only its newest segment is looked at.
-    pub(crate) fn has_messages(&self) -> bool {
+    pub(crate) fn may_have_messages(&self) -> bool {
         self.newest_segment.is_some_and(|(base, has_bytes)| has_bytes || base > Offset(0))
     }
 
@@ -96,7 +96,7 @@ impl PartitionDir {
     }
 
     /// Its summary, if its segments were read with the directory.
-    pub(crate) fn known_summary(&self) -> Option<&PartitionSummary> {
+    pub(crate) fn loaded_summary(&self) -> Option<&PartitionSummary> {
         self.summary.as_deref()?.as_ref().ok()
     }
 
@@ -113,7 +113,7 @@ impl PartitionDir {
         /// Over a million partitions.
         const MAX_BYTES: u64 = 512 << 20;
         let path = dir.join(BUNDLED_PARTITIONS_FILE);
-        let (bytes, _) = storage.head(&path, MAX_BYTES).map_err(|error| Error::io(error, &path))?;
+        let (bytes, _) = storage.head_and_size(&path, MAX_BYTES).map_err(|error| Error::io(error, &path))?;
         let complete = |line: serde_json::Result<Self>| {
             let dir = line?;
             let is_plain = |name: &str| !name.contains('/');
@@ -195,7 +195,7 @@ pub struct LogDir {
     /// The partitions that the broker last had here, each with the highest offset in its offset checkpoints.
     pub checkpointed_offsets: BTreeMap<(String, i32), Offset>,
     /// The partitions that the log cleaner has worked on, each with the offset up to which it got.
-    pub compacted_offsets: BTreeMap<(String, i32), Offset>,
+    pub cleaner_offsets: BTreeMap<(String, i32), Offset>,
     /// Whether this is a copy of only the small files: partitions had messages, but none has a segment or an index.
     pub is_copy_without_segments: bool,
     /// Offset files that Kafka cannot parse.
@@ -228,7 +228,7 @@ impl LogDir {
             metadata_dir: None,
             clean_shutdown_epoch: read_clean_shutdown(&storage, path),
             checkpointed_offsets: BTreeMap::new(),
-            compacted_offsets: BTreeMap::new(),
+            cleaner_offsets: BTreeMap::new(),
             is_copy_without_segments: false,
             malformed_checkpoints: Vec::new(),
         };
@@ -250,7 +250,7 @@ impl LogDir {
         dir.unexpected_dirs.sort();
         dir.recovery_backups.sort();
         dir.read_offset_checkpoints();
-        dir.read_segments(options);
+        dir.load_partition_summaries(options);
         dir.mark_lost_messages();
         Ok(dir)
     }
@@ -262,13 +262,13 @@ impl LogDir {
         for name in ends.into_iter().chain([CLEANER]) {
             let file =
                 Some(self.path.join(name)).filter(|file| !self.storage.is_link(file) && self.storage.is_file(file));
-            let head = file.and_then(|file| self.storage.head(&file, MAX_BYTES).ok());
+            let head = file.and_then(|file| self.storage.head_and_size(&file, MAX_BYTES).ok());
             let Some((bytes, _)) = head.filter(|(bytes, _)| (bytes.len() as u64) < MAX_BYTES) else { continue };
             let Some(entries) = parse_offset_checkpoint(&String::from_utf8_lossy(&bytes)) else {
                 self.malformed_checkpoints.extend((name != CLEANER).then_some(name));
                 continue;
             };
-            let offsets = if name == CLEANER { &mut self.compacted_offsets } else { &mut self.checkpointed_offsets };
+            let offsets = if name == CLEANER { &mut self.cleaner_offsets } else { &mut self.checkpointed_offsets };
             for (partition, offset) in entries {
                 offsets.entry(partition).and_modify(|known| *known = offset.max(*known)).or_insert(offset);
             }
@@ -276,10 +276,10 @@ impl LogDir {
     }
 
     /// Comes after the checkpoints, so that on a running broker they are not ahead of the segments.
-    fn read_segments(&mut self, options: &LogOptions) {
+    fn load_partition_summaries(&mut self, options: &LogOptions) {
         /// Each costs a few seeks.
         const MAX_SEGMENTS: usize = 2_000;
-        if options.reads_all_segments
+        if options.reads_all_segment_tails
             || self.partitions.iter().map(|dir| dir.segment_count).sum::<usize>() <= MAX_SEGMENTS
         {
             self.partitions.par_iter_mut().filter(|dir| dir.segment_count > 0).for_each(|dir| {
@@ -298,7 +298,7 @@ impl LogDir {
             if !has_bytes && checkpointed > Some(base) {
                 (dir.has_lost_newest_segment, self.is_copy_without_segments) = (has_segments, !has_segments);
             }
-            let end = dir.known_summary().map(|log| log.end_behind_damage.unwrap_or_default().max(log.end_offset));
+            let end = dir.loaded_summary().map(|log| log.end_behind_damage.unwrap_or_default().max(log.end_offset));
             dir.ends_too_early = dir.has_lost_newest_segment || has_segments && end.is_some() && end < checkpointed;
         }
     }
@@ -365,7 +365,7 @@ fn read_clean_shutdown(storage: &Storage, log_dir: &Path) -> Option<i64> {
     if storage.is_link(&path) {
         return None;
     }
-    let (bytes, _) = storage.head(&path, MAX_BYTES).ok()?;
+    let (bytes, _) = storage.head_and_size(&path, MAX_BYTES).ok()?;
     let content: serde_json::Value = serde_json::from_slice(&bytes).ok()?;
     content.get("brokerEpoch")?.as_i64()
 }
@@ -381,7 +381,7 @@ fn read_topic_id(storage: &Storage, dir: &Path) -> Option<TopicIdFile> {
         Ok(None) => TopicIdFile::Missing,
         // The broker may have permissions that this user lacks.
         Err(SideFileError::Denied(denied)) => TopicIdFile::Unreadable(denied.to_string().into()),
-        Err(SideFileError::Invalid(reason)) if storage.head(&path, 1).is_err() => {
+        Err(SideFileError::Invalid(reason)) if storage.head_and_size(&path, 1).is_err() => {
             TopicIdFile::Unreadable(reason.into())
         }
         Err(SideFileError::Invalid(reason)) => TopicIdFile::Malformed(reason.into()),

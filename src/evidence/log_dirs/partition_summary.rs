@@ -57,7 +57,7 @@ impl PartitionSummary {
 
     /// The gaps that a log cleaner which got up to `compacted_below` does not explain, newest first. The cleaner of any
     /// replica counts: a follower copies its leader's gaps, and they outlast a change of `cleanup.policy`.
-    pub(crate) fn gaps_after(&self, compacted_below: Option<Offset>) -> &[Range<Offset>] {
+    pub(crate) fn unexplained_gaps(&self, compacted_below: Option<Offset>) -> &[Range<Offset>] {
         &self.gaps[..self.gaps.partition_point(|gap| Some(gap.end) > compacted_below)]
     }
 
@@ -103,7 +103,7 @@ impl PartitionSummary {
             }
         }
         for (_, path) in files_newest_first(&paths, "snapshot") {
-            if let Some(ids) = parse_producer_ids(&files.head(path, MAX_PRODUCER_SNAPSHOT_BYTES)?.0) {
+            if let Some(ids) = parse_producer_ids(&files.head_and_size(path, MAX_PRODUCER_SNAPSHOT_BYTES)?.0) {
                 summary.max_producer_id = ids.chain(summary.max_producer_id).max();
                 break;
             }

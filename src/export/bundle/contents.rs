@@ -26,15 +26,15 @@ pub(super) enum PartKind {
 pub struct BundleContents {
     /// The path to read for each part, by its absolute place. The places keep their relation in the bundle, so that a
     /// reader assigns disks and configs to the same nodes.
-    pub(super) parts: BTreeMap<(PartKind, PathBuf), PathBuf>,
+    pub(super) source_path_by_part: BTreeMap<(PartKind, PathBuf), PathBuf>,
     /// The id of each node, if it is known.
-    pub nodes: Vec<Option<NodeId>>,
+    pub node_ids: Vec<Option<NodeId>>,
     /// How many of the nodes have a `server.properties`.
     pub nodes_with_config_count: usize,
     /// The first copy that is masked already.
     pub masked_input: Option<PathBuf>,
     /// Given paths that hold nothing of Kafka's, and configs that cannot be read.
-    pub ignored: Vec<Error>,
+    pub ignored_input_errors: Vec<Error>,
 }
 
 impl BundleContents {
@@ -44,13 +44,14 @@ impl BundleContents {
     /// If there is nothing to pack, or a path cannot be read. A bundle would hide that from whoever reads it.
     pub fn find(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOptions) -> Result<Self> {
         let mut evidence = collect(paths, configs, options);
-        let mut contents = Self { ignored: evidence.ignored, ..Self::default() };
+        let mut contents = Self { ignored_input_errors: evidence.ignored, ..Self::default() };
         for node in evidence.clusters.iter().flat_map(|cluster| &cluster.nodes) {
             contents.add_node(node, configs);
         }
         for path in paths {
             let files = options.open_storage(path)?;
-            if let Some(damage) = files.defects(path).stored().iter().find(|defect| defect.severity == Severity::Error)
+            if let Some(damage) =
+                files.archive_defects(path).stored().iter().find(|defect| defect.severity == Severity::Error)
             {
                 return Err(Error::io(io::Error::other(damage.summary.clone()), path));
             }
@@ -59,29 +60,35 @@ impl BundleContents {
             found.log_dirs.iter().for_each(|dir| contents.add(PartKind::LogDir, dir));
         }
         evidence.unreadable.retain(|error| {
-            let is_packed = |path| contents.parts.contains_key(&(PartKind::MetadataDir, normalize_path(path)));
+            let is_packed =
+                |path| contents.source_path_by_part.contains_key(&(PartKind::MetadataDir, normalize_path(path)));
             !matches!(error.kind(), ErrorKind::NotMetadata { .. })
                 || !error.location().file.as_deref().is_some_and(is_packed)
         });
         match evidence.unreadable.into_iter().next() {
             Some(error) => Err(error),
-            None if contents.parts.is_empty() => Err(Error::new(ErrorKind::NoMetadata, Location::default())),
+            None if contents.source_path_by_part.is_empty() => {
+                Err(Error::new(ErrorKind::NoMetadata, Location::default()))
+            }
             None => Ok(contents),
         }
     }
 
     /// The directories and files that are read.
     pub(crate) fn inputs(&self) -> impl Iterator<Item = &Path> {
-        self.parts.iter().filter(|((part, _), _)| *part != PartKind::TopLevelFiles).map(|(_, path)| &**path)
+        self.source_path_by_part
+            .iter()
+            .filter(|((part, _), _)| *part != PartKind::TopLevelFiles)
+            .map(|(_, path)| &**path)
     }
 
     fn add(&mut self, part: PartKind, path: &Path) {
-        self.parts.insert((part, normalize_path(path)), path.to_owned());
+        self.source_path_by_part.insert((part, normalize_path(path)), path.to_owned());
     }
 
     fn add_node(&mut self, node: &Node, given_configs: &[ServerProperties]) {
         let log = &node.log;
-        self.nodes.push(node.id());
+        self.node_ids.push(node.id());
         self.masked_input = self.masked_input.take().or_else(|| log.is_masked().then(|| node.path().to_owned()));
         node.log_dirs.iter().for_each(|dir| self.add(PartKind::LogDir, &dir.path));
         match (log.dir(), log.files().first()) {
@@ -91,7 +98,7 @@ impl BundleContents {
                 let mut bundled_path = normalize_path(&file.path).into_os_string();
                 let extension = if file.kind.is_snapshot() { ".checkpoint" } else { ".log" };
                 bundled_path.push(if may_be_log_file(&file.path) { "" } else { extension });
-                self.parts.insert((PartKind::LogFile, bundled_path.into()), file.path.to_path_buf());
+                self.source_path_by_part.insert((PartKind::LogFile, bundled_path.into()), file.path.to_path_buf());
             }
             _ => {}
         }
@@ -102,19 +109,21 @@ impl BundleContents {
             let dirs = [Some(node.path().to_owned()), log.storage().parent(node.path())].into_iter().flatten();
             let errors =
                 dirs.filter_map(|dir| ServerProperties::load(log.storage(), &dir.join("server.properties")).err());
-            return self.ignored.extend(errors.filter(|error| !error.is_not_found() && !node.log_dirs.is_empty()));
+            return self
+                .ignored_input_errors
+                .extend(errors.filter(|error| !error.is_not_found() && !node.log_dirs.is_empty()));
         };
         self.nodes_with_config_count += 1;
-        let bundled_path = match node.supplied_config_dir().filter(|_| given_configs.contains(config)) {
+        let bundled_path = match node.bundled_config_dir().filter(|_| given_configs.contains(config)) {
             Some(dir) => dir.join(BUNDLED_CONFIG_FILE),
             None => config.path.to_path_buf(),
         };
-        self.parts.insert((PartKind::Config, normalize_path(&bundled_path)), config.path.to_path_buf());
+        self.source_path_by_part.insert((PartKind::Config, normalize_path(&bundled_path)), config.path.to_path_buf());
     }
 
     /// The directory that becomes the top of the bundle: the deepest one above all nodes.
     pub(super) fn common_ancestor(&self) -> PathBuf {
-        let mut parents = self.parts.keys().map(|(part, bundled_path)| {
+        let mut parents = self.source_path_by_part.keys().map(|(part, bundled_path)| {
             let levels = if *part == PartKind::LogFile { 2 } else { 1 };
             bundled_path.ancestors().take(levels + 1).last().unwrap_or(bundled_path)
         });
@@ -123,7 +132,7 @@ impl BundleContents {
             parents.fold(first, |base, other| base.ancestors().find(|dir| other.starts_with(dir)).unwrap_or(base));
         // The manifest needs its name.
         let manifest = common.join(BUNDLE_MANIFEST);
-        let is_taken = self.parts.keys().any(|(_, path)| path.starts_with(&manifest));
+        let is_taken = self.source_path_by_part.keys().any(|(_, path)| path.starts_with(&manifest));
         common.parent().filter(|_| is_taken).unwrap_or(common).to_owned()
     }
 }

@@ -19,7 +19,7 @@ const UNPARSABLE_BYTE: u8 = 0xff;
 
 /// The fields of a damaged batch's header that are kept: offset, length, epoch, attributes, last offset delta, both
 /// timestamps, and the record count. The CRC is not among them, since it would confirm a guessed password.
-const KEPT_FIELDS: [Range<usize>; 8] = [0..8, 8..12, 12..16, 21..23, 23..27, 27..35, 35..43, 57..61];
+const KEPT_HEADER_FIELDS: [Range<usize>; 8] = [0..8, 8..12, 12..16, 21..23, 23..27, 27..35, 35..43, 57..61];
 const MAGIC_POSITION: usize = 16;
 
 /// Returns the masked bytes of a file.
@@ -39,7 +39,11 @@ pub(super) fn mask_log(file: &ScannedFile, schemas: &Schemas) -> Vec<u8> {
         }
     }
     let tail = &bytes[end..];
-    out.extend(if file.tail == Tail::Truncated { blank_except(tail, &KEPT_FIELDS) } else { blank_garbage(tail) });
+    out.extend(if file.tail == Tail::Truncated {
+        blank_except(tail, &KEPT_HEADER_FIELDS)
+    } else {
+        blank_garbage(tail)
+    });
     out
 }
 
@@ -70,7 +74,8 @@ fn blank_except(batch: &[u8], fields: &[Range<usize>]) -> Vec<u8> {
 
 /// Blanks a batch whose records cannot be trusted or read. Its CRC stays as valid or invalid as it was.
 fn blank_batch(file: &ScannedFile, entry: &BatchEntry, header: &BatchHeader, batch: &[u8]) -> Vec<u8> {
-    let (fields, crc_field) = if header.magic >= 2 { (&KEPT_FIELDS[..], 17..21) } else { (&KEPT_FIELDS[..1], 12..16) };
+    let (fields, crc_field) =
+        if header.magic >= 2 { (&KEPT_HEADER_FIELDS[..], 17..21) } else { (&KEPT_HEADER_FIELDS[..1], 12..16) };
     let mut out = blank_except(batch, fields);
     // The length has led to this batch's end, and a valid CRC proves the rest of the header.
     let verified_range = if entry.is_trusted() { 0..HEADER_SIZE } else { 8..LOG_OVERHEAD };
@@ -86,7 +91,7 @@ fn blank_batch(file: &ScannedFile, entry: &BatchEntry, header: &BatchHeader, bat
 }
 
 fn mask_batch(file: &ScannedFile, entry: &BatchEntry, header: &BatchHeader, raw: &[u8], schemas: &Schemas) -> Vec<u8> {
-    let (buffer, start) = entry.record_bytes(&file.source);
+    let (buffer, start) = entry.record_buffer_and_start(&file.source);
     let original = &buffer[start..];
     let mut out = [&raw[..HEADER_SIZE], original].concat();
     let mut masker = Masker { original, masked: &mut out[HEADER_SIZE..], schemas };
@@ -149,7 +154,7 @@ impl Masker<'_> {
         let frame = match Frame::parse(value) {
             Ok(frame) => frame,
             Err(FrameError::Kafka28Preview) => return self.fill(value, 0),
-            Err(FrameError::UnknownVersion(_)) => return self.fill(value, MASK_BYTE),
+            Err(FrameError::UnknownFrameVersion(_)) => return self.fill(value, MASK_BYTE),
             Err(_) => return self.fill(value, UNPARSABLE_BYTE),
         };
         // Nearly all records are partitions, for which the typed reader is much faster.

@@ -41,9 +41,9 @@ pub struct BundleOptions {
     /// Whether to copy the metadata exactly, with its secrets.
     pub reveal: bool,
     /// The name of the top directory.
-    pub name: String,
+    pub top_dir_name: String,
     /// The time in the manifest.
-    pub time: Timestamp,
+    pub created_at: Timestamp,
     /// How the inputs are read.
     pub log: LogOptions,
 }
@@ -83,11 +83,11 @@ pub fn write_bundle(
     if let Some(path) = contents.masked_input.as_deref().filter(|_| options.reveal) {
         return Err(Error::io(io::Error::other("it is masked, so --reveal cannot make a backup of it"), path).into());
     }
-    let mut archive = ArchiveWriter::new(out, &options.name, options.time, !options.reveal);
+    let mut archive = ArchiveWriter::new(out, &options.top_dir_name, options.created_at, !options.reveal);
     archive.add_top_dir()?;
     let mut packer = Packer { archive, options, progress, storage: Storage::Disk, summary: BundleSummary::default() };
     let base = contents.common_ancestor();
-    for ((part, bundled_path), path) in &contents.parts {
+    for ((part, bundled_path), path) in &contents.source_path_by_part {
         let name = bundled_path.strip_prefix(&base).unwrap_or(bundled_path);
         packer.storage = options.log.open_storage(path)?;
         match part {
@@ -124,7 +124,7 @@ struct Packer<'a> {
 }
 
 impl Packer<'_> {
-    fn advance(&self, bytes: usize) -> io::Result<()> {
+    fn advance_progress(&self, bytes: usize) -> io::Result<()> {
         if self.progress.advance(bytes) { Ok(()) } else { Err(io::Error::other("stopped")) }
     }
 
@@ -209,7 +209,7 @@ impl Packer<'_> {
             Ok(LoadedFile::Other(bytes)) => mask_side_files::mask_side_file(path, &bytes),
             Ok(LoadedFile::Log(FileContent::DataTopicLog, _)) => return Ok(()),
             Ok(LoadedFile::Log(content, file)) => {
-                self.advance(file.size as usize)?;
+                self.advance_progress(file.size as usize)?;
                 let is_metadata = file.entries.iter().any(BatchEntry::is_trusted);
                 let is_named = FileKind::from_name(&file_name(path)).is_some();
                 if self.options.reveal && is_metadata || reveal && is_named {
@@ -240,7 +240,7 @@ impl Packer<'_> {
     fn pack_config(&mut self, path: &Path, name: &Path) -> PackResult {
         let config = ServerProperties::load(&self.storage, path)?;
         let bytes = if self.options.reveal && (config.node_id().is_some() || !self.storage.is_link(path)) {
-            self.storage.head(path, u64::MAX).map_err(|error| Error::io(error, path))?.0
+            self.storage.head_and_size(path, u64::MAX).map_err(|error| Error::io(error, path))?.0
         } else {
             mask_side_files::mask_server_properties(config.keys().filter_map(|key| Some((key, config.get(key)?))))
         };
@@ -275,7 +275,7 @@ impl Packer<'_> {
         for other in dir.unexpected_dirs.iter().map(|other| Path::new(&**other)) {
             self.archive.add_dir(&name.join(other), self.storage.permissions(&path.join(other)))?;
         }
-        self.pack_partitions(&dir, name)?;
+        self.pack_partition_summaries(&dir, name)?;
         // Of what `apply` left, a diagnosis needs to know whether it finished, and what it set aside.
         for (_, backup) in &dir.recovery_backups {
             let name = name.join(backup.file_name().unwrap_or_default());
@@ -284,13 +284,13 @@ impl Packer<'_> {
                 self.archive.add_file(&name.join(UNFINISHED_REPAIR_MARKER), None, &[])?;
             }
             if let Ok(old) = LogDir::read(&backup.join("old"), &self.options.log) {
-                self.pack_partitions(&old, &name.join("old"))?;
+                self.pack_partition_summaries(&old, &name.join("old"))?;
             }
         }
         Ok(())
     }
 
-    fn pack_partitions(&mut self, dir: &LogDir, name: &Path) -> PackResult {
+    fn pack_partition_summaries(&mut self, dir: &LogDir, name: &Path) -> PackResult {
         self.progress.set_total(dir.partitions.len() * PROGRESS_BYTES_PER_PARTITION);
         let mut lines = Vec::new();
         for chunk in dir.partitions.chunks(256) {
@@ -320,7 +320,7 @@ impl Packer<'_> {
                 lines.push(b'\n');
                 self.summary.partitions += 1;
             }
-            self.advance(chunk.len() * PROGRESS_BYTES_PER_PARTITION)?;
+            self.advance_progress(chunk.len() * PROGRESS_BYTES_PER_PARTITION)?;
         }
         if !lines.is_empty() {
             self.archive.add_file(&name.join(BUNDLED_PARTITIONS_DIR).join(BUNDLED_PARTITIONS_FILE), None, &lines)?;

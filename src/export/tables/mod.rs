@@ -123,7 +123,7 @@ fn write_objects(table: &Table<'_>, fields: &[&Field], out: &mut dyn CellWriter)
         if !same_snapshot {
             origin = object.origin().cloned();
         }
-        let same_snapshot = same_snapshot && !table.derived().has_full_replay();
+        let same_snapshot = same_snapshot && !table.derived().is_full_replay_enabled();
         out.write_object(&ObjectRow { object, derived: table.derived(), fields, same_topic, same_snapshot });
     }
 }

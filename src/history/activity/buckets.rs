@@ -76,7 +76,7 @@ pub(super) fn tally_batch(batch: &Batch<'_>) -> BTreeMap<RecordType, TypeTally> 
     let mut types: BTreeMap<RecordType, TypeTally> = BTreeMap::new();
 
     for record in batch.records().map_while(Result::ok) {
-        types.entry(RecordType::from_record(batch, &record)).or_default().add(record.length.into());
+        types.entry(RecordType::from_record(batch, &record)).or_default().add_record(record.length.into());
     }
     if types.is_empty() {
         types.insert(RecordType::Unknown, TypeTally::default());

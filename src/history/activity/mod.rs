@@ -199,7 +199,7 @@ impl LogActivity {
     }
 
     /// Milliseconds from the first batch to the last, without the controller gaps.
-    pub(crate) fn active_ms(&self) -> i64 {
+    pub(crate) fn total_uptime_ms(&self) -> i64 {
         self.span.map_or(0, |span| self.uptime_ms(span.from, span.to))
     }
 
@@ -212,7 +212,7 @@ impl LogActivity {
     /// The average growth in bytes per day, excluding gaps. `None` for less than a minute of activity, which may be
     /// just a startup.
     pub fn bytes_per_day(&self) -> Option<u64> {
-        let active_ms = i128::from(self.active_ms());
+        let active_ms = i128::from(self.total_uptime_ms());
         let bytes = i128::from(self.bytes().saturating_sub(self.first_batch_bytes));
         if active_ms < 60_000 {
             return None;

@@ -49,7 +49,7 @@ pub struct Shutdown {
     /// The election with which the controllers came back after the last broker had left.
     pub controller_restart: Option<(Offset, Timestamp)>,
     /// Like `ms_to_log_end`, but including the records past the requested moment.
-    ms_to_uncut_end: i64,
+    ms_to_end_ignoring_cutoff: i64,
 }
 
 /// How a cluster was stopped.
@@ -140,7 +140,7 @@ impl Shutdown {
                 has_later_partition_elections: partition_election_time
                     .is_some_and(|time| time.millis_since(entry.time) > MAX_FAILOVER_MS),
                 controller_restart,
-                ms_to_uncut_end: entry.ms_to_log_end.saturating_add(millis_after_cutoff(log)),
+                ms_to_end_ignoring_cutoff: entry.ms_to_log_end.saturating_add(millis_after_cutoff(log)),
             });
             run.first_batch_index = match entry.event {
                 E::Fenced(_) => first_fencing_batch(log, entry.batch_index),
@@ -193,7 +193,10 @@ impl Shutdown {
         }
         // A registration or election implies an active controller.
         let has_kept_running = self.has_later_partition_elections || self.has_reregistered_broker();
-        if has_kept_running || self.ms_to_uncut_end > Self::MAX_NODE_STOP_MS || self.has_crashed_broker(before) {
+        if has_kept_running
+            || self.ms_to_end_ignoring_cutoff > Self::MAX_NODE_STOP_MS
+            || self.has_crashed_broker(before)
+        {
             return false;
         }
         // The last nodes cannot record their own stop, so only their files show whether they ran on.
@@ -210,7 +213,8 @@ impl Shutdown {
     /// Whether the shutdown was controlled, or no broker crashed and the log ends soon after. `image` is the state
     /// before it or, if that is unknown, after it.
     pub(crate) fn is_orderly(&self, image: &Image) -> bool {
-        self.is_controlled() || self.ms_to_uncut_end <= MAX_DEPARTURE_GAP_MS && !self.has_crashed_broker(image)
+        self.is_controlled()
+            || self.ms_to_end_ignoring_cutoff <= MAX_DEPARTURE_GAP_MS && !self.has_crashed_broker(image)
     }
 
     /// Whether a broker was fenced while it led partitions. After a cold start that is how the old sessions end.

@@ -8,7 +8,7 @@ use super::cluster_event::{ClusterEvent, ClusterEventKind, Elapsed, LogPoint, Ob
 use super::fold::fold;
 use super::log_events::missing_offsets;
 use crate::base::ids::{Offset, Timestamp, Uuid};
-use crate::diff::{Action, Difference, describe_change, describe_setting, for_each_difference_in};
+use crate::diff::{Action, Difference, describe_change, describe_setting_change, for_each_difference_in};
 use crate::image::{Change, EventFilter, Image, Observer, Partition, Progress, ReplayPass};
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::{BaseSnapshot, Batch, Log};
@@ -136,7 +136,7 @@ impl HistoryRecorder {
     fn selects_interval(&self, interval: &Interval) -> bool {
         let selection = &self.options.selection;
         let is_selected = match interval.kind {
-            IntervalKind::Leader { id, epoch } => selection.selects(&nodes::leader_subject(id, epoch)),
+            IntervalKind::Leader { id, epoch } => selection.selects_object(&nodes::leader_subject(id, epoch)),
             IntervalKind::NoLeader => selection.can_select(Kind::EpochLeader),
             IntervalKind::Broker { id, .. } => self.selects(Id::Broker(id)),
             IntervalKind::Offline { .. } | IntervalKind::OutOfSync { .. } => selection.can_select(Kind::Partition),
@@ -169,7 +169,7 @@ impl HistoryRecorder {
     }
 
     /// The latest event, unless it has been returned already.
-    fn last_event(&mut self) -> Option<&mut ClusterEvent> {
+    fn last_unemitted_event(&mut self) -> Option<&mut ClusterEvent> {
         self.events[self.emitted_event_count..].last_mut()
     }
 
@@ -227,7 +227,7 @@ impl HistoryRecorder {
                 matches!(&last.kind, ClusterEventKind::Topic { change: TopicChange::Created, name, .. } if Some(name) == topic)
                     && last.end.time == event.start.time
             };
-            match self.last_event().filter(is_creation) {
+            match self.last_unemitted_event().filter(is_creation) {
                 Some(creation) => creation.add_child(event),
                 None => self.events.push(event),
             }
@@ -255,7 +255,7 @@ impl HistoryRecorder {
         let record = record.and_then(|record| self.empty_image.records().read(record));
         let subject = record.map(|record| TopicNames::default().record_subject(&record)).unwrap_or_default();
         let (kind, id) = (Some(difference.kind()), Some(difference.id.clone()));
-        self.options.selection.selects(&RecordSubject { kind, id, ..subject })
+        self.options.selection.selects_object(&RecordSubject { kind, id, ..subject })
     }
 
     fn object_update(&self, difference: Difference, is_side_effect: bool) -> ObjectUpdate {
@@ -266,7 +266,7 @@ impl HistoryRecorder {
         let description = match &difference.id {
             // The parent event names the broker or the topic.
             Id::Config(_, key) | Id::StaticConfig(_, key) if is_side_effect => {
-                describe_setting(key, before.as_ref(), after.as_ref())
+                describe_setting_change(key, before.as_ref(), after.as_ref())
             }
             _ => describe_change(&difference, &self.empty_image, reveal),
         };

@@ -33,14 +33,14 @@ struct TrackedBroker {
     interval_index: usize,
     has_been_up: bool,
     /// The event that took the broker out of service, whose duration is not known yet.
-    downtime_event: Option<usize>,
+    downtime_event_index: Option<usize>,
 }
 
 #[derive(Debug)]
 struct Leadership {
     id: Option<NodeId>,
     interval_index: usize,
-    election_event: Option<usize>,
+    election_event_index: Option<usize>,
 }
 
 pub(super) fn leader_subject(id: Option<NodeId>, epoch: Epoch) -> RecordSubject<'static> {
@@ -98,7 +98,7 @@ impl HistoryRecorder {
             let release =
                 sides.and_then(|(old, new)| self.release_change(Id::Broker(id), [old, new].map(ObjectData::Broker)));
             let index = self.push_event(ClusterEventKind::Broker(id, change), record, self.selects(Id::Broker(id)));
-            self.events[index].release = release;
+            self.events[index].release_change = release;
             self.flush_transitions();
             index
         });
@@ -116,9 +116,9 @@ impl HistoryRecorder {
             has_been_up |= tracked.has_been_up;
             // A broker that is starting is still absent.
             if state == Some(BrokerPhase::Starting) && tracked.state != BrokerPhase::ShuttingDown {
-                downtime_event = tracked.downtime_event;
+                downtime_event = tracked.downtime_event_index;
             } else {
-                self.set_duration(tracked.downtime_event, start, false);
+                self.set_duration(tracked.downtime_event_index, start, false);
             }
         }
         let Some(state) = state else { return };
@@ -126,7 +126,10 @@ impl HistoryRecorder {
             downtime_event = event;
         }
         let interval = self.open_interval(IntervalKind::Broker { id, state }, start);
-        self.nodes.brokers.insert(id, TrackedBroker { state, interval_index: interval, has_been_up, downtime_event });
+        self.nodes.brokers.insert(
+            id,
+            TrackedBroker { state, interval_index: interval, has_been_up, downtime_event_index: downtime_event },
+        );
     }
 
     pub(super) fn static_configs_changed(&mut self, before: &Broker, after: &Broker, change: &Change) {
@@ -190,7 +193,7 @@ impl HistoryRecorder {
         };
         self.flush_transitions();
         let index = self.push_event(ClusterEventKind::Controller(id, change), record, self.selects(Id::Controller(id)));
-        self.events[index].release = release;
+        self.events[index].release_change = release;
     }
 
     pub(super) fn voters_changed(&mut self, record: RecordRef, voters: BTreeSet<NodeId>) {
@@ -213,7 +216,7 @@ impl HistoryRecorder {
             let state = self.log().side_files().quorum_state.as_ref();
             let id = state.filter(|state| state.leader_epoch == epoch && state.leader_id.0 >= 0).map(|s| s.leader_id);
             let interval = self.open_interval(IntervalKind::Leader { id, epoch }, self.history_start);
-            self.nodes.leader = Some(Leadership { id, interval_index: interval, election_event: None });
+            self.nodes.leader = Some(Leadership { id, interval_index: interval, election_event_index: None });
         }
     }
 
@@ -225,7 +228,7 @@ impl HistoryRecorder {
         let old = self.nodes.leader.take();
         if let Some(old) = &old {
             self.close_interval(old.interval_index, silent_since.unwrap_or(start));
-            self.set_duration(old.election_event, silent_since.unwrap_or(start), false);
+            self.set_duration(old.election_event_index, silent_since.unwrap_or(start), false);
         }
         let previous = old.and_then(|old| old.id);
         if let Some(last) = silent_since {
@@ -237,11 +240,12 @@ impl HistoryRecorder {
         }
         let election = (!self.is_initial_state).then(|| {
             let silence_ms = silent_since.map(|last| start.millis_since(last));
-            let is_selected = self.options.selection.selects(&leader_subject(Some(leader), epoch));
+            let is_selected = self.options.selection.selects_object(&leader_subject(Some(leader), epoch));
             self.push_event(ClusterEventKind::Election { leader, epoch, previous, silence_ms }, new.record, is_selected)
         });
         let interval = self.open_interval(IntervalKind::Leader { id: Some(leader), epoch }, start);
-        self.nodes.leader = Some(Leadership { id: Some(leader), interval_index: interval, election_event: election });
+        self.nodes.leader =
+            Some(Leadership { id: Some(leader), interval_index: interval, election_event_index: election });
         // The log of a static quorum names its voters only here.
         if !self.nodes.has_dynamic_quorum {
             self.voters_changed(new.record, new.voters.iter().copied().collect());
@@ -255,7 +259,7 @@ impl HistoryRecorder {
         let local = self.log().side_files().meta_properties.as_ref().and_then(|file| file.node_id);
         let local = local.filter(|_| has_clean_shutdown_file(self.log())).and_then(|id| brokers.get_key_value(&id.0));
         if let Some((&id, tracked)) = local.filter(|(_, tracked)| tracked.state == BrokerPhase::Down)
-            && let Some(fencing) = tracked.downtime_event.map(|index| &mut self.events[index])
+            && let Some(fencing) = tracked.downtime_event_index.map(|index| &mut self.events[index])
             && fencing.effects.is_empty()
         {
             fencing.kind = ClusterEventKind::Broker(id, BrokerChange::Stopped);
@@ -263,8 +267,8 @@ impl HistoryRecorder {
         }
         let events = brokers
             .into_values()
-            .map(|tracked| tracked.downtime_event)
-            .chain(leader.map(|leader| leader.election_event));
+            .map(|tracked| tracked.downtime_event_index)
+            .chain(leader.map(|leader| leader.election_event_index));
         events.for_each(|event| self.set_duration(event, end, true));
     }
 }

@@ -24,7 +24,7 @@ const MAX_CANDIDATE_CAUSES: usize = 16;
 pub(super) struct PartitionTracker {
     topic_names: HashMap<Uuid, Arc<str>>,
     /// The changes whose cause is not known yet, in log order.
-    transitions: Vec<PartitionTransition>,
+    pending_transitions: Vec<PartitionTransition>,
     /// The batch of the first of them.
     pending_since: Option<LogPoint>,
     /// The offline partitions, each with its index in `outages`.
@@ -32,7 +32,7 @@ pub(super) struct PartitionTracker {
     outages: Vec<Outage>,
     offline_counts: Vec<(LogPoint, u64)>,
     /// How many partitions have replicas out of sync.
-    out_of_sync: u64,
+    out_of_sync_count: u64,
     /// The lowest such count so far: these have been out of sync since before the log begins.
     always_out_of_sync_count: u64,
     /// The open intervals for the preexisting ones, and for those beyond them.
@@ -109,7 +109,7 @@ impl HistoryRecorder {
     }
 
     pub(super) fn selects(&self, id: Id) -> bool {
-        self.options.selection.selects(&self.subject(id))
+        self.options.selection.selects_object(&self.subject(id))
     }
 
     /// Which changes of a partition are counted. A selection without partitions still shows what its brokers did to all
@@ -176,7 +176,7 @@ impl HistoryRecorder {
     fn record_new_partitions(&mut self, id: Uuid, partitions: &[Partition]) -> Option<usize> {
         self.flush_transitions();
         let (first, last) = (partitions.first()?.creation_record(), self.point(partitions.last()?.creation_record()));
-        let continues = self.last_event().is_some_and(|event| {
+        let continues = self.last_unemitted_event().is_some_and(|event| {
             matches!(event.kind, ClusterEventKind::Topic { change, id: topic, partitions, .. }
                 if topic == id && change != TopicChange::Deleted && (event.end.time == last.time || partitions == 0))
         });
@@ -212,7 +212,7 @@ impl HistoryRecorder {
             self.track_out_of_sync(before.is_under_replicated(), after.is_under_replicated(), change.record);
         }
         if change.old_leader != change.new_leader || change.has_isr_shrunk || change.reassignment_began.is_some() {
-            self.partitions.transitions.push(change);
+            self.partitions.pending_transitions.push(change);
             self.partitions.pending_since = self.partitions.pending_since.or(self.current_batch_end);
         }
     }
@@ -220,7 +220,9 @@ impl HistoryRecorder {
     /// Adds each waiting transition to the recent broker event that explains it, or else to an event without a cause.
     pub(super) fn flush_transitions(&mut self) {
         let since = self.partitions.pending_since.take().unwrap_or(self.history_start);
-        let Some(first) = self.partitions.transitions.first().map(|first| self.point(first.record)) else { return };
+        let Some(first) = self.partitions.pending_transitions.first().map(|first| self.point(first.record)) else {
+            return;
+        };
         let recent = self.events.iter().enumerate().skip(self.emitted_event_count).rev().take(MAX_CANDIDATE_CAUSES);
         let causes = recent.filter_map(|(event, recent)| match recent.kind {
             _ if since.millis_since(recent.end) > MAX_CAUSE_DELAY_MS => None,
@@ -236,7 +238,7 @@ impl HistoryRecorder {
         let cause_of = |change: &PartitionTransition| {
             causes.iter().find(|cause| cause.explains(change)).map(|cause| cause.event_index)
         };
-        let mut transitions = std::mem::take(&mut self.partitions.transitions);
+        let mut transitions = std::mem::take(&mut self.partitions.pending_transitions);
         let mut without_cause = None;
         for run in transitions.chunk_by(|a, b| cause_of(a) == cause_of(b)) {
             let first = &run[0];
@@ -247,7 +249,7 @@ impl HistoryRecorder {
             self.add_transitions_to_event(event, run);
         }
         transitions.clear();
-        self.partitions.transitions = transitions;
+        self.partitions.pending_transitions = transitions;
     }
 
     fn add_transitions_to_event(&mut self, index: usize, transitions: &[PartitionTransition]) {
@@ -262,7 +264,7 @@ impl HistoryRecorder {
                 _ => {}
             }
             effects.unclean_elections += u64::from(change.is_unclean);
-            effects.out_of_sync += u64::from(change.has_isr_shrunk && !has_cause);
+            effects.unexplained_isr_shrinks += u64::from(change.has_isr_shrunk && !has_cause);
             effects.reassignments_begun += u64::from(change.reassignment_began == Some(true));
             effects.reassignments_ended += u64::from(change.reassignment_began == Some(false));
         }
@@ -299,7 +301,7 @@ impl HistoryRecorder {
             add(partitions, names);
         }
         if let Some(effects) = event.map(|index| &mut self.events[index].effects) {
-            add(&mut effects.offline, &mut effects.offline_names);
+            add(&mut effects.went_offline, &mut effects.offline_names);
         }
     }
 
@@ -330,15 +332,16 @@ impl HistoryRecorder {
 
     /// Opens the interval of the partitions that are out of sync where the log begins.
     pub(super) fn open_initial_out_of_sync(&mut self) {
-        let peak = self.partitions.out_of_sync;
+        let peak = self.partitions.out_of_sync_count;
         self.partitions.always_out_of_sync_count = peak;
         self.partitions.initial_out_of_sync_interval =
             (peak > 0).then(|| self.open_interval(IntervalKind::OutOfSync { peak }, self.history_start));
     }
 
     fn track_out_of_sync(&mut self, was_out_of_sync: bool, is_out_of_sync: bool, record: RecordRef) {
-        let count = (self.partitions.out_of_sync + u64::from(is_out_of_sync)).saturating_sub(was_out_of_sync.into());
-        self.partitions.out_of_sync = count;
+        let count =
+            (self.partitions.out_of_sync_count + u64::from(is_out_of_sync)).saturating_sub(was_out_of_sync.into());
+        self.partitions.out_of_sync_count = count;
         if was_out_of_sync == is_out_of_sync || self.is_initial_state {
             return;
         }

@@ -197,7 +197,7 @@ impl MissingObject {
     }
 
     /// Whether a lost record of this type could explain it.
-    fn is_explained_by(self, api_key: i16) -> bool {
+    fn is_explained_by_lost_type(self, api_key: i16) -> bool {
         match self {
             Self::Topic => api_key == 2,
             Self::Partition => matches!(api_key, 2 | 3),
@@ -305,7 +305,8 @@ fn link_conflicts_to_damage(defects: &mut Defects, log: &Log) {
             }
             None => {
                 let before = skipped.partition_point(|range| range.position < here);
-                let may_explain = |range: &&SkippedRange| range.api_key.is_none_or(|key| missing.is_explained_by(key));
+                let may_explain =
+                    |range: &&SkippedRange| range.api_key.is_none_or(|key| missing.is_explained_by_lost_type(key));
                 skipped[..before].iter().rfind(may_explain).map(|range| (range.location.clone(), range.message.clone()))
             }
         };
@@ -348,7 +349,7 @@ fn skipped_range(defect: &Defect, log: &Log) -> Option<SkippedRange> {
     };
     let message = match (is_one_record, &defect.lost) {
         (true, _) => "it may depend on this record, which could not be decoded".to_owned(),
-        (false, Some(DataLoss { offsets: Some((first, last)), .. })) => {
+        (false, Some(DataLoss { first_and_last_offset: Some((first, last)), .. })) => {
             format!("it may depend on the records skipped here, {}", describe_offsets(*first, *last))
         }
         _ => "it may depend on the records skipped here".to_owned(),

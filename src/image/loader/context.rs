@@ -27,7 +27,7 @@ pub(crate) struct ReplayResult {
     pub(crate) log_tally: Tally,
     pub(crate) unapplied: UnappliedRecords,
     /// The first offset in the files, if earlier records are missing.
-    missing_before: Option<Offset>,
+    history_missing_before: Option<Offset>,
     /// The level of metadata.version last read, in a transaction or not.
     pub(super) metadata_version: Option<i16>,
     /// Whether a record that may set that level was not understood.
@@ -35,7 +35,7 @@ pub(crate) struct ReplayResult {
     /// The (type, version, level) combinations already reported as too new for the level.
     pub(super) reported_too_new_versions: BTreeSet<(i16, i16, i16)>,
     /// Decides whether a decoded record is applied.
-    pub(crate) filter: fn(&ParsedRecord<'_>) -> bool,
+    pub(crate) record_filter: fn(&ParsedRecord<'_>) -> bool,
 }
 
 impl ReplayResult {
@@ -46,24 +46,24 @@ impl ReplayResult {
             snapshot_tally: Tally::default(),
             log_tally: Tally::default(),
             unapplied: UnappliedRecords::default(),
-            missing_before: missing_before(log),
+            history_missing_before: history_missing_before(log),
             metadata_version: None,
             may_have_missed_level: damage_may_hide_metadata_version(log),
             reported_too_new_versions: BTreeSet::new(),
-            filter,
+            record_filter: filter,
         }
     }
 
     /// Whether every record that could set metadata.version has been read.
     pub(super) fn is_level_certain(&self) -> bool {
-        self.missing_before.is_none() && !self.may_have_missed_level
+        self.history_missing_before.is_none() && !self.may_have_missed_level
     }
 }
 
 impl ReplayContext<'_> {
     /// Reports a record that cannot be applied, or is applied with a warning.
     pub(crate) fn report_conflict(&mut self, conflict: Conflict) {
-        let missing_before = self.result.missing_before.filter(|_| conflict.may_be_due_to_missing_history());
+        let missing_before = self.result.history_missing_before.filter(|_| conflict.may_be_due_to_missing_history());
         let (handle, applied) = (conflict.record(), conflict.is_applied());
         let mut defect = conflict.into_defect(self.log);
         if let Some(start) = missing_before {
@@ -87,7 +87,7 @@ fn damage_may_hide_metadata_version(log: &Log) -> bool {
 }
 
 /// The first offset in the files, if earlier records are missing.
-fn missing_before(log: &Log) -> Option<Offset> {
+fn history_missing_before(log: &Log) -> Option<Offset> {
     let missing = |defect: &&Defect| matches!(defect.code, Code::LoneSegment | Code::NoBaseSnapshot);
     log.defects().stored().iter().find(missing)?.location.offset
 }

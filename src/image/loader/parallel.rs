@@ -42,7 +42,7 @@ pub(crate) enum RunRecords {
     /// PartitionRecords of one topic in ascending id order, with their counts by state.
     Partitions(Uuid, Vec<Partition>, PartitionCounts),
     /// PartitionChangeRecords, each with its topic and partition.
-    Changes(Vec<(Uuid, i32, RecordRef)>),
+    PartitionChanges(Vec<(Uuid, i32, RecordRef)>),
 }
 
 /// The target size of a unit of work in bytes, counting both input and decoded items. A chunk consists of one or more
@@ -106,7 +106,7 @@ fn split_chunks(log: &Log, batches: Range<usize>, min_bytes: u64) -> Vec<Range<u
     for batch in batches.clone().filter_map(|index| log.batch(index)) {
         let header = &batch.header;
         // Tiny batches take many times their size once decoded.
-        let items = u64::try_from(header.count).unwrap_or(0).min(header.length.into()).saturating_add(1);
+        let items = u64::try_from(header.record_count).unwrap_or(0).min(header.length.into()).saturating_add(1);
         let decoded = items.saturating_mul(size_of::<ReplayItem<'_>>() as u64);
         size = size.saturating_add(header.length.into()).saturating_add(decoded);
         if size >= min_bytes {
@@ -191,7 +191,7 @@ impl RecordRun {
                     counts.add(&partition);
                     all.push(partition);
                     last = record.offset;
-                    tally.add(record.length.into());
+                    tally.add_record(record.length.into());
                     records.skip_record(&record);
                 }
                 *expected_partitions = all.len();
@@ -208,10 +208,10 @@ impl RecordRun {
                 {
                     all.push((read.topic_id, read.partition_id, record.reference));
                     last = record.offset;
-                    tally.add(record.length.into());
+                    tally.add_record(record.length.into());
                     records.skip_record(&record);
                 }
-                RunRecords::Changes(all)
+                RunRecords::PartitionChanges(all)
             }
             _ => return None,
         };

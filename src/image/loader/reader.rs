@@ -10,7 +10,7 @@ use crate::base::ids::{Offset, Uuid};
 use crate::base::problem::{Code, DataLoss, Defect, Severity};
 use crate::image::Provenance;
 use crate::image::conflict::record_location;
-use crate::image::decoded::{DecodedRecord, highest_version, retired_type_defect, type_name};
+use crate::image::decoded::{DecodedRecord, highest_version, retired_acl_record_defect, type_name};
 use crate::kafka::levels::{self, METADATA_VERSION, MetadataVersionText};
 use crate::log::{Batch, Record, RecordErrorKind};
 use crate::record::{
@@ -41,17 +41,17 @@ impl<'a> ReplayContext<'a> {
         self.observer.on_record();
         match kind {
             Some(kind) => self.tally(batch).add(control, kind, TypeTally { records: 1, bytes }),
-            None => self.tally(batch).unknown_type.add(bytes),
+            None => self.tally(batch).unreadable_type.add_record(bytes),
         }
     }
 
     fn read_item(&mut self, item: ReplayItem<'a>, replay: &mut Replay) {
         if let ReplayItem::Batch(batch) = item {
-            self.tally(&batch).batches += 1;
+            self.tally(&batch).batch_count += 1;
             self.observer.on_batch(&batch);
             replay.begin_batch();
             if let Some(defect) = batch.check_not_empty() {
-                self.report(defect, replay);
+                self.report_defect(defect, replay);
             }
             self.batch = Some(batch);
             return;
@@ -65,13 +65,13 @@ impl<'a> ReplayContext<'a> {
             ReplayItem::Record(record) => self.read_metadata_record(&batch, &record, replay),
             // The log has already reported the cause.
             ReplayItem::Malformed(error) if error.kind == RecordErrorKind::NotDecompressed => {}
-            ReplayItem::Malformed(error) => self.report(batch.record_error_defect(&error), replay),
+            ReplayItem::Malformed(error) => self.report_defect(batch.record_error_defect(&error), replay),
             ReplayItem::Batch(_) => {}
         }
     }
 
     /// Adds a defect, after those of all earlier records.
-    fn report(&mut self, defect: Defect, replay: &mut Replay) {
+    fn report_defect(&mut self, defect: Defect, replay: &mut Replay) {
         replay.flush_deferred(self);
         self.result.defects.push(defect);
     }
@@ -79,10 +79,10 @@ impl<'a> ReplayContext<'a> {
     fn read_run(&mut self, batch: &Batch<'_>, run: RecordRun, replay: &mut Replay) {
         let RecordRun { version, first_record: first, last_offset: last, tally, records } = run;
         match records {
-            RunRecords::Changes(changes) => {
+            RunRecords::PartitionChanges(changes) => {
                 self.check_record_version(first, PartitionChangeRecord::API_KEY, version, replay);
                 self.tally(batch).add(false, PartitionChangeRecord::API_KEY, tally);
-                replay.defer_changes(changes, self);
+                replay.defer_partition_changes(changes, self);
             }
             RunRecords::Partitions(topic, mut partitions, counts) => {
                 self.check_record_version(first, PartitionRecord::API_KEY, version, replay);
@@ -99,7 +99,7 @@ impl<'a> ReplayContext<'a> {
             }
         }
         if !batch.in_snapshot() {
-            replay.set_provenance(provenance_at(batch, last));
+            replay.set_committed_provenance(provenance_at(batch, last));
         }
     }
 
@@ -136,9 +136,9 @@ impl<'a> ReplayContext<'a> {
             }
             Err(error) => {
                 let defect = Defect::new(Code::BadControlRecord, self.record_location(record), error.to_string())
-                    .lost(lost_record(record, in_snapshot))
+                    .lost(single_record_loss(record, in_snapshot))
                     .kafka_behavior("its Raft reader stops here");
-                self.report(defect, replay);
+                self.report_defect(defect, replay);
             }
         }
     }
@@ -174,7 +174,7 @@ impl<'a> ReplayContext<'a> {
                     MetadataRecord::PartitionChange(r) => self.accepts_partition(r.topic_id, r.partition_id, replay),
                     _ => true,
                 };
-                if !is_accepted || !(self.result.filter)(parsed) {
+                if !is_accepted || !(self.result.record_filter)(parsed) {
                     // Filtered out by the caller.
                 } else if in_snapshot {
                     replay.apply_snapshot_record(handle, &parsed.record, self);
@@ -182,23 +182,23 @@ impl<'a> ReplayContext<'a> {
                     replay.apply_log_record(handle, &parsed.record, self);
                 }
                 if let (DecodedRecord::Builtin(_), MetadataRecord::AccessControl(_)) = (&decoded, &parsed.record) {
-                    self.report(retired_type_defect(self.record_location(record)), replay);
+                    self.report_defect(retired_acl_record_defect(self.record_location(record)), replay);
                 }
             }
             None => {
-                self.result.unapplied.add(handle, &decoded, self.result.metadata_version);
+                self.result.unapplied.add_if_from_newer_kafka(handle, &decoded, self.result.metadata_version);
                 self.result.may_have_missed_level |= kind.is_none_or(|key| key == FeatureLevelRecord::API_KEY);
             }
         }
         if let Some(mut defect) = decoded.defect(|| self.record_location(record)) {
-            if decoded.is_unapplied() {
-                defect = defect.lost(lost_record(record, in_snapshot));
+            if decoded.is_lost_to_image() {
+                defect = defect.lost(single_record_loss(record, in_snapshot));
                 self.observer.on_undecodable(handle, &defect);
             }
-            self.report(defect, replay);
+            self.report_defect(defect, replay);
         }
         if !in_snapshot {
-            replay.set_provenance(provenance_at(batch, offset));
+            replay.set_committed_provenance(provenance_at(batch, offset));
         }
     }
 
@@ -215,7 +215,7 @@ impl<'a> ReplayContext<'a> {
                     "a controller of these releases stops at this record, and so does a broker that cannot decode it",
                 );
             defect.loads_if_record_skipped = Some(true);
-            self.report(defect, replay);
+            self.report_defect(defect, replay);
         }
         let Some(level) = self.result.metadata_version else {
             return;
@@ -237,7 +237,7 @@ impl<'a> ReplayContext<'a> {
         let defect = Defect::new(Code::PrematureRecordVersion, record_location(self.log, handle), message)
             .expected_found(format!("metadata.version {} or later", first.level), level.to_string())
             .kafka_behavior("a release that only knows the finalized level cannot read the record");
-        self.report(if version == 0 { defect.severity(Severity::Info) } else { defect }, replay);
+        self.report_defect(if version == 0 { defect.severity(Severity::Info) } else { defect }, replay);
     }
 
     fn record_location(&self, record: &Record<'_>) -> Location {
@@ -246,12 +246,12 @@ impl<'a> ReplayContext<'a> {
 }
 
 /// The loss of one record.
-fn lost_record(record: &Record<'_>, in_snapshot: bool) -> DataLoss {
+fn single_record_loss(record: &Record<'_>, in_snapshot: bool) -> DataLoss {
     // Offsets inside a snapshot are not log offsets.
     let offset = record.offset;
     DataLoss {
         records: Some(1),
-        offsets: (!in_snapshot).then_some((offset, offset)),
+        first_and_last_offset: (!in_snapshot).then_some((offset, offset)),
         bytes: Some(u64::from(record.length)),
     }
 }

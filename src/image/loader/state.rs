@@ -122,7 +122,7 @@ impl PausedPass {
     pub(crate) fn new(log: &Arc<Log>, filter: fn(&ParsedRecord<'_>) -> bool) -> Self {
         let mut replay = Replay::new(Image::empty(log.clone()));
         if let Some(provenance) = snapshot_provenance(log) {
-            replay.set_provenance(provenance);
+            replay.set_committed_provenance(provenance);
         }
         Self { result: ReplayResult::new(log, filter), replay }
     }
@@ -191,10 +191,10 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
     }
 
     /// Returns the state after also reading the batches from index `from_batch` on, filtered by `filter`.
-    pub(crate) fn finish_filtered(&self, from_batch: usize, filter: fn(&ParsedRecord<'_>) -> bool) -> State {
+    pub(crate) fn state_after_filtered_rest(&self, from_batch: usize, filter: fn(&ParsedRecord<'_>) -> bool) -> State {
         let log = Arc::clone(self.replay.image().log());
         let mut result = self.result.clone();
-        result.filter = filter;
+        result.record_filter = filter;
         let mut pass = PausedPass { result, replay: self.replay.clone() }.resume(&log, SequentialNoObserver);
         pass.read_batches(from_batch..log.batch_count());
         pass.finish()
@@ -238,9 +238,13 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
 /// The batches to read from `index` on before the next cancellation check.
 pub(crate) fn next_progress_chunk(log: &Log, index: usize, end: usize) -> Range<usize> {
     /// Snapshot batches can be 8 MiB each.
-    const SNAPSHOT_CHUNK: usize = 16;
-    const LOG_CHUNK: usize = 1024;
-    let chunk = if log.batch(index).is_some_and(|batch| batch.in_snapshot()) { SNAPSHOT_CHUNK } else { LOG_CHUNK };
+    const SNAPSHOT_CHUNK_BATCHES: usize = 16;
+    const LOG_CHUNK_BATCHES: usize = 1024;
+    let chunk = if log.batch(index).is_some_and(|batch| batch.in_snapshot()) {
+        SNAPSHOT_CHUNK_BATCHES
+    } else {
+        LOG_CHUNK_BATCHES
+    };
     index..end.min(index + chunk)
 }
 

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 /// How many records of each type, and how many bytes they take.
 #[derive(Clone, Debug, Default)]
 pub struct Tally {
-    metadata: BTreeMap<i16, TypeTally>,
+    by_high_api_key: BTreeMap<i16, TypeTally>,
     control: BTreeMap<i16, TypeTally>,
     by_low_api_key: [TypeTally; Self::LOW_API_KEY_LIMIT],
     /// Records whose type is unreadable.
-    pub(crate) unknown_type: TypeTally,
-    pub(super) batches: u64,
+    pub(crate) unreadable_type: TypeTally,
+    pub(super) batch_count: u64,
 }
 
 /// Records of one type.
@@ -34,7 +34,7 @@ impl TypeTally {
 
     /// Counts a record.
     #[inline]
-    pub(crate) fn add(&mut self, bytes: u64) {
+    pub(crate) fn add_record(&mut self, bytes: u64) {
         self.merge(Self { records: 1, bytes });
     }
 
@@ -51,7 +51,9 @@ impl Tally {
     /// Metadata records by apiKey.
     pub fn metadata(&self) -> impl Iterator<Item = (i16, TypeTally)> {
         let frequent = self.by_low_api_key.iter().zip(0i16..).map(|(&tally, key)| (key, tally));
-        frequent.filter(|(_, tally)| tally.records > 0).chain(self.metadata.iter().map(|(&key, &tally)| (key, tally)))
+        frequent
+            .filter(|(_, tally)| tally.records > 0)
+            .chain(self.by_high_api_key.iter().map(|(&key, &tally)| (key, tally)))
     }
 
     /// Control records by type.
@@ -60,13 +62,14 @@ impl Tally {
     }
 
     /// The number of batches.
-    pub fn batches(&self) -> u64 {
-        self.batches
+    pub fn batch_count(&self) -> u64 {
+        self.batch_count
     }
 
     /// The number of records of all types.
-    pub fn records(&self) -> u64 {
-        self.unknown_type.records + self.metadata().chain(self.control()).map(|(_, tally)| tally.records).sum::<u64>()
+    pub fn record_count(&self) -> u64 {
+        self.unreadable_type.records
+            + self.metadata().chain(self.control()).map(|(_, tally)| tally.records).sum::<u64>()
     }
 
     /// Counts records of one type.
@@ -76,7 +79,7 @@ impl Tally {
         }
         match usize::try_from(key).ok().and_then(|key| self.by_low_api_key.get_mut(key)) {
             Some(tally) => tally.merge(records),
-            None => self.metadata.entry(key).or_default().merge(records),
+            None => self.by_high_api_key.entry(key).or_default().merge(records),
         }
     }
 }

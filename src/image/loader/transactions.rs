@@ -9,7 +9,7 @@ use crate::base::problem::Code;
 use crate::image::conflict::Conflict;
 use crate::image::objects::partition::Partition;
 use crate::image::objects::partition_counts::PartitionCounts;
-use crate::image::objects::topics::DeferredChange;
+use crate::image::objects::topics::DeferredPartitionChange;
 use crate::image::objects::transaction::{Transaction, TransactionEnd};
 use crate::image::record_resolver::RecordResolver;
 use crate::image::{Image, Provenance};
@@ -23,7 +23,7 @@ use std::sync::Arc;
 pub(crate) struct Replay {
     image: Image,
     /// Deferred partition changes. Always empty between reads.
-    deferred: Vec<DeferredChange>,
+    deferred_changes: Vec<DeferredPartitionChange>,
     open_transaction: Option<OpenTransaction>,
     closed_transactions: Vec<Transaction>,
     transaction_aborted_in_batch: Option<usize>,
@@ -41,7 +41,7 @@ impl Replay {
     pub(crate) fn new(image: Image) -> Self {
         Self {
             image,
-            deferred: Vec::new(),
+            deferred_changes: Vec::new(),
             open_transaction: None,
             closed_transactions: Vec::new(),
             transaction_aborted_in_batch: None,
@@ -82,7 +82,7 @@ impl Replay {
     }
 
     /// Updates the image's provenance, unless a transaction is open.
-    pub(crate) fn set_provenance(&mut self, provenance: Provenance) {
+    pub(crate) fn set_committed_provenance(&mut self, provenance: Provenance) {
         if self.open_transaction.is_none() {
             self.image.provenance = provenance;
         }
@@ -147,7 +147,11 @@ impl Replay {
     }
 
     /// Queues partition changes so that [`Self::flush_deferred`] can apply them grouped by topic.
-    pub(crate) fn defer_changes(&mut self, changes: Vec<(Uuid, i32, RecordRef)>, context: &mut ReplayContext<'_>) {
+    pub(crate) fn defer_partition_changes(
+        &mut self,
+        changes: Vec<(Uuid, i32, RecordRef)>,
+        context: &mut ReplayContext<'_>,
+    ) {
         /// The queue limit, in entries of 24 bytes.
         const MAX_DEFERRED: usize = 1 << 17;
         if let Some((.., first)) = changes.first() {
@@ -157,9 +161,14 @@ impl Replay {
             return open.pending_records.extend(changes.into_iter().map(|(.., handle)| handle));
         }
         for (topic, partition, handle) in changes {
-            self.deferred.push(self.image.topics.deferred_change(self.deferred.len(), topic, partition, handle));
+            self.deferred_changes.push(self.image.topics.deferred_change(
+                self.deferred_changes.len(),
+                topic,
+                partition,
+                handle,
+            ));
         }
-        if self.deferred.len() >= MAX_DEFERRED {
+        if self.deferred_changes.len() >= MAX_DEFERRED {
             self.flush_deferred(context);
         }
     }
@@ -167,17 +176,17 @@ impl Replay {
     /// Applies the deferred changes. Call this before accessing topics or reporting a defect, so that the deferral is
     /// not observable.
     pub(crate) fn flush_deferred(&mut self, context: &mut ReplayContext<'_>) {
-        if self.deferred.is_empty() {
+        if self.deferred_changes.is_empty() {
             return;
         }
         let Image { log, topics, .. } = &mut self.image;
-        for notable in topics.apply_deferred_changes(&mut self.deferred, RecordResolver::from_log(log)) {
+        for notable in topics.apply_deferred_changes(&mut self.deferred_changes, RecordResolver::from_log(log)) {
             match notable {
                 Ok((handle, change)) => context.observer.on_change(handle, &change),
                 Err(conflict) => context.report_conflict(conflict),
             }
         }
-        self.deferred.clear();
+        self.deferred_changes.clear();
     }
 
     /// Adds partitions in bulk to a topic that has none yet. Returns those that must be applied one by one.

@@ -20,7 +20,12 @@ impl UnappliedRecords {
     /// The maximum number of handles kept.
     const MAX_FIRST_RECORDS: usize = 1000;
 
-    pub(crate) fn add(&mut self, handle: RecordRef, record: &DecodedRecord<'_>, level: Option<i16>) {
+    pub(crate) fn add_if_from_newer_kafka(
+        &mut self,
+        handle: RecordRef,
+        record: &DecodedRecord<'_>,
+        level: Option<i16>,
+    ) {
         let is_newer = match record {
             DecodedRecord::Incompatible(..) => true,
             DecodedRecord::SuppliedOnlyType(decoded) => describe_retired_type(decoded.frame.api_key).is_none(),

@@ -22,9 +22,9 @@ pub enum BrokerList {
 /// A filter over the broker ids in all of a partition's lists: 23 bits indexed by id modulo 23, plus a bit that says
 /// whether the filter is exact. It avoids most record reads, which cost more than any other work on a partition.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct BrokerFilter(pub(crate) u32);
+pub(crate) struct BrokerBloomFilter(pub(crate) u32);
 
-impl BrokerFilter {
+impl BrokerBloomFilter {
     /// The total number of bits used.
     pub(crate) const BITS: u32 = Self::ID_BITS + 1;
     const ID_BITS: u32 = 23;

@@ -197,7 +197,7 @@ impl Cluster {
             cordoned_dirs_record: handle,
             static_configs: StaticConfigIndex::default(),
         };
-        Ok((self.put(broker), conflict))
+        Ok((self.put_broker(broker), conflict))
     }
 
     // Kafka: the image checks neither epoch nor existence here; ClusterControlManager stops at both.
@@ -225,7 +225,7 @@ impl Cluster {
         Ok((**broker).clone())
     }
 
-    fn put(&mut self, broker: Broker) -> Change {
+    fn put_broker(&mut self, broker: Broker) -> Change {
         let id = broker.id;
         let after = Arc::new(broker);
         let before = self.brokers.insert(id, after.clone());
@@ -243,7 +243,7 @@ impl Cluster {
         let mut broker = self.broker_with_epoch(handle, id, epoch)?;
         broker.set_fenced(handle, fenced);
         broker.last_record = handle;
-        Ok(self.put(broker))
+        Ok(self.put_broker(broker))
     }
 
     // Kafka: ClusterDelta.replay(BrokerRegistrationChangeRecord), BrokerRegistrationFencingChange and
@@ -276,7 +276,7 @@ impl Cluster {
             broker.cordoned_dirs_record = handle;
         }
         broker.last_record = handle;
-        Ok(self.put(broker))
+        Ok(self.put_broker(broker))
     }
 
     // Kafka: ControllerRegistration refuses an unknown security protocol, unlike BrokerRegistration.

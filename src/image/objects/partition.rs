@@ -2,7 +2,7 @@
 //!
 //! Instead of its lists, a partition stores handles of the records that set them.
 
-use super::broker_lists::{self, BrokerFilter, BrokerList};
+use super::broker_lists::{self, BrokerBloomFilter, BrokerList};
 use crate::base::ids::{Epoch, NodeId, Uuid};
 use crate::base::problem::Code;
 use crate::image::conflict::Conflict;
@@ -20,8 +20,8 @@ pub struct Partition {
     partition_epoch: i32,
     replica_count: u16,
     isr_count: u16,
-    /// The low half of [`BrokerFilter`].
-    broker_filter: u16,
+    /// The low half of [`BrokerBloomFilter`].
+    broker_filter_low_bits: u16,
     flags: u16,
 }
 
@@ -76,9 +76,9 @@ const HAS_PREFERRED_LEADER: u16 = 8;
 const HAS_ELR: u16 = 16;
 const UNDER_REPLICATED: u16 = 32;
 const ISR_CHANGED_LAST: u16 = 64;
-/// The flag bits from this one up store the high part of [`BrokerFilter`].
-const FILTER_SHIFT: u32 = 8;
-const _: () = assert!(FILTER_SHIFT + BrokerFilter::BITS <= 2 * u16::BITS);
+/// The flag bits from this one up store the high part of [`BrokerBloomFilter`].
+const BROKER_FILTER_SHIFT: u32 = 8;
+const _: () = assert!(BROKER_FILTER_SHIFT + BrokerBloomFilter::BITS <= 2 * u16::BITS);
 
 impl Partition {
     /// Its number in the topic.
@@ -123,7 +123,7 @@ impl Partition {
     }
 
     /// Whether the ELR or the last known ELR is non-empty.
-    pub(crate) fn has_elr(&self) -> bool {
+    pub(crate) fn has_elr_or_last_known(&self) -> bool {
         self.flags & HAS_ELR != 0
     }
 
@@ -182,8 +182,10 @@ impl Partition {
 
     /// The filter over the broker ids in its lists.
     #[inline]
-    fn broker_filter(&self) -> BrokerFilter {
-        BrokerFilter(u32::from(self.broker_filter) | u32::from(self.flags >> FILTER_SHIFT) << u16::BITS)
+    fn broker_filter(&self) -> BrokerBloomFilter {
+        BrokerBloomFilter(
+            u32::from(self.broker_filter_low_bits) | u32::from(self.flags >> BROKER_FILTER_SHIFT) << u16::BITS,
+        )
     }
 
     /// The record that set a list.
@@ -226,7 +228,7 @@ impl Partition {
             partition_epoch: record.partition_epoch,
             replica_count: 0,
             isr_count: 0,
-            broker_filter: 0,
+            broker_filter_low_bits: 0,
             flags: 0,
         };
         partition.store_list_summary(&ListSummary {
@@ -234,10 +236,10 @@ impl Partition {
             isr: record.isr.len(),
             adding: record.adding_replicas.len(),
             removing: record.removing_replicas.len(),
-            elr: elr.len() + last_known_elr.len(),
+            elr_and_last_known_count: elr.len() + last_known_elr.len(),
             has_preferred_leader: is_preferred_leader(record.leader, record.replicas),
             recovering: state == 1,
-            broker_filter: BrokerFilter::from_replicas(record.replicas).with_lists([
+            broker_filter: BrokerBloomFilter::from_replicas(record.replicas).with_lists([
                 record.isr,
                 record.removing_replicas,
                 record.adding_replicas,
@@ -273,7 +275,7 @@ impl Partition {
             (self.replica_count(), leader == self.leader && self.has_preferred_leader(), self.broker_filter())
         } else {
             let replicas = self.merge_list(change, BrokerList::Replicas, &mut origins.replicas);
-            (replicas.len(), is_preferred_leader(leader, replicas), BrokerFilter::from_replicas(replicas))
+            (replicas.len(), is_preferred_leader(leader, replicas), BrokerBloomFilter::from_replicas(replicas))
         };
         let isr = self.merge_list(change, BrokerList::Isr, &mut origins.isr);
         let removing = self.merge_list(change, BrokerList::Removing, &mut origins.removing);
@@ -296,7 +298,7 @@ impl Partition {
             isr: isr.len(),
             adding: adding.len(),
             removing: removing.len(),
-            elr: elr.len() + last_known_elr.len(),
+            elr_and_last_known_count: elr.len() + last_known_elr.len(),
             has_preferred_leader: preferred,
             recovering: if state == -1 { self.is_recovering() } else { state == 1 },
             broker_filter: filter.with_lists([isr, removing, adding, elr, last_known_elr]),
@@ -367,16 +369,16 @@ impl Partition {
         let count = |n: usize| u16::try_from(n).unwrap_or(u16::MAX);
         self.replica_count = count(summary.replicas);
         self.isr_count = count(summary.isr);
-        let BrokerFilter(filter) = summary.broker_filter;
-        self.broker_filter = filter as u16;
+        let BrokerBloomFilter(filter) = summary.broker_filter;
+        self.broker_filter_low_bits = filter as u16;
         let high = (filter >> u16::BITS) as u16;
         let flag = |is_set: bool, flag: u16| if is_set { flag } else { 0 };
-        self.flags = high << FILTER_SHIFT
+        self.flags = high << BROKER_FILTER_SHIFT
             | flag(summary.recovering, RECOVERING)
             | flag(summary.adding > 0, ADDING)
             | flag(summary.removing > 0, REMOVING)
             | flag(summary.has_preferred_leader, HAS_PREFERRED_LEADER)
-            | flag(summary.elr > 0, HAS_ELR)
+            | flag(summary.elr_and_last_known_count > 0, HAS_ELR)
             | flag(summary.isr < summary.replicas.saturating_sub(summary.adding), UNDER_REPLICATED);
     }
 }
@@ -391,10 +393,10 @@ struct ListSummary {
     isr: usize,
     adding: usize,
     removing: usize,
-    elr: usize,
+    elr_and_last_known_count: usize,
     has_preferred_leader: bool,
     recovering: bool,
-    broker_filter: BrokerFilter,
+    broker_filter: BrokerBloomFilter,
 }
 
 /// The directories of a partition's replicas, by position.
@@ -545,7 +547,7 @@ fn read_list<'a>(partition: &Partition, list: BrokerList, records: RecordResolve
     let is_empty = match list {
         BrokerList::Replicas | BrokerList::Isr => false,
         BrokerList::Removing | BrokerList::Adding => !partition.is_reassigning(),
-        BrokerList::Elr | BrokerList::LastKnownElr => !partition.has_elr(),
+        BrokerList::Elr | BrokerList::LastKnownElr => !partition.has_elr_or_last_known(),
     };
     if is_empty { Array::EMPTY } else { decode_list(partition, list, records) }
 }

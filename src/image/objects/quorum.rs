@@ -46,9 +46,9 @@ pub struct VoterSet {
 impl VoterSet {
     /// The limit on voters plus endpoints kept across all sets. A real quorum has about a dozen, with one set per
     /// quorum change, but a record in a compressed batch can list millions.
-    const MAX_ENTRIES: usize = 200_000;
+    const MAX_VOTERS_AND_ENDPOINTS: usize = 200_000;
 
-    fn entry_count(&self) -> usize {
+    fn voter_and_endpoint_count(&self) -> usize {
         self.voters.iter().map(|voter| voter.endpoints.len() + 1).sum()
     }
 }
@@ -85,8 +85,8 @@ pub struct Quorum {
     kraft_version: Option<(i16, RecordRef)>,
     voter_history: Vec<Arc<VoterSet>>,
     /// Voters and endpoints in all sets.
-    entry_count: usize,
-    leaders: Vec<Arc<EpochLeader>>,
+    voter_and_endpoint_count: usize,
+    leader_history: Vec<Arc<EpochLeader>>,
     /// The static voters in the node's quorum-state.
     quorum_state_voters: Arc<[NodeId]>,
 }
@@ -112,7 +112,7 @@ impl Quorum {
     /// The current voter ids. In a static quorum, they come from the last leader change, or from quorum-state if
     /// the log no longer has one. Empty if unknown.
     pub fn voter_ids(&self) -> Vec<NodeId> {
-        match (self.voters(), self.leaders.last()) {
+        match (self.voters(), self.leader_history.last()) {
             (Some(set), _) => set.voters.iter().map(|voter| voter.id).collect(),
             (None, Some(last)) => last.voters.clone(),
             (None, None) => self.quorum_state_voters.to_vec(),
@@ -125,13 +125,13 @@ impl Quorum {
     }
 
     /// Leaders in the order of the log.
-    pub fn leaders(&self) -> &[Arc<EpochLeader>] {
-        &self.leaders
+    pub fn leader_history(&self) -> &[Arc<EpochLeader>] {
+        &self.leader_history
     }
 
     /// The leader of an epoch.
     pub(crate) fn leader_of(&self, epoch: Epoch) -> Option<&Arc<EpochLeader>> {
-        self.leaders.iter().rev().find(|l| l.epoch == epoch)
+        self.leader_history.iter().rev().find(|l| l.epoch == epoch)
     }
 
     pub(crate) fn set_kraft_version(&mut self, handle: RecordRef, level: i16) -> Change {
@@ -141,7 +141,7 @@ impl Quorum {
     }
 
     pub(crate) fn set_voters(&mut self, handle: RecordRef, record: &VotersRecord<'_>) -> Change {
-        let mut remaining = VoterSet::MAX_ENTRIES;
+        let mut remaining = VoterSet::MAX_VOTERS_AND_ENDPOINTS;
         let mut fits = |voter: &crate::record::Voter<'_>| {
             let entries = voter.endpoints.len() + 1;
             remaining = remaining.checked_sub(entries)?;
@@ -167,8 +167,8 @@ impl Quorum {
             .collect();
         let before = self.voter_history.last().cloned();
         let after = Arc::new(VoterSet { record: handle, voters });
-        self.entry_count += after.entry_count();
-        if self.entry_count > VoterSet::MAX_ENTRIES {
+        self.voter_and_endpoint_count += after.voter_and_endpoint_count();
+        if self.voter_and_endpoint_count > VoterSet::MAX_VOTERS_AND_ENDPOINTS {
             self.drop_older_voter_sets();
         }
         self.voter_history.push(after.clone());
@@ -179,12 +179,12 @@ impl Quorum {
     fn drop_older_voter_sets(&mut self) {
         let half = self.voter_history.len().div_ceil(2);
         for set in self.voter_history.drain(..half) {
-            self.entry_count -= set.entry_count();
+            self.voter_and_endpoint_count -= set.voter_and_endpoint_count();
         }
     }
 
     pub(crate) fn set_leader(&mut self, handle: RecordRef, epoch: Epoch, record: &LeaderChangeMessage<'_>) -> Change {
-        let before = self.leaders.last().cloned();
+        let before = self.leader_history.last().cloned();
         let after = Arc::new(EpochLeader {
             epoch,
             leader: NodeId(record.leader_id),
@@ -192,7 +192,7 @@ impl Quorum {
             granting_voters: record.granting_voters.iter().map(|v| NodeId(v.voter_id)).collect(),
             record: handle,
         });
-        self.leaders.push(after.clone());
+        self.leader_history.push(after.clone());
         Change::QuorumLeader { before, after }
     }
 }

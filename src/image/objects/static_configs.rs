@@ -18,7 +18,7 @@ pub(super) struct StaticConfigIndex(Arc<OnceLock<Option<Vec<KeyValueRanges>>>>);
 /// The static configs of one broker. If a key is repeated, the first one counts.
 #[derive(Clone, Copy)]
 pub(crate) struct StaticConfigs<'a> {
-    record: &'a [u8],
+    record_value: &'a [u8],
     entries: &'a [KeyValueRanges],
 }
 
@@ -35,7 +35,7 @@ impl<'a> StaticConfigs<'a> {
     }
 
     fn text(self, range: &Range<usize>) -> Text<'a> {
-        Text::new(self.record.get(range.clone()).unwrap_or_default())
+        Text::new(self.record_value.get(range.clone()).unwrap_or_default())
     }
 }
 
@@ -54,6 +54,6 @@ impl<'a> RecordResolver<'a> {
             }
             Some(by_key.into_values().collect())
         });
-        Some(StaticConfigs { record, entries: entries.as_deref()? })
+        Some(StaticConfigs { record_value: record, entries: entries.as_deref()? })
     }
 }

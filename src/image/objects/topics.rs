@@ -114,8 +114,8 @@ type Slot = u32;
 
 /// A deferred partition change.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct DeferredChange {
-    topic: Slot,
+pub(crate) struct DeferredPartitionChange {
+    topic_slot: Slot,
     partition: i32,
     /// The position in the queue.
     queue_index: u32,
@@ -123,7 +123,7 @@ pub(crate) struct DeferredChange {
 }
 
 /// The result of a deferred change that was refused, or is not routine.
-pub(crate) type NotableChange = Result<(RecordRef, Change), Conflict>;
+pub(crate) type NonRoutineOutcome = Result<(RecordRef, Change), Conflict>;
 
 /// Topics by slot. The slots of removed topics are reused.
 #[derive(Clone, Debug, Default)]
@@ -268,8 +268,8 @@ impl Topics {
     pub(crate) fn shrink_to_fit(&mut self) {
         self.set_last_appended_topic(None);
         self.topics.slots.shrink_to_fit();
-        shrink(&mut self.by_id);
-        shrink(&mut self.by_name);
+        shrink_if_unshared(&mut self.by_id);
+        shrink_if_unshared(&mut self.by_name);
     }
 
     // Kafka: TopicsDelta.replay(TopicRecord) starts an empty topic whatever was under the id, and does
@@ -392,9 +392,15 @@ impl Topics {
     /// Creates the `n`th queue entry for [`Self::apply_deferred_changes`] from a decodable change. No topic may be created
     /// or removed until it is applied.
     #[inline]
-    pub(crate) fn deferred_change(&self, n: usize, topic: Uuid, partition: i32, handle: RecordRef) -> DeferredChange {
-        DeferredChange {
-            topic: self.by_id.get(&topic).copied().unwrap_or(Slot::MAX),
+    pub(crate) fn deferred_change(
+        &self,
+        n: usize,
+        topic: Uuid,
+        partition: i32,
+        handle: RecordRef,
+    ) -> DeferredPartitionChange {
+        DeferredPartitionChange {
+            topic_slot: self.by_id.get(&topic).copied().unwrap_or(Slot::MAX),
             partition,
             queue_index: n as u32,
             handle,
@@ -406,9 +412,9 @@ impl Topics {
     /// in log order.
     pub(crate) fn apply_deferred_changes(
         &mut self,
-        deferred: &mut [DeferredChange],
+        deferred: &mut [DeferredPartitionChange],
         records: RecordResolver<'_>,
-    ) -> Vec<NotableChange> {
+    ) -> Vec<NonRoutineOutcome> {
         let (counts, mut notable) = apply_deferred(&mut self.topics.slots, 0, deferred, records);
         self.partition_counts.merge(counts);
         notable.sort_unstable_by_key(|(n, _)| *n);
@@ -460,10 +466,10 @@ impl Topics {
                 continue;
             };
             let id = topic.id;
-            if !topic.partitions.iter().any(Partition::has_elr) {
+            if !topic.partitions.iter().any(Partition::has_elr_or_last_known) {
                 continue;
             }
-            for partition in Arc::make_mut(topic).partitions.iter_mut().filter(|p| p.has_elr()) {
+            for partition in Arc::make_mut(topic).partitions.iter_mut().filter(|p| p.has_elr_or_last_known()) {
                 let before = partition.clone();
                 partition.clear_elr(handle);
                 cleared.push((id, before, partition.clone()));
@@ -478,9 +484,9 @@ impl Topics {
 fn apply_deferred(
     slots: &mut [Option<Arc<Topic>>],
     first: usize,
-    deferred: &mut [DeferredChange],
+    deferred: &mut [DeferredPartitionChange],
     records: RecordResolver<'_>,
-) -> (PartitionCounts, Vec<(u32, NotableChange)>) {
+) -> (PartitionCounts, Vec<(u32, NonRoutineOutcome)>) {
     /// This many records fit in one core's cache.
     const MAX_SEQUENTIAL_CHANGES: usize = 1 << 10;
     if deferred.len() > MAX_SEQUENTIAL_CHANGES && slots.len() > 1 {
@@ -488,7 +494,7 @@ fn apply_deferred(
         let middle = first + low.len();
         let mut count = 0;
         for n in 0..deferred.len() {
-            let is_low = deferred.get(n).is_some_and(|change| (change.topic as usize) < middle);
+            let is_low = deferred.get(n).is_some_and(|change| (change.topic_slot as usize) < middle);
             deferred.swap(count, n);
             count += usize::from(is_low);
         }
@@ -501,18 +507,19 @@ fn apply_deferred(
         notable.extend(others.1);
         return (counts, notable);
     }
-    deferred.sort_unstable_by_key(|change| u64::from(change.topic) << u32::BITS | u64::from(change.queue_index));
+    deferred.sort_unstable_by_key(|change| u64::from(change.topic_slot) << u32::BITS | u64::from(change.queue_index));
     // Follow each kind of pointer in a short loop of its own, so that the cache misses overlap.
-    let topic = |change: &DeferredChange| slots.get((change.topic as usize).checked_sub(first)?)?.as_ref();
+    let topic =
+        |change: &DeferredPartitionChange| slots.get((change.topic_slot as usize).checked_sub(first)?)?.as_ref();
     let partitions: Vec<_> = deferred.iter().filter_map(|c| topic(c)?.partitions.get(c.partition as usize)).collect();
     let created: Vec<_> = partitions.into_iter().map(|p| (p.creation_record(), p.has_preferred_leader())).collect();
     let needed = created.into_iter().filter_map(|(handle, is_preferred)| (!is_preferred).then_some(handle));
     records.prefetch::<48>(needed.chain(deferred.iter().map(|change| change.handle)));
     let (mut counts, mut notable) = (PartitionCounts::default(), Vec::new());
-    for changes in deferred.chunk_by(|one, next| one.topic == next.topic) {
-        let slot = changes.first().and_then(|change| (change.topic as usize).checked_sub(first));
+    for changes in deferred.chunk_by(|one, next| one.topic_slot == next.topic_slot) {
+        let slot = changes.first().and_then(|change| (change.topic_slot as usize).checked_sub(first));
         let mut topic = slot.and_then(|slot| slots.get_mut(slot)?.as_mut()).map(Arc::make_mut);
-        for &DeferredChange { queue_index, handle, .. } in changes {
+        for &DeferredPartitionChange { queue_index, handle, .. } in changes {
             let Some((_, record)) = record::read_partition_change(records.value(handle).unwrap_or_default()) else {
                 continue;
             };
@@ -555,7 +562,7 @@ fn partition_to_change<'t>(
 }
 
 /// Frees a map's spare capacity, unless the map is shared.
-fn shrink<K: Eq + std::hash::Hash, V>(map: &mut Arc<HashMap<K, V>>) {
+fn shrink_if_unshared<K: Eq + std::hash::Hash, V>(map: &mut Arc<HashMap<K, V>>) {
     if let Some(map) = Arc::get_mut(map) {
         map.shrink_to_fit();
     }

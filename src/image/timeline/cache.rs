@@ -10,7 +10,7 @@ use crate::source::RecordRef;
 use std::sync::Arc;
 
 /// Images are cached this many batches before the last requested moment.
-const CACHE_DISTANCES: [usize; 4] = [65_536, 4096, 256, 16];
+const CACHE_BATCH_DISTANCES: [usize; 4] = [65_536, 4096, 256, 16];
 /// The maximum number of cached images.
 const MAX_CACHED_PASSES: usize = 8;
 
@@ -19,7 +19,7 @@ const MAX_CACHED_PASSES: usize = 8;
 pub(super) struct ReplayCache {
     log: Arc<Log>,
     /// The starting point: the snapshot's last offset, or the offset before the log's first record.
-    base: Offset,
+    base_state_offset: Offset,
     /// The first available offset; `None` if unknown.
     first_offset: Option<Offset>,
     /// The last offset before any missing records; `None` for the end of the log.
@@ -51,7 +51,7 @@ impl ReplayCache {
             let ranges = log.available_offsets();
             ranges.iter().find(|r| r.first <= requested && requested <= r.last).map_or(requested, |range| range.last)
         });
-        Self { log, base, first_offset: first, last_offset: last, cached: Vec::new() }
+        Self { log, base_state_offset: base, first_offset: first, last_offset: last, cached: Vec::new() }
     }
 
     pub(super) fn log(&self) -> &Arc<Log> {
@@ -76,9 +76,9 @@ impl ReplayCache {
         progress: &dyn Progress,
     ) -> Option<(State, ChangeList)> {
         let log = Arc::clone(&self.log);
-        let since = since.max(self.base);
+        let since = since.max(self.base_state_offset);
         let (first_batch, straddling) = log.split_batches_at(since);
-        let paused = self.replay_up_to(first_batch, progress)?;
+        let paused = self.replay_up_to_batch(first_batch, progress)?;
         // If `since` is inside a batch, the records up to it are not part of the step.
         let before = straddling.iter().filter_map(|index| log.batch(*index));
         let before = before.filter(|batch| batch.may_be_applied() && !batch.in_snapshot());
@@ -104,15 +104,15 @@ impl ReplayCache {
     }
 
     /// Replays up to batch `to` from the nearest cached image, caching more images along the way.
-    fn replay_up_to(&mut self, to: usize, progress: &dyn Progress) -> Option<PausedPass> {
+    fn replay_up_to_batch(&mut self, to: usize, progress: &dyn Progress) -> Option<PausedPass> {
         let nearest = self.cached.iter().rfind(|cached| cached.next_batch <= to);
         let (mut position, mut paused) = match nearest {
             Some(cached) => (cached.next_batch, cached.paused.clone()),
             None => (0, PausedPass::new(&self.log, |_| true)),
         };
         // Always cache the base image, to avoid reading the snapshot again.
-        let (base, _) = self.log.split_batches_at(self.base);
-        let before = CACHE_DISTANCES.map(|distance| to.saturating_sub(distance));
+        let (base, _) = self.log.split_batches_at(self.base_state_offset);
+        let before = CACHE_BATCH_DISTANCES.map(|distance| to.saturating_sub(distance));
         let stops = [base].into_iter().chain(before).chain([to]);
         let mut stops: Vec<usize> = stops.filter(|stop| position < *stop && *stop <= to).collect();
         stops.sort_unstable();

@@ -47,7 +47,7 @@ pub struct TimelinePoint {
     /// The state at that moment.
     pub state: State,
     /// The changes made by the last step.
-    pub changes: ChangeList,
+    pub last_step_changes: ChangeList,
 }
 
 /// The changes made by a range of records.
@@ -239,7 +239,7 @@ impl Timeline {
         let end = last.is_none_or(|last| offset >= last);
         let until = (!end).then_some(offset);
         let visited = self.caches[index].state_at(until, since, progress);
-        Ok(visited.map(|(state, changes)| TimelinePoint { offset, is_end: end, state, changes }))
+        Ok(visited.map(|(state, changes)| TimelinePoint { offset, is_end: end, state, last_step_changes: changes }))
     }
 
     /// Whether the timeline follows a growing log.

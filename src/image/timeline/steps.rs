@@ -24,7 +24,7 @@ impl Timeline {
         let is_available = |offset: &Offset| ranges.iter().any(|range| (range.first..=range.last).contains(offset));
         let found = find_step_offset(log, from, step_size, forward, progress)?;
         // The start and end of an available range are always valid stops.
-        let edge = nearest(from, forward, ends);
+        let edge = nearest_offset(from, forward, ends);
         match (found.filter(is_available), edge) {
             (Some(found), Some(edge)) if forward => Some(found.min(edge)),
             (Some(found), Some(edge)) => Some(found.max(edge)),
@@ -34,7 +34,7 @@ impl Timeline {
 }
 
 /// The offset nearest to `from` in the given direction.
-fn nearest(from: Offset, forward: bool, moments: impl Iterator<Item = Offset>) -> Option<Offset> {
+fn nearest_offset(from: Offset, forward: bool, moments: impl Iterator<Item = Offset>) -> Option<Offset> {
     if forward { moments.filter(|moment| *moment > from).min() } else { moments.filter(|moment| *moment < from).max() }
 }
 
@@ -47,7 +47,7 @@ fn find_step_offset(
     forward: bool,
     progress: &dyn Progress,
 ) -> Option<Option<Offset>> {
-    let first = log.segments().first().map(|file| file.batch_range.start);
+    let first = log.segments().first().map(|file| file.batch_indexes.start);
     let first = first.unwrap_or(log.batch_count());
     let (beyond, _) = log.split_batches_at(from);
     let find_stop = |batch: Batch<'_>| match step_size {

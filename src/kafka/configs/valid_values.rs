@@ -41,7 +41,7 @@ impl Validator {
     /// `None` for `release` means the newest.
     fn for_broker(key: &str, release: Option<Release>) -> Self {
         // Its validator does not print a range, and is that of the topic config.
-        if key == GZIP_LEVEL {
+        if key == GZIP_LEVEL_KEY {
             return Self::for_topic(key);
         }
         let mut known = BROKER_VALIDATORS.get(key).into_iter().flatten();
@@ -50,7 +50,7 @@ impl Validator {
     }
 }
 
-const GZIP_LEVEL: &str = "compression.gzip.level";
+const GZIP_LEVEL_KEY: &str = "compression.gzip.level";
 
 static BROKER_VALIDATORS: LazyLock<BTreeMap<&str, BTreeMap<Release, Validator>>> = LazyLock::new(|| {
     #[derive(Deserialize)]
@@ -110,14 +110,14 @@ fn find_value_error(definition: &Config, value: &str, validator: &Validator) -> 
         Type::Boolean if value.eq_ignore_ascii_case("true") || value.eq_ignore_ascii_case("false") => return None,
         Type::Boolean => return Some("it must be true or false".to_owned()),
         Type::List if value.is_empty() => return None,
-        Type::List if definition.name.ends_with(".throttled.replicas") => return check_throttled_replicas(value),
-        Type::List => return value.split(',').find_map(|item| check_allowed(item.trim(), validator)),
-        Type::String => return check_allowed(value, validator),
+        Type::List if definition.name.ends_with(".throttled.replicas") => return throttled_replicas_error(value),
+        Type::List => return value.split(',').find_map(|item| one_of_error(item.trim(), validator)),
+        Type::String => return one_of_error(value, validator),
         Type::Class | Type::Password => return None,
     };
     match (number, validator) {
         (Err(reason), _) => Some(reason),
-        (Ok(0.0), _) if definition.name == GZIP_LEVEL => Some("it must be -1, or 1 to 9".to_owned()),
+        (Ok(0.0), _) if definition.name == GZIP_LEVEL_KEY => Some("it must be -1, or 1 to 9".to_owned()),
         // NaN passes Java's range check too, because both comparisons are false.
         (Ok(number), Validator::Range(min, _)) if number < *min => Some(format!("it must be {min} or more")),
         (Ok(number), Validator::Range(_, max)) if number > *max => Some(format!("it must be {max} or less")),
@@ -125,13 +125,13 @@ fn find_value_error(definition: &Config, value: &str, validator: &Validator) -> 
     }
 }
 
-fn check_allowed(value: &str, validator: &Validator) -> Option<String> {
+fn one_of_error(value: &str, validator: &Validator) -> Option<String> {
     let Validator::OneOf(allowed) = validator else { return None };
     (!allowed.contains(&value)).then(|| format!("allowed are {}", allowed.join(", ")))
 }
 
 // Kafka: ThrottledReplicaListValidator.
-fn check_throttled_replicas(value: &str) -> Option<String> {
+fn throttled_replicas_error(value: &str) -> Option<String> {
     let digits = |text: &str| !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
     let pair = |part: &str| {
         let part = part.trim();

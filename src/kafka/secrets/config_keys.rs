@@ -1,19 +1,19 @@
 //! Which config keys are secret, whatever their values.
 
-use super::name_heuristics::{ends_in_key, is_sensitive};
+use super::name_heuristics::{ends_in_key, is_sensitive_name};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Scope, Type};
 
 pub(super) fn is_secret_key(resource: ConfigResourceType, key: &str) -> bool {
-    is_password(key)
-        || is_prefixed_password(key)
+    is_password_key(key)
+        || is_prefixed_password_key(key)
         || match resource {
             ConfigResourceType::CLUSTER_MIRROR => !configs::is_public_mirror_key(key),
-            _ => configs::definition(resource, key).is_none() && (is_sensitive(key) || ends_in_key(key)),
+            _ => configs::definition(resource, key).is_none() && (is_sensitive_name(key) || ends_in_key(key)),
         }
 }
 
-fn is_password(key: &str) -> bool {
+fn is_password_key(key: &str) -> bool {
     configs::config(Scope::Broker, key).is_some_and(|c| c.kind == Type::Password)
 }
 
@@ -23,12 +23,12 @@ fn suffixes_after_dots(rest: &str) -> impl Iterator<Item = &str> {
     rest.match_indices('.').filter_map(|(index, dot)| rest.get(index + dot.len()..))
 }
 
-fn is_prefixed_password(key: &str) -> bool {
+fn is_prefixed_password_key(key: &str) -> bool {
     if let Some(rest) = key.strip_prefix("listener.name.") {
-        return suffixes_after_dots(rest).any(is_password);
+        return suffixes_after_dots(rest).any(is_password_key);
     }
     match key.strip_prefix("config.providers.") {
-        Some(rest) => suffixes_after_dots(rest).filter_map(|tail| tail.strip_prefix("param.")).any(is_password),
+        Some(rest) => suffixes_after_dots(rest).filter_map(|tail| tail.strip_prefix("param.")).any(is_password_key),
         None => false,
     }
 }

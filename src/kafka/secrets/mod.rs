@@ -29,7 +29,7 @@ pub(crate) fn is_masked_value(value: impl AsRef<[u8]>) -> bool {
 }
 
 /// Whether a value in a `server.properties` is masked, or comes from a config provider (KIP-421).
-pub(crate) fn is_unknown_value(value: Option<&str>) -> bool {
+pub(crate) fn is_placeholder_value(value: Option<&str>) -> bool {
     value.is_some_and(|value| value.contains("${") || is_masked_value(value))
 }
 
@@ -99,7 +99,7 @@ pub(crate) fn is_secret_supplied_field(record: &str, field: &str, key: Option<&s
     let is_secret_record = matches!(record, "ConfigRecord" | "UserScramCredentialRecord" | "BrokerStaticConfig");
     let lower = field.to_lowercase();
     is_secret_record
-        || name_heuristics::is_sensitive(field)
+        || name_heuristics::is_sensitive_name(field)
         || (lower.ends_with("key") && lower != "key")
         || (lower.contains("value") && key.is_some_and(|key| is_secret_key(ConfigResourceType::BROKER, key)))
         || text.is_some_and(values::has_secret)

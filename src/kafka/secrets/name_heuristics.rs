@@ -25,7 +25,7 @@ const SENSITIVE_TOKENS: [&str; 10] =
 
 /// Whether a name suggests a secret. A name with invalid UTF-8 (U+FFFD) also does, since that could hide a sensitive
 /// word.
-pub(super) fn is_sensitive(name: &str) -> bool {
+pub(super) fn is_sensitive_name(name: &str) -> bool {
     let joined: String = name.chars().filter(|c| c.is_alphanumeric()).collect();
     let joined = joined.to_lowercase();
     name.contains(char::REPLACEMENT_CHARACTER)
@@ -78,10 +78,10 @@ mod tests {
             "ssl.key.pass.phrase",
             "my.jwks",
         ] {
-            assert!(is_sensitive(name), "{name}");
+            assert!(is_sensitive_name(name), "{name}");
         }
         for name in ["bypass", "compass.x", "passive", "num.threads", "key", ""] {
-            assert!(!is_sensitive(name), "{name}");
+            assert!(!is_sensitive_name(name), "{name}");
         }
         assert!(ends_in_key("tls.key") && ends_in_key("accountKey") && ends_in_key("A_KEY"));
         assert!(!ends_in_key("monkey") && !ends_in_key("key") && !ends_in_key("key.x"));

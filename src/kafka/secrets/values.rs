@@ -57,7 +57,7 @@ fn has_sensitive_pair(value: &str) -> bool {
         };
         is_assignment
             && !after.trim().is_empty()
-            && (name_heuristics::is_sensitive(name)
+            && (name_heuristics::is_sensitive_name(name)
                 || name_heuristics::ends_in_key(name)
                 || ["authorization", "auth"].iter().any(|header| name.eq_ignore_ascii_case(header))
                 || prefix.ends_with(['?', '&']) && ["sig", "signature", "key", "code"].contains(&name))

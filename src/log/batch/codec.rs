@@ -38,7 +38,7 @@ pub fn decompress(codec: Codec, bytes: &[u8], limit: u64) -> Result<Vec<u8>, Dec
             Ok(out)
         }
         Codec::Lz4 => read_limited(|| Lz4FrameReader::new(bytes), limit),
-        Codec::Zstd => read_limited(|| zstd(bytes), limit),
+        Codec::Zstd => read_limited(|| open_zstd_decoder(bytes), limit),
         Codec::Unknown(id) => Err(DecompressError::UnknownCodec(id)),
     }
 }
@@ -47,7 +47,7 @@ fn corrupt(error: impl fmt::Display) -> DecompressError {
     DecompressError::Corrupt(error.to_string())
 }
 
-fn zstd(bytes: &[u8]) -> io::Result<zstd::stream::read::Decoder<'_, &[u8]>> {
+fn open_zstd_decoder(bytes: &[u8]) -> io::Result<zstd::stream::read::Decoder<'_, &[u8]>> {
     let mut decoder = zstd::stream::read::Decoder::with_buffer(bytes)?;
     decoder.window_log_max(MAX_ZSTD_WINDOW_LOG)?;
     Ok(decoder)

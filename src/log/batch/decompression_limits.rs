@@ -23,7 +23,7 @@ pub(crate) struct DecompressionLimits {
     /// On-disk bytes of the compressed batches seen so far.
     compressed_bytes_seen: u64,
     /// The number of batches rejected after a decompression attempt.
-    rejected_count: u32,
+    rejected_batch_count: u32,
 }
 
 /// The compressed bytes that [`LogOptions::decompression_budget`] covers: 1 MiB.
@@ -52,7 +52,7 @@ impl DecompressionLimits {
             is_budget_fixed: storage.archive().is_some(),
             is_file_compressed: false,
             compressed_bytes_seen: 0,
-            rejected_count: 0,
+            rejected_batch_count: 0,
         }
     }
 
@@ -85,7 +85,7 @@ impl DecompressionLimits {
             self.lease.budget().add(more.saturating_mul(BUDGET_PER_INPUT_BYTE));
         }
         let limit = self.max_batch_bytes.min(self.lease.budget().remaining());
-        if self.rejected_count < MAX_FULL_SIZE_ATTEMPTS {
+        if self.rejected_batch_count < MAX_FULL_SIZE_ATTEMPTS {
             return limit;
         }
         limit.min(bytes.saturating_mul(MAX_RATIO_AFTER_REJECTIONS))
@@ -96,7 +96,7 @@ impl DecompressionLimits {
         let error = match decompress(header.codec(), records, self.next_batch_limit(records.len() as u64)) {
             Ok(bytes) => {
                 let size = bytes.len() as u64;
-                let count = u64::try_from(header.count).unwrap_or(0).min(size / MIN_RECORD_SIZE);
+                let count = u64::try_from(header.record_count).unwrap_or(0).min(size / MIN_RECORD_SIZE);
                 if self.lease.try_take(size.saturating_add(estimate_image_bytes(count, size))) {
                     return Ok(bytes);
                 }
@@ -108,7 +108,7 @@ impl DecompressionLimits {
             Err(DecompressError::TooLarge(_)) => (Code::BatchTooLarge, OVER_BUDGET_MESSAGE.to_owned()),
             Err(error) => (Code::BadCompression, error.to_string()),
         };
-        self.rejected_count = self.rejected_count.saturating_add(1);
+        self.rejected_batch_count = self.rejected_batch_count.saturating_add(1);
         Err(error)
     }
 }

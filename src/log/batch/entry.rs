@@ -80,32 +80,32 @@ impl BatchEntry {
     }
 
     pub(crate) fn header(&self, file: &[u8]) -> Option<BatchHeader> {
-        BatchHeader::parse_any_magic(slice(file, self.position.0, self.end_position().0)).ok()
+        BatchHeader::parse_any_magic(slice_or_empty(file, self.position.0, self.end_position().0)).ok()
     }
 
     /// Returns the record buffer up to the end of the batch, and the position of the first record.
-    pub(crate) fn record_bytes<'a>(&self, source: &'a SourceBuffers) -> (&'a [u8], usize) {
+    pub(crate) fn record_buffer_and_start<'a>(&self, source: &'a SourceBuffers) -> (&'a [u8], usize) {
         let bytes = source.bytes(self.record_buffer);
         if self.has_flag(Self::DECOMPRESSED) {
             return (bytes, 0);
         }
         let start = self.position.0.saturating_add(HEADER_SIZE as u64);
-        (slice(bytes, 0, self.end_position().0), usize::try_from(start).unwrap_or(usize::MAX))
+        (slice_or_empty(bytes, 0, self.end_position().0), usize::try_from(start).unwrap_or(usize::MAX))
     }
 
     /// Iterates over the records of the batch that has this header.
     pub(crate) fn records<'a>(&self, source: &'a SourceBuffers, header: &BatchHeader) -> Records<'a> {
         let parser = RecordParser::new(header, self.record_buffer);
-        let (bytes, start) = self.record_bytes(source);
+        let (bytes, start) = self.record_buffer_and_start(source);
         if self.has_flag(Self::UNDECODABLE) || header.magic < 2 {
             return Records::undecodable(parser, start);
         }
-        Records::new(parser, bytes, start, header.count)
+        Records::new(parser, bytes, start, header.record_count)
     }
 }
 
 /// The bytes `from..to`; empty if they are out of bounds.
-pub(crate) fn slice(bytes: &[u8], from: u64, to: u64) -> &[u8] {
+pub(crate) fn slice_or_empty(bytes: &[u8], from: u64, to: u64) -> &[u8] {
     let range = usize::try_from(from).ok().zip(usize::try_from(to).ok());
     range.and_then(|(from, to)| bytes.get(from..to)).unwrap_or_default()
 }
@@ -130,7 +130,7 @@ impl<'a> Batch<'a> {
 
     /// Its bytes as they are in the file.
     pub fn bytes(&self) -> &'a [u8] {
-        slice(self.log.source.bytes(self.file.buffer), self.entry.position.0, self.entry.end_position().0)
+        slice_or_empty(self.log.source.bytes(self.file.buffer), self.entry.position.0, self.entry.end_position().0)
     }
 
     /// Recomputes the CRC.
@@ -183,7 +183,11 @@ impl<'a> Batch<'a> {
     /// A record's bytes in [`Batch::record_buffer`], including the length prefix.
     pub fn record_bytes(&self, record: &Record<'_>) -> &'a [u8] {
         let from = record.reference.position().0;
-        slice(self.entry.record_bytes(&self.log.source).0, from, from.saturating_add(record.length.into()))
+        slice_or_empty(
+            self.entry.record_buffer_and_start(&self.log.source).0,
+            from,
+            from.saturating_add(record.length.into()),
+        )
     }
 
     /// Iterates over the records. See [`Records`] for how errors are handled.

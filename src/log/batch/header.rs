@@ -15,9 +15,9 @@ pub(crate) const HEADER_SIZE: usize = 61;
 /// The first byte that the CRC of magic 2 covers.
 pub(crate) const CRC_START: usize = 21;
 /// The minimum value of the size field for any magic.
-pub(crate) const MIN_BATCH_SIZE: i32 = 14;
+pub(crate) const MIN_SIZE_FIELD: i32 = 14;
 /// The minimum value of the size field for magic 2.
-pub(crate) const MIN_BATCH_SIZE_V2: i32 = 49;
+pub(crate) const MIN_SIZE_FIELD_V2: i32 = 49;
 
 /// The attribute of a batch whose records were changed for a masked bundle. Kafka uses only the lower byte.
 pub(crate) const MASKED_ATTRIBUTE: i16 = 0x4000;
@@ -107,7 +107,7 @@ pub struct BatchHeader {
     /// -1 in metadata logs.
     pub base_sequence: i32,
     /// The record count declared in the header.
-    pub count: i32,
+    pub record_count: i32,
 }
 
 impl BatchHeader {
@@ -133,7 +133,7 @@ impl BatchHeader {
             producer_id: cursor.i64()?,
             producer_epoch: cursor.i16()?,
             base_sequence: cursor.i32()?,
-            count: cursor.i32()?,
+            record_count: cursor.i32()?,
         })
     }
 
@@ -161,7 +161,7 @@ impl BatchHeader {
             producer_id: -1,
             producer_epoch: -1,
             base_sequence: -1,
-            count: 1,
+            record_count: 1,
         })
     }
 

@@ -15,7 +15,7 @@ const INDEPENDENT_BLOCKS: u8 = 0b0010_0000;
 const BLOCK_CHECKSUM: u8 = 0b0001_0000;
 const CONTENT_SIZE: u8 = 0b0000_1000;
 /// The reserved bit and the dictionary flag, which Kafka does not support either.
-const RESERVED: u8 = 0b0000_0011;
+const UNSUPPORTED_FLAGS: u8 = 0b0000_0011;
 /// Set in a block's length if the block is uncompressed.
 const UNCOMPRESSED_BLOCK: u32 = 1 << 31;
 /// Maximum output per input byte, reached by a byte that extends a match length.
@@ -47,7 +47,7 @@ impl<'a> Lz4FrameReader<'a> {
         }
         let start = cursor.position();
         let (flags, size) = (cursor.u8().map_err(invalid_data)?, cursor.u8().map_err(invalid_data)?);
-        if flags & VERSION_MASK != VERSION_1 || flags & RESERVED != 0 {
+        if flags & VERSION_MASK != VERSION_1 || flags & UNSUPPORTED_FLAGS != 0 {
             return Err(invalid_data(format!("an LZ4 frame with the flags {flags:#04x}")));
         }
         if flags & INDEPENDENT_BLOCKS == 0 {

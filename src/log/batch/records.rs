@@ -308,7 +308,7 @@ pub struct Records<'a> {
     bytes: &'a [u8],
     position: usize,
     index: u32,
-    count: i32,
+    declared_count: i32,
     is_done: bool,
     is_undecodable: bool,
 }
@@ -316,12 +316,12 @@ pub struct Records<'a> {
 impl<'a> Records<'a> {
     /// The records in `bytes` from `position` to their end.
     pub(crate) fn new(parser: RecordParser, bytes: &'a [u8], position: usize, count: i32) -> Self {
-        Self { parser, bytes, position, index: 0, count, is_done: false, is_undecodable: false }
+        Self { parser, bytes, position, index: 0, declared_count: count, is_done: false, is_undecodable: false }
     }
 
     /// Yields one error and no records.
     pub(crate) fn undecodable(parser: RecordParser, position: usize) -> Self {
-        Self { parser, bytes: &[], position, index: 0, count: 0, is_done: false, is_undecodable: true }
+        Self { parser, bytes: &[], position, index: 0, declared_count: 0, is_done: false, is_undecodable: true }
     }
 
     /// Resumes at record number `index`, which starts at position `position`.
@@ -342,7 +342,7 @@ impl<'a> Records<'a> {
     /// Peeks at the next record if it is a typical metadata record.
     #[inline(always)]
     pub(crate) fn peek_fast(&self) -> Option<Record<'a>> {
-        if self.is_done || i64::from(self.index) >= i64::from(self.count) {
+        if self.is_done || i64::from(self.index) >= i64::from(self.declared_count) {
             return None;
         }
         Some(self.parser.read_fast(self.bytes, self.position)?.0)
@@ -361,10 +361,10 @@ impl<'a> Records<'a> {
         let remaining = self.bytes.len().saturating_sub(self.position) as u64;
         let kind = if self.is_undecodable {
             RecordErrorKind::NotDecompressed
-        } else if self.count < 0 {
-            RecordErrorKind::NegativeCount(self.count)
-        } else if i64::from(self.index) < i64::from(self.count) {
-            RecordErrorKind::TooFewRecords { declared: self.count }
+        } else if self.declared_count < 0 {
+            RecordErrorKind::NegativeCount(self.declared_count)
+        } else if i64::from(self.index) < i64::from(self.declared_count) {
+            RecordErrorKind::TooFewRecords { declared: self.declared_count }
         } else if remaining > 0 {
             RecordErrorKind::BytesAfterRecords(remaining)
         } else {
@@ -377,7 +377,7 @@ impl<'a> Records<'a> {
         if self.is_done {
             return None;
         }
-        if i64::from(self.index) >= i64::from(self.count) || self.position >= self.bytes.len() {
+        if i64::from(self.index) >= i64::from(self.declared_count) || self.position >= self.bytes.len() {
             return self.finish().map(Err);
         }
         let read = self.parser.read_general(self.bytes, self.position, self.index);

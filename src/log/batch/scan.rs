@@ -1,9 +1,9 @@
 //! Splits a file into batches and a tail by following the batch lengths, and checks the CRCs.
 
 use super::decompression_limits::DecompressionLimits;
-use super::entry::{BatchEntry, slice};
+use super::entry::{BatchEntry, slice_or_empty};
 use super::header::{
-    BatchHeader, Codec, HEADER_SIZE, MIN_BATCH_SIZE, MIN_BATCH_SIZE_V2, has_valid_crc, parse_offset_size_magic,
+    BatchHeader, Codec, HEADER_SIZE, MIN_SIZE_FIELD, MIN_SIZE_FIELD_V2, has_valid_crc, parse_offset_size_magic,
     total_length,
 };
 use super::records::{RecordParser, Records};
@@ -42,7 +42,7 @@ pub(crate) struct ScannedFile {
     pub(crate) tail_start: Position,
     pub(crate) tail: Tail,
     /// The first intact batches in the tail, once it has been searched.
-    pub(crate) salvageable: Vec<SalvageableBatch>,
+    pub(crate) first_salvageable: Vec<SalvageableBatch>,
     /// How many intact batches the tail has in all.
     pub(crate) salvageable_count: u64,
     /// The defects of single batches.
@@ -53,7 +53,7 @@ pub(crate) struct ScannedFile {
     pub(crate) has_footer: bool,
 }
 
-const TRUNCATION_MESSAGE: &str = "truncates the segment here and deletes all later segments";
+const KAFKA_TRUNCATION_BEHAVIOR: &str = "truncates the segment here and deletes all later segments";
 
 impl ScannedFile {
     /// Scans a buffer from position `from`. `previous` is the batch that ends there.
@@ -74,19 +74,19 @@ impl ScannedFile {
             entries: Vec::new(),
             tail_start: from,
             tail: Tail::None,
-            salvageable: Vec::new(),
+            first_salvageable: Vec::new(),
             salvageable_count: 0,
             defects: Defects::default(),
             last_contained_time: None,
             has_footer: false,
         };
         file.tail = loop {
-            let rest = slice(bytes, file.tail_start.0, file.size);
+            let rest = slice_or_empty(bytes, file.tail_start.0, file.size);
             let (header, batch) = match next_batch(rest, buffer, file.entries.last().or(previous)) {
                 Ok(found) => found,
                 Err(tail) => break tail,
             };
-            if !limits.charge_uncompressed_batch(|| weighted_count_and_bytes(batch, buffer)) {
+            if !limits.charge_uncompressed_batch(|| measure_image_records(batch, buffer)) {
                 file.report_over_budget(header.base_offset, rest.len() as u64);
                 break Tail::None;
             }
@@ -94,7 +94,7 @@ impl ScannedFile {
         };
         let base = file.entries.first().map_or(Offset(0), |first| first.base_offset);
         file.kind = FileKind::from_name(&file_name(path)).unwrap_or(FileKind::Segment { base_offset: base });
-        file.last_contained_time = file.find_header_time();
+        file.last_contained_time = file.read_snapshot_time();
         file.has_footer = file.ends_with_footer();
         file
     }
@@ -118,8 +118,9 @@ impl ScannedFile {
         let mut entry = BatchEntry::new(header, self.buffer, position);
         let (first, last, magic) = (header.base_offset, header.last_offset(), header.magic);
         let defect = |code, message: String, bytes: &[u8]| {
-            let records = u64::try_from(header.count).ok();
-            let lost = DataLoss { records, offsets: Some((first, last)), bytes: Some(bytes.len() as u64) };
+            let records = u64::try_from(header.record_count).ok();
+            let lost =
+                DataLoss { records, first_and_last_offset: Some((first, last)), bytes: Some(bytes.len() as u64) };
             Defect::new(code, Location::new(&self.path, position, first), message).lost(lost)
         };
         let computed = header.compute_crc(batch);
@@ -129,19 +130,19 @@ impl ScannedFile {
             entry.flags |= BatchEntry::UNSUPPORTED_MAGIC;
             let defect =
                 defect(Code::UnsupportedMagic, format!("a batch of magic {magic}; metadata logs have 2"), batch);
-            let kafka = if is_valid { "its Raft reader stops here" } else { TRUNCATION_MESSAGE };
+            let kafka = if is_valid { "its Raft reader stops here" } else { KAFKA_TRUNCATION_BEHAVIOR };
             self.defects.push(defect.expected_found(2, magic).kafka_behavior(kafka));
         } else if !is_valid {
             let subject = if first == last {
                 format!("with offset {first}")
-            } else if first.plus(header.count.into()) == last.plus(1) {
+            } else if first.plus(header.record_count.into()) == last.plus(1) {
                 format!("with offsets {first} to {last}")
             } else {
                 // The header itself may be what is damaged.
                 format!("at offset {first}")
             };
             let defect = defect(Code::CrcMismatch, format!("the batch {subject} is damaged: its CRC is wrong"), batch);
-            self.defects.push(defect.expected_found(computed, header.crc).kafka_behavior(TRUNCATION_MESSAGE));
+            self.defects.push(defect.expected_found(computed, header.crc).kafka_behavior(KAFKA_TRUNCATION_BEHAVIOR));
         }
         if magic == 2 && header.codec() != Codec::None {
             let records = batch.get(HEADER_SIZE..).unwrap_or_default();
@@ -174,7 +175,7 @@ impl ScannedFile {
         self.defects.push(defect.lost(DataLoss::from_bytes(bytes)).kafka_behavior("has no such limit"));
     }
 
-    fn find_header_time(&self) -> Option<Timestamp> {
+    fn read_snapshot_time(&self) -> Option<Timestamp> {
         let first = self.entries.first().filter(|entry| entry.has_flag(BatchEntry::CONTROL))?;
         let record = self.records(first)?.next()?.ok()?;
         let value = record.value.filter(|_| record.key.and_then(control_type) == Some(SnapshotHeaderRecord::TYPE))?;
@@ -192,7 +193,7 @@ impl ScannedFile {
     }
 
     pub(crate) fn tail_bytes(&self) -> &[u8] {
-        slice(self.bytes(), self.tail_start.0, self.size)
+        slice_or_empty(self.bytes(), self.tail_start.0, self.size)
     }
 
     pub(crate) fn records(&self, entry: &BatchEntry) -> Option<Records<'_>> {
@@ -236,11 +237,11 @@ fn next_batch<'a>(
     previous: Option<&BatchEntry>,
 ) -> Result<(BatchHeader, &'a [u8]), Tail> {
     let prefix = parse_offset_size_magic(rest);
-    if prefix.is_none_or(|(_, size, _)| size < MIN_BATCH_SIZE) && rest.iter().all(|byte| *byte == 0) {
+    if prefix.is_none_or(|(_, size, _)| size < MIN_SIZE_FIELD) && rest.iter().all(|byte| *byte == 0) {
         return Err(if rest.is_empty() { Tail::None } else { Tail::Zeros });
     }
     let (offset, size, magic) = prefix.ok_or(Tail::Truncated)?;
-    if size < MIN_BATCH_SIZE || (magic >= 2 && size < MIN_BATCH_SIZE_V2) {
+    if size < MIN_SIZE_FIELD || (magic >= 2 && size < MIN_SIZE_FIELD_V2) {
         return Err(Tail::Garbage(format!("batch size {size}")));
     }
     let length = total_length(size);
@@ -265,25 +266,26 @@ fn next_batch<'a>(
 
 fn is_batch_or_end(bytes: &[u8]) -> bool {
     let is_plausible =
-        |(offset, size, magic): (Offset, i32, i8)| offset.0 >= 0 && size >= MIN_BATCH_SIZE && (0..=2).contains(&magic);
+        |(offset, size, magic): (Offset, i32, i8)| offset.0 >= 0 && size >= MIN_SIZE_FIELD && (0..=2).contains(&magic);
     bytes.is_empty() || parse_offset_size_magic(bytes).is_some_and(is_plausible)
 }
 
 /// The header and records of the uncompressed batch at the start of `bytes`, regardless of its declared length.
 pub(crate) fn uncompressed_records(bytes: &[u8], buffer: BufferId) -> Option<(BatchHeader, Records<'_>)> {
-    let header = BatchHeader::parse(bytes).ok().filter(|header| header.codec() == Codec::None && header.count > 0)?;
-    Some((header, Records::new(RecordParser::new(&header, buffer), bytes, HEADER_SIZE, header.count)))
+    let header =
+        BatchHeader::parse(bytes).ok().filter(|header| header.codec() == Codec::None && header.record_count > 0)?;
+    Some((header, Records::new(RecordParser::new(&header, buffer), bytes, HEADER_SIZE, header.record_count)))
 }
 
 /// Where the declared number of records ends, if they are all readable.
 fn end_of_records(bytes: &[u8], buffer: BufferId) -> Option<Position> {
     let (header, mut records) = uncompressed_records(bytes, buffer)?;
-    (0..header.count).all(|_| matches!(records.next(), Some(Ok(_)))).then(|| records.next_position())
+    (0..header.record_count).all(|_| matches!(records.next(), Some(Ok(_)))).then(|| records.next_position())
 }
 
 /// The count and bytes of the uncompressed records that can add to the image. Five records about partitions count as
 /// one, since they have no name and need a fifth of the memory at most.
-fn weighted_count_and_bytes(batch: &[u8], buffer: BufferId) -> (u64, u64) {
+fn measure_image_records(batch: &[u8], buffer: BufferId) -> (u64, u64) {
     let records =
         uncompressed_records(batch, buffer).into_iter().flat_map(|(_, records)| records.map_while(Result::ok));
     let (fifths, bytes) = records.fold((0u64, 0u64), |(fifths, bytes), record| {
@@ -307,7 +309,7 @@ pub(crate) fn scannable_length(bytes: &[u8], from: Position, bad_crc_position: &
     let mut rest = bytes;
     let ready = |rest: &[u8]| bytes.len().saturating_sub(rest.len());
     while let Some((offset, size, magic)) = parse_offset_size_magic(rest) {
-        if offset.0 < 0 || size < MIN_BATCH_SIZE_V2 || magic != 2 {
+        if offset.0 < 0 || size < MIN_SIZE_FIELD_V2 || magic != 2 {
             if rest.iter().all(|byte| *byte == 0) {
                 break;
             }

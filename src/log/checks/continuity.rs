@@ -24,15 +24,15 @@ struct ContinuityChecker<'a> {
     /// The offset that should come next, when that is known.
     next_offset: Option<Offset>,
     /// The previous batch's epoch.
-    epoch: Option<Epoch>,
+    previous_epoch: Option<Epoch>,
     /// The batch at which the epoch last increased, and the epoch before it.
     last_epoch_increase: Option<(FileBatch<'a>, Epoch)>,
     /// A pending defect that explains missing offsets. The next batch determines their range.
     pending_gap: Option<Defect>,
     /// A batch at an unexpected offset. The next batch shows whether only its base offset is wrong.
-    misplaced: Option<MisplacedBatch<'a>>,
+    pending_misplaced: Option<MisplacedBatch<'a>>,
     /// An untrusted batch at the expected offset. The next batch shows which offsets it contained.
-    untrusted: Option<FileBatch<'a>>,
+    pending_untrusted: Option<FileBatch<'a>>,
     /// The inferred offset ranges of untrusted batches, by file and position.
     inferred_ranges: BTreeMap<(&'a Path, Position), (Offset, Offset)>,
     /// Files whose first batch has a wrong base offset.
@@ -57,7 +57,7 @@ pub(crate) fn check_continuity<'a>(
     let previous_batch = previous_batch.filter(|entry| entry.is_trusted());
     let mut checker = ContinuityChecker {
         next_offset: previous_batch.map(BatchEntry::next_offset),
-        epoch: previous_batch.map(|entry| entry.epoch),
+        previous_epoch: previous_batch.map(|entry| entry.epoch),
         ..ContinuityChecker::default()
     };
     for (index, file) in files.iter().enumerate() {
@@ -89,7 +89,7 @@ pub(crate) fn check_continuity<'a>(
             None => {}
         }
     }
-    let misplaced = checker.misplaced.take().and_then(|misplaced| misplaced.defect);
+    let misplaced = checker.pending_misplaced.take().and_then(|misplaced| misplaced.defect);
     for defect in misplaced.into_iter().chain(checker.pending_gap.take()) {
         defects.push(defect);
     }
@@ -101,7 +101,7 @@ pub(crate) fn check_continuity<'a>(
 
 /// What Kafka does with a batch that is before its segment's base offset or too far past it.
 // Kafka: LogSegment.recover throws there, and LogLoader splits a segment only when its last offset is too great.
-pub(crate) const DISTANT_OFFSET_MESSAGE: &str = "refuses to start: the offset is too far from those of its segment";
+pub(crate) const OFFSET_OVERFLOW_BEHAVIOR: &str = "refuses to start: the offset is too far from those of its segment";
 
 impl<'a> ContinuityChecker<'a> {
     /// Maximum number of entries in `inferred_ranges`.
@@ -115,7 +115,7 @@ impl<'a> ContinuityChecker<'a> {
             defects.push(gap);
         }
         if !entry.is_trusted() {
-            self.untrusted = (misplaced.is_none() && self.next_offset.is_some()).then_some((file, entry));
+            self.pending_untrusted = (misplaced.is_none() && self.next_offset.is_some()).then_some((file, entry));
             if let Some(defect) = misplaced.and_then(|misplaced| misplaced.defect) {
                 defects.push(defect);
             }
@@ -123,14 +123,14 @@ impl<'a> ContinuityChecker<'a> {
             self.next_offset = None;
             return;
         }
-        self.misplaced = misplaced;
+        self.pending_misplaced = misplaced;
         self.next_offset = Some(entry.next_offset());
         self.check_epoch((file, entry), defects);
     }
 
     /// Resolves a pending misplaced batch: only its base offset is wrong if `entry` starts where it should have ended.
     fn resolve_misplaced(&mut self, entry: &BatchEntry, defects: &mut Defects) {
-        let Some(MisplacedBatch { batch, expected_offset, defect }) = self.misplaced.take() else {
+        let Some(MisplacedBatch { batch, expected_offset, defect }) = self.pending_misplaced.take() else {
             return;
         };
         let (file, before) = batch;
@@ -152,13 +152,13 @@ impl<'a> ContinuityChecker<'a> {
         defects.push(if file.kind.can_hold_offset(before.last_offset()) {
             defect.kafka_behavior("opens the log without an error, and reads these records at the wrong offsets")
         } else {
-            defect.startup_effect(StartupEffect::Refuses, DISTANT_OFFSET_MESSAGE)
+            defect.startup_effect(StartupEffect::Refuses, OFFSET_OVERFLOW_BEHAVIOR)
         });
     }
 
     /// Records the offset range of the preceding untrusted batch.
     fn infer_untrusted_range(&mut self, entry: &BatchEntry) {
-        let Some((file, untrusted)) = self.untrusted.take() else {
+        let Some((file, untrusted)) = self.pending_untrusted.take() else {
             return;
         };
         let (first, end) = (untrusted.base_offset, entry.base_offset);
@@ -218,7 +218,7 @@ impl<'a> ContinuityChecker<'a> {
                 if fits_segment {
                     defect.kafka_behavior("opens the log without an error and reads these offsets again")
                 } else {
-                    defect.startup_effect(StartupEffect::Refuses, DISTANT_OFFSET_MESSAGE)
+                    defect.startup_effect(StartupEffect::Refuses, OFFSET_OVERFLOW_BEHAVIOR)
                 }
             }
         };
@@ -229,7 +229,7 @@ impl<'a> ContinuityChecker<'a> {
     fn check_epoch(&mut self, batch: FileBatch<'a>, defects: &mut Defects) {
         let (file, entry) = batch;
         let epoch = entry.epoch;
-        let Some(last) = self.epoch.replace(epoch) else {
+        let Some(last) = self.previous_epoch.replace(epoch) else {
             return;
         };
         if epoch > last {

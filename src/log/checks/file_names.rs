@@ -62,7 +62,7 @@ fn identify_misnamed_segment(storage: &Storage, path: &Path) -> Option<(Offset, 
     if !storage.is_file(path) || !matches!(sniff_content(storage, path), Ok(FileContent::Segment)) {
         return None;
     }
-    let (head, _) = storage.head(path, 8).ok()?;
+    let (head, _) = storage.head_and_size(path, 8).ok()?;
     let base = Offset(Cursor::new(&head).i64().ok()?);
     let correct_name = segment_name(base);
     (!storage.is_file(&path.with_file_name(&correct_name))).then_some((base, correct_name))

@@ -24,7 +24,7 @@ pub(crate) fn check_log_end(log: &Log, paths: &[PathBuf]) -> Option<Defect> {
     let bases = || segments.iter().filter_map(|file| file.kind.base_offset());
     let batch_ends = segments
         .iter()
-        .filter_map(|file| Some(log.batch_entries.range(file.batch_range.clone()).next_back()?.next_offset()));
+        .filter_map(|file| Some(log.batch_entries.range(file.batch_indexes.clone()).next_back()?.next_offset()));
     let ends = bases().chain(batch_ends).chain(log.snapshot().and_then(|file| file.kind.snapshot_end()));
     let end = ends.max().unwrap_or_default();
     let is_log_missing = end == Offset(0);

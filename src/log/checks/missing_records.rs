@@ -5,7 +5,7 @@ use crate::log::Log;
 
 impl Log {
     /// Returns a defect showing that the state may be incomplete because records are missing or unreadable.
-    pub(crate) fn find_missing_records(&self) -> Option<&Defect> {
+    pub(crate) fn find_record_loss_defect(&self) -> Option<&Defect> {
         let stored = || self.defects().stored().iter();
         let lacks_start = |defect: &&Defect| matches!(defect.code, Code::LoneSegment | Code::NoBaseSnapshot);
         stored().find(lacks_start).or_else(|| stored().find(|defect| self.may_have_lost_records(defect)))

@@ -29,7 +29,7 @@ impl Batch<'_> {
     /// Returns a defect if the batch is empty, which no metadata writer produces.
     // Kafka: RecordsIterator, "Batch must contain at least one record".
     pub(crate) fn check_not_empty(&self) -> Option<Defect> {
-        (self.header.count == 0 && self.bytes().len() == HEADER_SIZE).then(|| {
+        (self.header.record_count == 0 && self.bytes().len() == HEADER_SIZE).then(|| {
             Defect::new(Code::RecordCountMismatch, self.location(), "a batch without records")
                 .lost(DataLoss { records: Some(0), ..DataLoss::default() })
                 .kafka_behavior("its Raft reader stops at this batch")
@@ -41,7 +41,7 @@ impl Batch<'_> {
         use RecordErrorKind::{
             BadFields, BadLength, BytesAfterFields, BytesAfterRecords, NegativeCount, NotDecompressed, TooFewRecords,
         };
-        let unread = u64::try_from(i64::from(self.header.count) - i64::from(error.index)).ok();
+        let unread = u64::try_from(i64::from(self.header.record_count) - i64::from(error.index)).ok();
         let (length, index) = (error.length.map(u64::from), error.index);
         let (code, index, records, bytes) = match error.kind {
             BadLength(_) => (Code::BadRecordFrame, index, unread, length),
@@ -57,7 +57,9 @@ impl Batch<'_> {
         if matches!(error.kind, BytesAfterRecords(_)) && error.index > 0 {
             return defect.kafka_behavior("reads only the declared number of records");
         }
-        defect.lost(DataLoss { records, offsets: None, bytes }).kafka_behavior("its Raft reader stops at this batch")
+        defect
+            .lost(DataLoss { records, first_and_last_offset: None, bytes })
+            .kafka_behavior("its Raft reader stops at this batch")
     }
 
     /// Checks the offset delta and form of the batch's `index`th record.
@@ -85,7 +87,7 @@ impl Batch<'_> {
 
     /// Checks that the header's offset range matches its record count. They differ only in compacted topics.
     pub(crate) fn check_offset_span(&self, defects: &mut Defects) {
-        let (count, span) = (self.header.count, i64::from(self.header.last_offset_delta) + 1);
+        let (count, span) = (self.header.record_count, i64::from(self.header.last_offset_delta) + 1);
         if span != i64::from(count) {
             let message = format!("{count} records declared for {span} offsets");
             let defect = Defect::new(Code::RecordCountMismatch, self.location(), message);

@@ -1,6 +1,6 @@
 //! Checks the names of the segments: against their batches, and for missing offsets at both ends of the log.
 
-use super::continuity::{DISTANT_OFFSET_MESSAGE, check_continuity};
+use super::continuity::{OFFSET_OVERFLOW_BEHAVIOR, check_continuity};
 use crate::base::error::Location;
 use crate::base::ids::{Offset, Position};
 use crate::base::problem::{Code, DataLoss, Defect, Defects, StartupEffect};
@@ -21,7 +21,7 @@ pub(crate) fn check_segments(segments: &[ScannedFile], defects: &mut Defects) {
         } else {
             // Kafka: LogLoader.splitOverflowedSegment, which metadata logs do not allow.
             let is_taken = segments.iter().any(|other| other.kind.base_offset() == Some(first.base_offset));
-            let defect = defect.startup_effect(StartupEffect::Refuses, DISTANT_OFFSET_MESSAGE);
+            let defect = defect.startup_effect(StartupEffect::Refuses, OFFSET_OVERFLOW_BEHAVIOR);
             if is_taken { defect } else { defect.suggest_rename(&file.path, &segment_name(first.base_offset)) }
         });
     }

@@ -8,7 +8,7 @@ use crate::base::problem::{Code, DataLoss, Defect, DefectDetail, Defects, Severi
 use crate::base::text::Rfc3339;
 use crate::log::FileKind;
 use crate::log::batch::entry::BatchEntry;
-use crate::log::batch::header::{MAGIC_POSITION, MIN_BATCH_SIZE};
+use crate::log::batch::header::{MAGIC_POSITION, MIN_SIZE_FIELD};
 use crate::log::batch::scan::{ScannedFile, Tail};
 use std::cmp::Ordering;
 use std::ops::Range;
@@ -26,7 +26,7 @@ pub(crate) fn check_snapshot(file: &ScannedFile, defects: &mut Defects) {
     if !file.has_footer {
         defects.push(no_footer_defect(file, ": it was not finished, or the copy is truncated"));
     }
-    check_snapshot_name(file, defects);
+    check_offset_and_epochs(file, defects);
     let mut in_batches = Defects::default();
     check_continuity(None, std::slice::from_ref(file), &mut in_batches);
     in_batches.update_each(|defect| adjust_for_snapshot(defect, kafka_reads_as_eof(file.tail_bytes())));
@@ -77,13 +77,13 @@ fn kafka_reads_as_eof(tail: &[u8]) -> bool {
     let mut cursor = Cursor::at(tail, 8);
     let Ok(size) = cursor.i32() else { return true };
     tail.get(MAGIC_POSITION).is_none_or(|magic| *magic <= 2)
-        && size >= MIN_BATCH_SIZE
+        && size >= MIN_SIZE_FIELD
         && size as usize > cursor.remaining()
 }
 
 /// Checks that the batches start at offset 0 and have the epoch in the file name.
 // Kafka: RecordsSnapshotWriter gives every batch the epoch of the id, and counts offsets from 0.
-fn check_snapshot_name(file: &ScannedFile, defects: &mut Defects) {
+fn check_offset_and_epochs(file: &ScannedFile, defects: &mut Defects) {
     if let Some(first) = file.entries.first().filter(|e| e.base_offset.0 != 0) {
         let base = first.base_offset;
         let message = format!("the snapshot's first batch has offset {base} instead of 0");
@@ -187,7 +187,7 @@ pub(crate) fn snapshot_ahead_defect(path: &Path, message: String, dropped: Range
     if dropped.is_empty() {
         return defect;
     }
-    defect.severity(Severity::Warning).lost(DataLoss::from_offsets(dropped)).detail(DefectDetail::SnapshotDropsLog)
+    defect.severity(Severity::Warning).lost(DataLoss::from_offsets(dropped)).detail(DefectDetail::LogDroppedForSnapshot)
 }
 
 /// Reports a snapshot that ends past the log but has an older timestamp, which suggests that it was renamed.
@@ -209,7 +209,7 @@ fn check_snapshot_time(snapshot: &ScannedFile, segments: &[ScannedFile]) -> Opti
     );
     let defect = Defect::new(Code::SnapshotMismatch, snapshot.location(), summary)
         .severity(Severity::Warning)
-        .lost(DataLoss { offsets: Some((first.base_offset, last.last_offset())), ..DataLoss::default() })
+        .lost(DataLoss { first_and_last_offset: Some((first.base_offset, last.last_offset())), ..DataLoss::default() })
         .kafka_behavior("uses the name, and drops the whole log at start");
     Some(defect.detail(DefectDetail::RenamedSnapshot))
 }

@@ -26,7 +26,7 @@ pub struct RecoveredLog {
     /// The epoch of its last record.
     pub epoch: Epoch,
     /// The newest snapshot, by its name: end and epoch.
-    pub snapshot: Option<(Offset, Epoch)>,
+    pub snapshot_id: Option<(Offset, Epoch)>,
 
     /// Whether all segments are deleted because the snapshot is ahead of them.
     pub drops_log: bool,
@@ -61,7 +61,7 @@ struct SegmentSummary {
     /// The offset after the last valid batch.
     next_offset: Option<Offset>,
     /// Each new highest epoch and its start offset.
-    epochs: Vec<(Epoch, Offset)>,
+    epoch_start_offsets: Vec<(Epoch, Offset)>,
     /// Why recovery stops at an otherwise valid batch.
     failure: Option<RecoveryFailure>,
 }
@@ -88,8 +88,8 @@ impl SegmentSummary {
             }
             summary.valid_bytes += u64::from(entry.length);
             summary.next_offset = Some(entry.next_offset());
-            if entry.epoch.0 >= 0 && summary.epochs.last().is_none_or(|(epoch, _)| entry.epoch > *epoch) {
-                summary.epochs.push((entry.epoch, entry.base_offset));
+            if entry.epoch.0 >= 0 && summary.epoch_start_offsets.last().is_none_or(|(epoch, _)| entry.epoch > *epoch) {
+                summary.epoch_start_offsets.push((entry.epoch, entry.base_offset));
             }
         }
         // Kafka splits a segment whose last offset is too great, and keeps all of it.
@@ -124,7 +124,7 @@ impl EpochCache {
 
     /// Adds a segment's epochs. `leader-epoch-checkpoint` may have later ones than the log.
     fn add_segment(&mut self, segment: &SegmentSummary) {
-        for &(epoch, start) in &segment.epochs {
+        for &(epoch, start) in &segment.epoch_start_offsets {
             if self.latest().is_none_or(|latest| epoch > latest) {
                 while self.0.pop_if(|(_, before)| *before >= start).is_some() {}
                 self.0.push((epoch, start));
@@ -213,8 +213,8 @@ impl RecoveredLog {
         if self.start > Offset(0) && newest.is_none() {
             return Err(RecoveryFailure::NoSnapshotAtLogStart);
         }
-        self.snapshot = newest.map(|(epoch, end)| (end, epoch));
-        let Some((end, epoch)) = self.snapshot else {
+        self.snapshot_id = newest.map(|(epoch, end)| (end, epoch));
+        let Some((end, epoch)) = self.snapshot_id else {
             self.epoch = self.epoch.max(Epoch(0));
             return Ok(());
         };
@@ -254,7 +254,7 @@ impl Log {
     pub fn simulate_recovery(&self) -> Option<Result<RecoveredLog, RecoveryFailure>> {
         let summarize = |path: &Path, base| match self.file(path) {
             Some(file) => {
-                SegmentSummary::from_entries(base, file.size, self.batch_entries.range(file.batch_range.clone()))
+                SegmentSummary::from_entries(base, file.size, self.batch_entries.range(file.batch_indexes.clone()))
             }
             None => SegmentSummary::from_file(&self.storage, path, base),
         };

@@ -4,7 +4,7 @@
 use super::span_crc::SpanCrc;
 use crate::base::ids::Position;
 use crate::log::batch::header::{
-    BatchHeader, CRC_START, Codec, HEADER_SIZE, MAGIC_POSITION, MASKED_ATTRIBUTE, MIN_BATCH_SIZE_V2, total_length,
+    BatchHeader, CRC_START, Codec, HEADER_SIZE, MAGIC_POSITION, MASKED_ATTRIBUTE, MIN_SIZE_FIELD_V2, total_length,
 };
 
 /// Finds the intact batches of a file from position `from` on. The search resumes after an intact batch, and otherwise
@@ -18,7 +18,7 @@ pub(super) fn find_intact_batches(file: &[u8], from: usize) -> impl Iterator<Ite
         Some(intact.map(|header| (Position(position as u64), header)))
     });
     // Metadata logs are never compacted, so there is a record for each offset.
-    candidates.flatten().filter(|(_, header)| header.count > header.last_offset_delta)
+    candidates.flatten().filter(|(_, header)| header.record_count > header.last_offset_delta)
 }
 
 /// The first position at or after `position` where a batch would have magic 2.
@@ -39,10 +39,10 @@ fn parse_plausible_header(rest: &[u8]) -> Option<BatchHeader> {
     /// Minimum record size: one byte each for the length, five fields and the header count.
     const MIN_RECORD_SIZE: u64 = 7;
     let header = BatchHeader::parse(rest).ok()?;
-    let min_length = total_length(MIN_BATCH_SIZE_V2);
+    let min_length = total_length(MIN_SIZE_FIELD_V2);
     let last = i64::from(header.last_offset_delta);
     let body = u64::from(header.length).saturating_sub(HEADER_SIZE as u64);
-    let count = u64::try_from(header.count).ok()?;
+    let count = u64::try_from(header.record_count).ok()?;
     let is_plausible = header.magic == 2
         && header.length >= min_length
         && header.base_offset.0 >= 0
@@ -50,7 +50,7 @@ fn parse_plausible_header(rest: &[u8]) -> Option<BatchHeader> {
         && header.epoch.0 >= 0
         && last >= 0
         // Compaction leaves fewer records than offsets.
-        && i64::from(header.count) <= last.saturating_add(1)
+        && i64::from(header.record_count) <= last.saturating_add(1)
         && header.attributes & !(0x7f | MASKED_ATTRIBUTE) == 0
         && !matches!(header.codec(), Codec::Unknown(_))
         && (header.codec() != Codec::None || count.saturating_mul(MIN_RECORD_SIZE) <= body);

@@ -55,7 +55,7 @@ const POLYNOMIAL: u32 = 0x82f6_3b78;
 /// The polynomial 1, reflected.
 const POLYNOMIAL_ONE: u32 = 1 << 31;
 /// Entries in each of the two power tables. Together they cover 4 GiB.
-const TABLE_SIZE: usize = 1 << 11;
+const POWER_TABLE_SIZE: usize = 1 << 11;
 
 /// What a CRC becomes when this many blocks of zeros follow.
 fn append_zero_blocks(crc: u32, blocks: usize) -> Option<u32> {
@@ -68,14 +68,14 @@ fn append_zero_blocks(crc: u32, blocks: usize) -> Option<u32> {
         }
         let powers = |step: u32| {
             let next = |power: &u32| Some(multiply_polynomials(*power, step));
-            std::iter::successors(Some(POLYNOMIAL_ONE), next).take(TABLE_SIZE).collect()
+            std::iter::successors(Some(POLYNOMIAL_ONE), next).take(POWER_TABLE_SIZE).collect()
         };
         let low: Vec<u32> = powers(block);
         let many = multiply_polynomials(low.last().copied().unwrap_or(POLYNOMIAL_ONE), block);
         [low, powers(many)]
     });
-    let crc = multiply_polynomials(crc, *low.get(blocks % TABLE_SIZE)?);
-    match blocks / TABLE_SIZE {
+    let crc = multiply_polynomials(crc, *low.get(blocks % POWER_TABLE_SIZE)?);
+    match blocks / POWER_TABLE_SIZE {
         0 => Some(crc),
         many => Some(multiply_polynomials(crc, *high.get(many)?)),
     }

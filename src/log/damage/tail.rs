@@ -7,7 +7,7 @@ use crate::base::ids::{Epoch, Offset, Position};
 use crate::base::problem::{Code, DataLoss, Defect, SalvageableBatch, Severity};
 use crate::base::text::counted;
 use crate::log::batch::decompression_limits::DecompressionLimits;
-use crate::log::batch::entry::{BatchEntry, slice};
+use crate::log::batch::entry::{BatchEntry, slice_or_empty};
 use crate::log::batch::header::{BatchHeader, total_length};
 use crate::log::batch::scan::{ScannedFile, Tail, uncompressed_records};
 use std::sync::Arc;
@@ -30,18 +30,18 @@ pub(crate) fn salvage_tail(file: &mut ScannedFile, should_apply: bool, limits: &
                 Tail::Garbage(format!("the declared length exceeds the file, and a batch begins at byte {position}"));
         }
         file.salvageable_count = file.salvageable_count.saturating_add(1);
-        if file.salvageable.len() < MAX_SALVAGEABLE_BATCHES {
-            file.salvageable.push(salvageable_batch(position, &header, Some(header.crc)));
+        if file.first_salvageable.len() < MAX_SALVAGEABLE_BATCHES {
+            file.first_salvageable.push(salvageable_batch(position, &header, Some(header.crc)));
         }
         if should_apply {
-            let batch = slice(bytes, position.0, position.0.saturating_add(header.length.into()));
+            let batch = slice_or_empty(bytes, position.0, position.0.saturating_add(header.length.into()));
             file.add_batch(&header, batch, position, BatchEntry::SALVAGED, limits);
         }
     }
     if file.tail == Tail::Truncated
         && let Some(header) = header_of_complete_records(file)
     {
-        file.salvageable.push(salvageable_batch(file.tail_start, &header, None));
+        file.first_salvageable.push(salvageable_batch(file.tail_start, &header, None));
         if should_apply {
             let mut entry = BatchEntry::new(&header, file.buffer, file.tail_start);
             entry.flags |= BatchEntry::SALVAGED | BatchEntry::TRUNCATED;
@@ -55,12 +55,19 @@ fn header_of_complete_records(file: &ScannedFile) -> Option<BatchHeader> {
     let (header, records) = uncompressed_records(file.tail_bytes(), file.buffer)?;
     let count = i32::try_from(records.map_while(Result::ok).count()).ok().filter(|count| *count > 0)?;
     let length = u32::try_from(file.tail_bytes().len()).ok()?;
-    Some(BatchHeader { length, count, last_offset_delta: count.saturating_sub(1), ..header })
+    Some(BatchHeader { length, record_count: count, last_offset_delta: count.saturating_sub(1), ..header })
 }
 
 fn salvageable_batch(position: Position, header: &BatchHeader, crc: Option<u32>) -> SalvageableBatch {
-    let (offsets, records) = ((header.base_offset, header.last_offset()), header.count.unsigned_abs().into());
-    SalvageableBatch { position, bytes: header.length.into(), offsets, epoch: header.epoch, records, crc }
+    let (offsets, records) = ((header.base_offset, header.last_offset()), header.record_count.unsigned_abs().into());
+    SalvageableBatch {
+        position,
+        bytes: header.length.into(),
+        first_and_last_offset: offsets,
+        epoch: header.epoch,
+        records,
+        verified_crc: crc,
+    }
 }
 
 /// Reports the tail of a file. `is_last` means that no segment follows; `next_offset` is the offset expected next.
@@ -79,11 +86,11 @@ pub(crate) fn tail_defect(file: &ScannedFile, is_last: bool, next_offset: Option
         Tail::Zeros => {
             Defect::new(Code::ZeroTail, location, counted(bytes, "zero byte at the end", "zero bytes up to the end"))
         }
-        Tail::Truncated => truncated_defect(file, location, applied, is_last && !file.kind.is_snapshot()),
+        Tail::Truncated => truncated_batch_defect(file, location, applied, is_last && !file.kind.is_snapshot()),
         Tail::Garbage(reason) => garbage_defect(file, location, applied, reason),
     };
     defect.lost.get_or_insert_default().bytes = Some(bytes);
-    let defect = defect.salvageable(file.salvageable.iter().copied());
+    let defect = defect.with_salvageable_batches(file.first_salvageable.iter().copied());
     Some(if is_last {
         defect.kafka_behavior("truncates the segment here at start")
     } else {
@@ -94,7 +101,7 @@ pub(crate) fn tail_defect(file: &ScannedFile, is_last: bool, next_offset: Option
 }
 
 /// Reports a truncated batch, with those fields of its header that are there.
-fn truncated_defect(file: &ScannedFile, location: Location, applied: &str, may_grow: bool) -> Defect {
+fn truncated_batch_defect(file: &ScannedFile, location: Location, applied: &str, may_grow: bool) -> Defect {
     let rest = file.tail_bytes();
     let field = |position| Cursor::at(rest, position).i32().ok();
     let base = Cursor::new(rest).i64().ok().map(Offset);
@@ -110,7 +117,7 @@ fn truncated_defect(file: &ScannedFile, location: Location, applied: &str, may_g
         Some((first, last)) => format!(", offsets {first} to {last} are lost"),
         None => String::new(),
     };
-    let complete = match file.salvageable.first().map(|batch| batch.records) {
+    let complete = match file.first_salvageable.first().map(|batch| batch.records) {
         None => String::new(),
         Some(1) => format!("; its first record is whole, and {applied}"),
         Some(n) => format!("; its first {n} records are whole, and {applied}"),
@@ -120,14 +127,18 @@ fn truncated_defect(file: &ScannedFile, location: Location, applied: &str, may_g
     let found =
         base.zip(epoch).map(|(base, epoch)| format!("the beginning of a batch of offset {base}, epoch {epoch}"));
     let location = Location { offset: base.or(location.offset), ..location };
-    let lost = DataLoss { records: count.and_then(|count| u64::try_from(count).ok()), offsets, bytes: None };
+    let lost = DataLoss {
+        records: count.and_then(|count| u64::try_from(count).ok()),
+        first_and_last_offset: offsets,
+        bytes: None,
+    };
     Defect { found, ..Defect::new(Code::TruncatedBatch, location, summary).lost(lost) }
 }
 
 /// Reports bytes that are no batch, and the intact batches after them.
 fn garbage_defect(file: &ScannedFile, location: Location, applied: &str, reason: &str) -> Defect {
     let in_tail = format!("in the {} bytes up to the end", file.tail_bytes().len());
-    let Some((first, last)) = file.salvageable.first().zip(file.salvageable.last()) else {
+    let Some((first, last)) = file.first_salvageable.first().zip(file.first_salvageable.last()) else {
         return Defect::new(
             Code::NotABatch,
             location,
@@ -138,8 +149,8 @@ fn garbage_defect(file: &ScannedFile, location: Location, applied: &str, reason:
         1 => format!("a batch with a valid CRC, {applied}, is"),
         n => format!("{n} batches with a valid CRC, {applied}, are"),
     };
-    let more = if file.salvageable_count > file.salvageable.len() as u64 { " and more" } else { "" };
-    let (next, end) = (first.offsets.0, last.offsets.1);
+    let more = if file.salvageable_count > file.first_salvageable.len() as u64 { " and more" } else { "" };
+    let (next, end) = (first.first_and_last_offset.0, last.first_and_last_offset.1);
     let found = format!("{batches} at byte {} (offsets {next} to {end}{more}) {in_tail}", first.position);
     let Some(expected) = location.offset.filter(|expected| next > *expected) else {
         return Defect::new(Code::NotABatch, location, format!("no batch here ({reason}); {found}"));

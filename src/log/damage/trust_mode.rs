@@ -60,7 +60,7 @@ pub(crate) fn mark_applicable_in_log(
 
 impl Log {
     /// Describes how the log was read, if that was unusual.
-    pub fn trust_note(&self) -> Option<String> {
+    pub fn damage_handling_note(&self) -> Option<String> {
         match self.options.trust {
             TrustMode::VerifiedOnly => self.snapshot_damage_note.clone(),
             TrustMode::AllReadable => {

@@ -37,7 +37,7 @@ const MAX_DIRECTORIES: usize = 50_000;
 const MAX_DEPTH: u32 = 32;
 
 /// Whether a search draws conclusions from an entry of this name.
-pub(crate) fn is_reserved_name(name: &str) -> bool {
+pub(crate) fn is_discovery_marker(name: &str) -> bool {
     let others = ["quorum-state", "lost+found", BUNDLE_MANIFEST, BUNDLED_PARTITIONS_DIR];
     LOG_DIR_FILES.contains(&name) || others.contains(&name) || name.starts_with(crate::log::BACKUP_DIR_PREFIX)
 }
@@ -105,7 +105,7 @@ impl DiscoveredPaths {
     }
 
     /// Records what a directory is, and returns those of its subdirectories that may hold more.
-    fn classify(&mut self, storage: &Storage, dir: &Path, entries: Vec<DirEntry>) -> Vec<DirEntry> {
+    fn visit_dir(&mut self, storage: &Storage, dir: &Path, entries: Vec<DirEntry>) -> Vec<DirEntry> {
         let has = |wanted: &str| entries.iter().any(|entry| entry.path.ends_with(wanted));
         if entries.iter().any(|entry| FileKind::from_name(&file_name(&entry.path)).is_some())
             && contains_metadata(storage, dir)
@@ -180,7 +180,7 @@ pub(crate) fn discover(storage: &Storage, path: &Path) -> Result<DiscoveredPaths
         }
         match storage.entries(&dir) {
             Ok(entries) => {
-                let mut subdirs = found.classify(storage, &dir, entries);
+                let mut subdirs = found.visit_dir(storage, &dir, entries);
                 subdirs.sort_by(|a, b| a.path.cmp(&b.path));
                 for entry in subdirs {
                     let queue = if entry.kind == EntryKind::Link { &mut links } else { &mut direct };

@@ -81,12 +81,12 @@ pub(crate) fn classify(storage: &Storage, file: &ScannedFile) -> FileContent {
 pub(crate) fn sniff_content(storage: &Storage, path: &Path) -> Result<FileContent> {
     /// Enough for the first batches of any log.
     const SNIFF_BYTES: u64 = 256 << 10;
-    let (bytes, _) = storage.head(path, SNIFF_BYTES).map_err(|error| Error::io(error, path))?;
+    let (bytes, _) = storage.head_and_size(path, SNIFF_BYTES).map_err(|error| Error::io(error, path))?;
     Ok(classify(storage, &ScannedFile::probe(path, bytes, SNIFF_BYTES)))
 }
 
 /// Decides from its name and first bytes whether to keep a file that can be read only once.
-pub(crate) fn decide_retention(path: &Path, head: &[u8]) -> RetainDecision {
+pub(crate) fn decide_member_retention(path: &Path, head: &[u8]) -> RetainDecision {
     /// Decompression limit for classifying the first batch.
     const MAX_BATCH_BYTES: u64 = 32 << 20;
     let name = file_name(path);

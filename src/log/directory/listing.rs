@@ -20,9 +20,9 @@ pub struct IgnoredFile {
 
 impl IgnoredFile {
     /// The reason for ignoring a snapshot that ends after the requested offset or time.
-    pub(crate) const REASON_LATER: &str = "later than the requested time or offset";
-    /// Replaces [`Self::REASON_LATER`] once the requested offset reaches the snapshot.
-    const REASON_COVERED: &str = "an older one and the log give the same state";
+    pub(crate) const REASON_AFTER_CUTOFF: &str = "later than the requested time or offset";
+    /// Replaces [`Self::REASON_AFTER_CUTOFF`] once the requested offset reaches the snapshot.
+    const REASON_REDUNDANT: &str = "an older one and the log give the same state";
 
     pub(crate) fn new(path: &Path, reason: &str) -> Self {
         let kind = if file_name(path).contains(".checkpoint") { "checkpoint" } else { "segment" };
@@ -35,10 +35,10 @@ impl IgnoredFile {
 
     /// Updates the reason for a new last offset of the state.
     pub(crate) fn update_reason(&mut self, until: Option<Offset>) {
-        if self.reason == Self::REASON_LATER || self.reason == Self::REASON_COVERED {
+        if self.reason == Self::REASON_AFTER_CUTOFF || self.reason == Self::REASON_REDUNDANT {
             let end = FileKind::from_name(&file_name(&self.path)).and_then(FileKind::snapshot_end);
             let is_later = until.is_some_and(|until| end > Some(until.plus(1)));
-            self.reason = if is_later { Self::REASON_LATER } else { Self::REASON_COVERED }.to_owned();
+            self.reason = if is_later { Self::REASON_AFTER_CUTOFF } else { Self::REASON_REDUNDANT }.to_owned();
         }
     }
 }

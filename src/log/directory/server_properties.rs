@@ -29,14 +29,14 @@ impl ServerProperties {
     ///
     /// # Errors
     /// When it cannot be read, or is not a properties file.
-    pub fn read(path: &Path) -> Result<Self> {
+    pub fn read_from_disk(path: &Path) -> Result<Self> {
         Self::load(&Storage::Disk, path)
     }
 
-    /// Like [`Self::read`], also from an archive.
+    /// Like [`Self::read_from_disk`], also from an archive.
     pub(crate) fn load(files: &Storage, path: &Path) -> Result<Self> {
         let io = |error| Error::new(ErrorKind::Io(error), Location::file(path));
-        let (bytes, _) = files.head(path, MAX_FILE_SIZE.saturating_add(1)).map_err(io)?;
+        let (bytes, _) = files.head_and_size(path, MAX_FILE_SIZE.saturating_add(1)).map_err(io)?;
         let parsed = if bytes.len() as u64 > MAX_FILE_SIZE {
             Err(format!("more than {MAX_FILE_SIZE} bytes"))
         } else {
@@ -141,15 +141,15 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("server.properties");
         std::fs::write(&path, "node.id=1\ncontroller.quorum.voters = 1@a:1,\\\n  2@b:1\n").unwrap();
-        let read = ServerProperties::read(&path).unwrap();
+        let read = ServerProperties::read_from_disk(&path).unwrap();
         assert_eq!(read.get("node.id"), Some("1"));
         assert_eq!(read.static_voters().unwrap(), [1, 2]);
         std::fs::write(&path, "node.id=1\n").unwrap();
-        let read = ServerProperties::read(&path).unwrap();
+        let read = ServerProperties::read_from_disk(&path).unwrap();
         assert!(read.static_voters().unwrap().is_empty());
         std::fs::write(&path, "controller.quorum.voters=one\n").unwrap();
-        let voters = ServerProperties::read(&path).unwrap().static_voters();
+        let voters = ServerProperties::read_from_disk(&path).unwrap().static_voters();
         assert!(voters.unwrap_err().to_string().contains("\"one\""));
-        assert!(ServerProperties::read(dir.path()).is_err());
+        assert!(ServerProperties::read_from_disk(dir.path()).is_err());
     }
 }

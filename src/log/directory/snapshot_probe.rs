@@ -15,8 +15,9 @@ const MAX_FOOTER_BYTES: usize = 256;
 const MAX_HEADER_BYTES: u64 = 64 << 10;
 
 /// Checks that a snapshot is readable, and has a header and a footer.
-pub(crate) fn probe_snapshot(storage: &Storage, path: &Path) -> Option<Defect> {
-    let probe = || Ok::<_, io::Error>((storage.head(path, HEADER_SIZE as u64)?, ends_with_footer(storage, path)?));
+pub(crate) fn probe_header_and_footer(storage: &Storage, path: &Path) -> Option<Defect> {
+    let probe =
+        || Ok::<_, io::Error>((storage.head_and_size(path, HEADER_SIZE as u64)?, ends_with_footer(storage, path)?));
     let is_control =
         |head: &[u8]| BatchHeader::parse(head).is_ok_and(|header| header.magic == 2 && header.is_control());
     let (code, position, message) = match probe() {
@@ -50,6 +51,7 @@ pub(crate) fn ends_with_footer(storage: &Storage, path: &Path) -> io::Result<boo
 }
 
 /// The timestamp in a snapshot's header.
-pub(crate) fn read_header_time(storage: &Storage, path: &Path) -> Option<Timestamp> {
-    ScannedFile::probe(path, storage.head(path, MAX_HEADER_BYTES).ok()?.0, MAX_HEADER_BYTES).last_contained_time
+pub(crate) fn read_last_contained_time(storage: &Storage, path: &Path) -> Option<Timestamp> {
+    ScannedFile::probe(path, storage.head_and_size(path, MAX_HEADER_BYTES).ok()?.0, MAX_HEADER_BYTES)
+        .last_contained_time
 }

@@ -4,7 +4,7 @@
 //! intact, without a missing offset, and with epochs that never decrease.
 
 use super::loader::LogLoader;
-use super::snapshot_selection::log_reaches_snapshot;
+use super::snapshot_selection::is_snapshot_rebuildable;
 use crate::base::ids::Offset;
 use crate::base::text::counted;
 use crate::log::batch::entry::BatchEntry;
@@ -72,7 +72,7 @@ pub(super) fn prepend_deleted_files(loader: &mut LogLoader, listing: &mut DirLis
         let FileKind::Snapshot { snapshot_end: end, epoch } = *kind else { return None };
         let (content, file) = (start..live_start).contains(&end).then(|| loader.read(path, false).ok())??;
         let is_usable = content == FileContent::Snapshot && file.has_footer && file.is_intact();
-        (is_usable && log_reaches_snapshot(segments, start, &file)).then(|| (epoch, end, path.to_path_buf()))
+        (is_usable && is_snapshot_rebuildable(segments, start, &file)).then(|| (epoch, end, path.to_path_buf()))
     });
     if start.0 > 0 && oldest_snapshot.is_none() {
         segments.drain(..added);

@@ -7,7 +7,7 @@ use crate::log::batch::chunked_list::ChunkedList;
 use crate::log::batch::decompression_limits::DecompressionLimits;
 use crate::log::batch::entry::BatchEntry;
 use crate::log::batch::scan::{ScannedFile, scannable_length};
-use crate::log::checks::continuity::DISTANT_OFFSET_MESSAGE;
+use crate::log::checks::continuity::OFFSET_OVERFLOW_BEHAVIOR;
 use crate::log::checks::file_names::check_missing_meta_properties;
 use crate::log::checks::segments::{check_empty_last_segment, check_log_start, check_segments};
 use crate::log::checks::snapshot::{check_against_log, check_snapshot};
@@ -58,7 +58,7 @@ impl LogLoader {
             reencoded: Arc::default(),
             record_cache: Arc::default(),
             unreadable_dirs: Vec::new(),
-            defects: storage.defects(dir.unwrap_or(path)),
+            defects: storage.archive_defects(dir.unwrap_or(path)),
             side_files: SideFiles::default(),
             is_masked: OnceLock::new(),
         };
@@ -82,14 +82,14 @@ impl LogLoader {
         // The content decides where the name contradicts it.
         if content == FileContent::Snapshot && !file.kind.is_snapshot() {
             file.kind =
-                FileKind::UnnamedSnapshot { epoch: file.entries.first().map_or(Epoch(-1), |first| first.epoch) };
+                FileKind::SnapshotWithoutId { epoch: file.entries.first().map_or(Epoch(-1), |first| first.epoch) };
         }
         salvage_tail(&mut file, log.options.trust == TrustMode::AllReadable, limits);
         Ok((content, file))
     }
 
     /// Reads a segment or snapshot of a directory. One that is unreadable or has other content is ignored and reported.
-    pub(super) fn read_expected(&mut self, path: &Path, wanted: FileContent, is_growing: bool) -> Result<LoadOutcome> {
+    pub(super) fn read_or_ignore(&mut self, path: &Path, wanted: FileContent, is_growing: bool) -> Result<LoadOutcome> {
         let what = if wanted == FileContent::Snapshot { "checkpoint" } else { "segment" };
         let defect = |message| Defect::new(Code::UnreadableFile, Location::file(path), format!("the {what} {message}"));
         let (content, file) = match self.read(path, is_growing) {
@@ -132,7 +132,7 @@ impl LogLoader {
             FileContent::Snapshot if fits_name() => {
                 defect.kafka_behavior("opens it, and reads its records as the first offsets of the log")
             }
-            FileContent::Snapshot => defect.startup_effect(StartupEffect::Refuses, DISTANT_OFFSET_MESSAGE),
+            FileContent::Snapshot => defect.startup_effect(StartupEffect::Refuses, OFFSET_OVERFLOW_BEHAVIOR),
             _ => defect.startup_effect(
                 StartupEffect::Truncates,
                 "truncates the whole segment at start and deletes all later segments",
@@ -171,7 +171,8 @@ impl LogLoader {
             // Records missing before a historical state do not prevent Kafka from starting.
             return Defect { kafka_behavior: None, ..defect.detail(DefectDetail::HistoricalStateOnly) };
         }
-        defect.detail = self.find_deleted_snapshot(start).map(|name| DefectDetail::DeletedSnapshot(name.to_owned()));
+        defect.detail =
+            self.find_deleted_snapshot(start).map(|name| DefectDetail::MayBeInDeletedSnapshot(name.to_owned()));
         // Kafka: KafkaRaftLog.createLog checks only names; the contents are read later.
         let ignored = self.log.ignored_files.iter();
         let mut ends = ignored.filter_map(|file| FileKind::from_finished_snapshot_path(&file.path)?.snapshot_end());
@@ -257,11 +258,19 @@ impl Log {
             let start = self.batch_entries.len() + entries.len();
             let batch_range = start..start + added.len();
             if let Some(file) = self.files.last_mut().filter(|file| file.buffer == buffer) {
-                (file.size, file.tail_start, file.batch_range.end) = (size, tail_start, batch_range.end);
+                (file.size, file.tail_start, file.batch_indexes.end) = (size, tail_start, batch_range.end);
             } else {
                 owners.push((buffer, BufferOwner::File(self.files.len())));
-                let file =
-                    LogFile { path, kind, size, buffer, batch_range, tail_start, last_contained_time, has_footer };
+                let file = LogFile {
+                    path,
+                    kind,
+                    size,
+                    buffer,
+                    batch_indexes: batch_range,
+                    tail_start,
+                    last_contained_time,
+                    has_footer,
+                };
                 self.files.push(file);
             }
             let decompressed = added.iter().zip(start..).filter(|(entry, _)| entry.has_flag(BatchEntry::DECOMPRESSED));

@@ -33,7 +33,7 @@ impl Log {
     pub fn open(path: &Path, options: &LogOptions) -> Result<Self> {
         let storage = options.open_storage(path)?;
         open_in_storage(&storage, path, options).map_err(|error| {
-            match storage.defects(path).stored().iter().find(|defect| defect.severity == Severity::Error) {
+            match storage.archive_defects(path).stored().iter().find(|defect| defect.severity == Severity::Error) {
                 Some(damage) => error.with_hint(format!("{}; the log may be in what is missing", damage.summary)),
                 None => error,
             }
@@ -131,7 +131,7 @@ fn try_open_dir(storage: &Storage, path: &Path, dir: &Path, options: &LogOptions
     let (mut segments, mut first_invalid) = (Vec::new(), None);
     for (index, (base, path)) in listing.segments.iter().enumerate() {
         let is_growing = options.follow && index + 1 == listing.segments.len();
-        match loader.read_expected(path, FileContent::Segment, is_growing)? {
+        match loader.read_or_ignore(path, FileContent::Segment, is_growing)? {
             LoadOutcome::File(file) => segments.push(*file),
             LoadOutcome::InvalidSegment if first_invalid.is_none() => {
                 first_invalid = Some((segments.len(), Location::new(&path.as_path().into(), Position(0), *base)));

@@ -12,7 +12,7 @@ use crate::log::batch::scan::{ScannedFile, Tail};
 use crate::log::checks::snapshot::{check_snapshot, no_footer_defect, snapshot_ahead_defect};
 use crate::log::damage::trust_mode::mark_applicable_in_file;
 use crate::log::directory::file_type::FileContent;
-use crate::log::directory::snapshot_probe::probe_snapshot;
+use crate::log::directory::snapshot_probe::probe_header_and_footer;
 use crate::log::file::file_name;
 use crate::log::{BaseSnapshot, FileKind, IgnoredFile, LogOptions, TrustMode};
 use std::path::{Path, PathBuf};
@@ -41,7 +41,7 @@ pub(super) fn select_snapshot(
             probe_and_ignore(loader, path, "bootstrap snapshot, superseded by the log");
         } else if wants_earliest && start == Some(Offset(0)) {
             loader.ignore(path, "the log covers it");
-        } else if matches!(base, BaseSnapshot::Before(offset) if end > offset) {
+        } else if matches!(base, BaseSnapshot::NewestUpTo(offset) if end > offset) {
             loader.ignore(path, "the log is replayed from an earlier offset");
         } else if selected.is_some() && wants_earliest {
             // This may be the newest snapshot, which needs more than a probe. It is checked when it is the base.
@@ -63,10 +63,10 @@ pub(super) fn select_snapshot(
                 format!("the snapshot has a later epoch than the log, whose offsets {end} to {log_last} are not in it");
             loader.log.defects.push(snapshot_ahead_defect(path, message, end..entry.next_offset()));
             loader.ignore(path, "it has a later epoch than the log, and a later offset of the log was requested");
-        } else if let LoadOutcome::File(file) = loader.read_expected(path, FileContent::Snapshot, false)? {
+        } else if let LoadOutcome::File(file) = loader.read_or_ignore(path, FileContent::Snapshot, false)? {
             match trust {
                 _ if at.is_some_and(|at| !at.includes_snapshot(&file, last)) => {
-                    loader.ignore(path, IgnoredFile::REASON_LATER)
+                    loader.ignore(path, IgnoredFile::REASON_AFTER_CUTOFF)
                 }
                 TrustMode::VerifiedOnly | TrustMode::AllReadable if !file.has_footer => incomplete.push(*file),
                 TrustMode::VerifiedOnly if !file.is_intact() => damaged.push(*file),
@@ -79,7 +79,7 @@ pub(super) fn select_snapshot(
 }
 
 fn probe_and_ignore(loader: &mut LogLoader, path: &Path, reason: &str) {
-    if let Some(defect) = probe_snapshot(&loader.log.storage, path) {
+    if let Some(defect) = probe_header_and_footer(&loader.log.storage, path) {
         loader.log.defects.push(defect);
     }
     loader.ignore(path, reason);
@@ -95,7 +95,7 @@ fn pick_damaged_or_fallback(
     let Some(first) = damaged.first() else { return selected };
     let name = file_name(&first.path);
     let from = selected.as_ref().and_then(|file| file.kind.snapshot_end()).unwrap_or_default();
-    let reason = if log_reaches_snapshot(segments, from, first) {
+    let reason = if is_snapshot_rebuildable(segments, from, first) {
         let source = match &selected {
             Some(intact) => format!("{} and the log after it, which have", file_name(&intact.path)),
             None => "the log, which has".to_owned(),
@@ -168,7 +168,7 @@ fn fall_back_to_incomplete(
 }
 
 /// Whether the log is contiguous from `from` to the end of a snapshot, and has the snapshot's epoch there.
-pub(super) fn log_reaches_snapshot(segments: &[ScannedFile], from: Offset, snapshot: &ScannedFile) -> bool {
+pub(super) fn is_snapshot_rebuildable(segments: &[ScannedFile], from: Offset, snapshot: &ScannedFile) -> bool {
     // The log cannot replace the bootstrap snapshot.
     let Some(end) = snapshot.kind.snapshot_end().filter(|_| !snapshot.kind.is_bootstrap()) else { return false };
     if from >= end {

@@ -76,7 +76,7 @@ fn log_starting_above_zero_needs_covering_snapshot() {
     let between = alone.snapshot(4, 1, snapshot(1).finish());
     let gap = only_defect(&between.open());
     assert_eq!(gap.code, Code::NoBaseSnapshot);
-    assert_eq!(gap.lost.unwrap().offsets, Some((Offset(4), Offset(9))));
+    assert_eq!(gap.lost.unwrap().first_and_last_offset, Some((Offset(4), Offset(9))));
     let covered = between.snapshot(10, 1, snapshot(1).finish()).open();
     assert!(covered.defects().is_empty(), "old segments are deleted");
 }
@@ -107,7 +107,7 @@ fn renamed_snapshot_is_detected_by_timestamp() {
     let codes = codes(&renamed);
     assert_eq!(codes, [Code::SnapshotAhead, Code::SnapshotMismatch]);
     let mismatch = &renamed.defects().stored()[1];
-    let lost = mismatch.lost.as_ref().and_then(|lost| lost.offsets);
+    let lost = mismatch.lost.as_ref().and_then(|lost| lost.first_and_last_offset);
     assert_eq!((mismatch.severity, lost), (Severity::Warning, Some((Offset(0), Offset(5)))));
     assert_eq!(only_defect(&open_with_time(TIME.0)).code, Code::SnapshotAhead);
 }
@@ -123,7 +123,7 @@ fn deleted_snapshot_is_suggested() {
     let defect = only_defect(&log);
     assert_eq!(defect.code, Code::NoBaseSnapshot);
     let name = "00000000000000000006-0000000001.checkpoint.deleted".to_owned();
-    assert_eq!(defect.detail, Some(crate::base::problem::DefectDetail::DeletedSnapshot(name)));
+    assert_eq!(defect.detail, Some(crate::base::problem::DefectDetail::MayBeInDeletedSnapshot(name)));
 }
 
 #[test]
@@ -144,7 +144,7 @@ fn standalone_snapshots_open() {
         .snapshot(9, 3, snapshot(3).finish_without_footer());
     let open = |name: &str| Log::open(&dir.path().join(name), &LogOptions::default()).unwrap();
     let renamed = open("renamed.bin");
-    let kind = FileKind::UnnamedSnapshot { epoch: Epoch(3) };
+    let kind = FileKind::SnapshotWithoutId { epoch: Epoch(3) };
     assert_eq!(renamed.snapshot().unwrap().kind, kind);
     assert_eq!(renamed.end_offset(), None);
     let deleted = open("00000000000000000007-0000000003.checkpoint.deleted");

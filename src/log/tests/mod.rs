@@ -121,7 +121,7 @@ fn header_fields_are_parsed() {
     assert!(!header.is_transactional());
     assert_eq!(header.codec(), Codec::None);
     assert_eq!((header.producer_id, header.producer_epoch, header.base_sequence), (-1, -1, -1));
-    assert_eq!((header.count, header.last_sequence(), header.delete_horizon()), (1, -1, None));
+    assert_eq!((header.record_count, header.last_sequence(), header.delete_horizon()), (1, -1, None));
 }
 
 #[test]
@@ -153,7 +153,7 @@ fn records_have_origin() {
 fn headers_keys_and_times_are_read_and_reported() {
     let mut bytes = segment(0, 1);
     BatchWriter::new(Offset(6), Epoch(1), TIME)
-        .record_with(5, Some(b"k"), None, &[(b"a", Some(b"b")), (b"c", None)])
+        .record_with_headers(5, Some(b"k"), None, &[(b"a", Some(b"b")), (b"c", None)])
         .write(&mut bytes);
     let log = open_segment(bytes);
     let record = log.batches().last().unwrap().records().next().unwrap().unwrap();
@@ -170,7 +170,10 @@ fn headers_keys_and_times_are_read_and_reported() {
 #[test]
 fn log_append_time_applies_to_every_record() {
     let mut bytes = Vec::new();
-    BatchWriter::new(Offset(0), Epoch(1), TIME).attributes(8).record_with(9, None, Some(NO_OP), &[]).write(&mut bytes);
+    BatchWriter::new(Offset(0), Epoch(1), TIME)
+        .add_attributes(8)
+        .record_with_headers(9, None, Some(NO_OP), &[])
+        .write(&mut bytes);
     let log = open_segment(bytes);
     let record = log.batches().next().unwrap().records().next().unwrap().unwrap();
     assert_eq!(record.timestamp, TIME);
@@ -213,7 +216,7 @@ fn oversized_batch_is_not_decompressed() {
 fn unknown_codec_and_bad_compression_are_reported() {
     for codec in [4, 5] {
         let mut bytes = segment(0, 1);
-        BatchWriter::new(Offset(6), Epoch(1), TIME).record(None, Some(NO_OP)).attributes(codec).write(&mut bytes);
+        BatchWriter::new(Offset(6), Epoch(1), TIME).record(None, Some(NO_OP)).add_attributes(codec).write(&mut bytes);
         let defect = only_defect(&open_segment(bytes));
         assert_eq!(defect.code, Code::BadCompression);
         assert_eq!(defect.location.offset, Some(Offset(6)));
@@ -230,7 +233,7 @@ fn bad_crc_marks_batch_and_reading_continues() {
     assert_eq!(trusted, [true, false, true]);
     let defect = only_defect(&log);
     assert_eq!(defect.code, Code::CrcMismatch);
-    assert_eq!(defect.lost.unwrap().offsets, Some((Offset(2), Offset(3))));
+    assert_eq!(defect.lost.unwrap().first_and_last_offset, Some((Offset(2), Offset(3))));
     assert_eq!(log.segments_end(), Some(Offset(6)));
 }
 
@@ -245,7 +248,7 @@ fn truncated_last_batch_is_warning_with_lost_range() {
         assert_eq!(defect.location.position, Some(Position(last as u64)));
         let lost = defect.lost.unwrap();
         assert_eq!(lost.bytes, Some(left as u64));
-        (lost.records, lost.offsets)
+        (lost.records, lost.first_and_last_offset)
     };
     assert_eq!(lost(20), (None, None));
     assert_eq!(lost(40), (None, Some((Offset(4), Offset(5)))));
@@ -259,7 +262,7 @@ fn truncation_before_later_segment_is_error() {
     let log = TestDir::new().segment(0, &bytes[..bytes.len() - 10]).segment(6, segment(6, 1)).open();
     let defect = only_defect(&log);
     assert_eq!((defect.code, defect.severity), (Code::TruncatedBatch, Severity::Error));
-    assert_eq!(defect.lost.unwrap().offsets, Some((Offset(4), Offset(5))));
+    assert_eq!(defect.lost.unwrap().first_and_last_offset, Some((Offset(4), Offset(5))));
     assert_eq!(log.segments_end(), Some(Offset(12)));
 }
 
@@ -277,7 +280,7 @@ fn trailing_zeros_differ_from_zeros_before_batch() {
     let defect = only_defect(&open_segment(hole));
     assert_eq!(defect.code, Code::NotABatch);
     assert_eq!(defect.lost.unwrap().bytes, Some(left));
-    assert_eq!(defect.salvageable[0].offsets, (Offset(9), Offset(9)));
+    assert_eq!(defect.salvageable_batches[0].first_and_last_offset, (Offset(9), Offset(9)));
 }
 
 #[test]
@@ -297,10 +300,11 @@ fn short_batch_followed_by_another_is_not_truncation() {
         let hole = only_defect(&log);
         assert_eq!((hole.code, hole.severity), (Code::NotABatch, Severity::Error));
         assert_eq!(hole.location.position, Some(Position(position)));
-        let salvageable: Vec<_> = hole.salvageable.iter().map(|o| (o.offsets.0, o.records)).collect();
+        let salvageable: Vec<_> =
+            hole.salvageable_batches.iter().map(|o| (o.first_and_last_offset.0, o.records)).collect();
         assert_eq!(salvageable, [(Offset(3), 1)]);
         let lost = hole.lost.unwrap();
-        assert_eq!(lost.offsets, Some((Offset(1), Offset(2))));
+        assert_eq!(lost.first_and_last_offset, Some((Offset(1), Offset(2))));
         assert_eq!(log.batch_count(), 1, "nothing of it is applied");
         bytes.truncate(position as usize);
     }
@@ -315,7 +319,7 @@ fn next_segment_bounds_lost_range() {
     let defect = only_defect(&log);
     assert_eq!(defect.code, Code::NotABatch);
     assert_eq!(defect.location.offset, Some(Offset(2)));
-    assert_eq!(defect.lost.unwrap().offsets, Some((Offset(2), Offset(5))));
+    assert_eq!(defect.lost.unwrap().first_and_last_offset, Some((Offset(2), Offset(5))));
     assert_eq!(log.batches().filter(|b| b.is_trusted()).count(), 4);
 }
 
@@ -366,7 +370,7 @@ fn magic_1_message_uses_legacy_crc() {
 fn gaps_overlaps_epochs_and_names_are_checked() {
     let gap = only_defect(&open_segment([segment(0, 1), batch(8, 1, &[NO_OP])].concat()));
     assert_eq!(gap.code, Code::OffsetGap);
-    assert_eq!(gap.lost.unwrap().offsets, Some((Offset(6), Offset(7))));
+    assert_eq!(gap.lost.unwrap().first_and_last_offset, Some((Offset(6), Offset(7))));
     let overlap = only_defect(&open_segment([segment(0, 1), batch(5, 1, &[NO_OP])].concat()));
     assert_eq!(overlap.code, Code::OffsetOverlap);
     let epoch = only_defect(&open_segment([segment(0, 3), batch(6, 2, &[NO_OP])].concat()));
@@ -417,7 +421,7 @@ fn malformed_record_is_skipped() {
 fn every_truncation_and_bit_flip_is_reported() {
     let mut bytes = batch(0, 1, &[NO_OP, NO_OP]);
     BatchWriter::new(Offset(2), Epoch(1), TIME)
-        .record_with(1, Some(b"k"), Some(NO_OP), &[(b"h", None)])
+        .record_with_headers(1, Some(b"k"), Some(NO_OP), &[(b"h", None)])
         .compressed(1, |plain| {
             use std::io::Write as _;
             let level = flate2::Compression::fast();

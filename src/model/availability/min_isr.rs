@@ -2,13 +2,13 @@
 
 use crate::image::{Image, Partition, Topic};
 use crate::kafka::codes::ConfigResourceType;
-use crate::model::configs::{ConfigSource, EffectiveConfigs, topic_config};
+use crate::model::configs::{ConfigSource, EffectiveConfigs, topic_config_override};
 use rayon::prelude::*;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 /// The config key, which is the same for topics and brokers.
-pub(crate) const MIN_ISR: &str = "min.insync.replicas";
+pub(crate) const MIN_ISR_KEY: &str = "min.insync.replicas";
 
 /// The effective min.insync.replicas of each partition, as far as the log shows.
 // Kafka: KafkaConfigSchema.resolveEffectiveTopicConfig, evaluated on the leader, as for its metric.
@@ -30,7 +30,7 @@ impl<'a> MinIsr<'a> {
     pub fn from_configs(configs: EffectiveConfigs<'a>) -> Self {
         let image = configs.image();
         let for_leader = |id| {
-            let settings = configs.inherited_topic_settings(id, MIN_ISR).into_iter();
+            let settings = configs.inherited_topic_settings(id, MIN_ISR_KEY).into_iter();
             let mut numbers = settings.filter_map(|s| Some((parse_int(&s.value?)?, s.source)));
             numbers.next().unwrap_or((1, ConfigSource::Default))
         };
@@ -39,7 +39,7 @@ impl<'a> MinIsr<'a> {
             image.cluster().brokers().keys().map(|&id| (id, for_leader(id))).collect();
         for (resource, configs) in image.configs().iter() {
             match ConfigResourceType(resource.kind) {
-                ConfigResourceType::TOPIC => has_topic_overrides |= configs.contains_key(MIN_ISR),
+                ConfigResourceType::TOPIC => has_topic_overrides |= configs.contains_key(MIN_ISR_KEY),
                 // A broker's configs can outlive its registration.
                 ConfigResourceType::BROKER => {
                     if let Ok(id) = resource.name.parse() {
@@ -56,7 +56,7 @@ impl<'a> MinIsr<'a> {
 
     /// The topic's own override, if any.
     pub(crate) fn topic_override(&self, topic: &Topic) -> Option<i32> {
-        self.has_topic_overrides.then(|| parse_int(&topic_config(self.image, topic, MIN_ISR)?))?
+        self.has_topic_overrides.then(|| parse_int(&topic_config_override(self.image, topic, MIN_ISR_KEY)?))?
     }
 
     /// Returns the effective value and its source, given the topic's override and the partition's leader.
@@ -69,7 +69,7 @@ impl<'a> MinIsr<'a> {
     }
 
     /// The value for a partition, and where it comes from.
-    pub fn value(&self, topic: &Topic, partition: &Partition) -> (i32, ConfigSource) {
+    pub fn for_partition(&self, topic: &Topic, partition: &Partition) -> (i32, ConfigSource) {
         self.resolve(self.topic_override(topic), partition.leader().0)
     }
 }

@@ -2,13 +2,13 @@
 
 use crate::image::{Image, Topic};
 use crate::kafka::levels::METADATA_VERSION;
-use crate::model::configs::{ConfigSource, EffectiveConfigs, topic_config};
+use crate::model::configs::{ConfigSource, EffectiveConfigs, topic_config_override};
 
 /// The config key, which is the same for topics and brokers.
 const UNCLEAN_ELECTION_KEY: &str = "unclean.leader.election.enable";
 
 /// The newest level that 3.9 knows. Earlier releases leave this config to the brokers, which do not elect leaders.
-const MIN_LEVEL_HONORING_CONFIG: i16 = 21;
+const KAFKA_3_9_MAX_LEVEL: i16 = 21;
 
 /// The topics for which unclean leader election is enabled.
 // Kafka: ConfigurationControlManager.uncleanLeaderElectionEnabledForTopic.
@@ -24,12 +24,12 @@ impl<'a> UncleanElectionPolicy<'a> {
     /// Resolves the config for the active controller, which makes the decision.
     pub(crate) fn new(configs: EffectiveConfigs<'a>) -> Self {
         let image = configs.image();
-        let leader = image.quorum().leaders().last().map_or(-1, |last| last.leader.0);
+        let leader = image.quorum().leader_history().last().map_or(-1, |last| last.leader.0);
         let first = configs.inherited_topic_settings(leader, UNCLEAN_ELECTION_KEY).into_iter().next();
         let source = first.as_ref().map(|setting| setting.source);
         Self {
             image,
-            is_supported: max_metadata_version(image, leader).is_none_or(|level| level >= MIN_LEVEL_HONORING_CONFIG),
+            is_supported: max_metadata_version(image, leader).is_none_or(|level| level >= KAFKA_3_9_MAX_LEVEL),
             enabled_by_default: first.is_some_and(|setting| setting.value.is_some_and(|v| is_true(&v))),
             is_default_known: source != Some(ConfigSource::Default) || configs.knows_static_configs(leader),
         }
@@ -47,7 +47,7 @@ impl<'a> UncleanElectionPolicy<'a> {
     }
 
     fn topic_override(&self, topic: &Topic) -> Option<bool> {
-        topic_config(self.image, topic, UNCLEAN_ELECTION_KEY).map(|value| is_true(&value))
+        topic_config_override(self.image, topic, UNCLEAN_ELECTION_KEY).map(|value| is_true(&value))
     }
 }
 

@@ -26,7 +26,7 @@ pub(crate) struct BrokerConfigs<'a> {
 #[derive(Clone, Debug)]
 struct StaticSources<'a> {
     /// `None` if the registration has no such list, which is not the same as an empty one.
-    reported: Option<BTreeMap<Arc<str>, Setting>>,
+    from_registration: Option<BTreeMap<Arc<str>, Setting>>,
     file: Option<&'a ServerProperties>,
 }
 
@@ -97,19 +97,19 @@ impl<'a> BrokerConfigs<'a> {
             let reported =
                 reported.map(|all| all.iter().map(|(key, value)| ((*key).into(), setting(&key, value))).collect());
             let file = files.iter().find(|file| file.node_id() == Some(broker.id));
-            (broker.id, StaticSources { reported, file })
+            (broker.id, StaticSources { from_registration: reported, file })
         });
         Self { image, brokers: brokers.collect() }
     }
 
     /// Whether a broker reported its static configs, or its file was given.
     pub(crate) fn knows_static_configs(&self, broker: i32) -> bool {
-        self.brokers.get(&broker).is_some_and(|own| own.reported.is_some() || own.file.is_some())
+        self.brokers.get(&broker).is_some_and(|own| own.from_registration.is_some() || own.file.is_some())
     }
 
     /// The static configs in a broker's registration, by key; `None` if it reported none.
     pub(crate) fn reported_configs(&self, broker: i32) -> Option<&BTreeMap<Arc<str>, Setting>> {
-        self.brokers.get(&broker)?.reported.as_ref()
+        self.brokers.get(&broker)?.from_registration.as_ref()
     }
 
     /// The `server.properties` given for a broker.
@@ -154,7 +154,7 @@ impl<'a> BrokerConfigs<'a> {
         .map(|(source, setting)| ConfigLayer { source, setting, is_effective: false });
         let applies = |layer: &&mut ConfigLayer| {
             let is_reached = has_file || layer.source != ConfigSource::Default;
-            is_reached && layer.setting.as_ref().is_some_and(|setting| !setting.is_ignored())
+            is_reached && layer.setting.as_ref().is_some_and(|setting| !setting.is_ignored_by_brokers())
         };
         if let Some(layer) = layers.iter_mut().find(applies) {
             layer.is_effective = true;

@@ -68,7 +68,7 @@ impl Setting {
     }
 
     /// Whether brokers ignore this dynamic config and fall back to the next source.
-    pub(crate) fn is_ignored(&self) -> bool {
+    pub(crate) fn is_ignored_by_brokers(&self) -> bool {
         let is_cluster_default = self.source == ConfigSource::ClusterDefault;
         let is_invalid = |value: &String| configs::why_broker_ignores(&self.key, value, is_cluster_default).is_some();
         (is_cluster_default || self.source == ConfigSource::Broker) && self.value.as_ref().is_some_and(is_invalid)
@@ -101,7 +101,7 @@ impl<'a> EffectiveConfigs<'a> {
     /// broker ignores.
     pub fn broker_settings(&self, broker: i32, key: &str) -> Vec<Setting> {
         let mut settings = self.node_settings(broker, &[(key, 1)]);
-        settings.retain(|setting| !setting.is_ignored());
+        settings.retain(|setting| !setting.is_ignored_by_brokers());
         settings.extend(Setting::kafka_default(ConfigResourceType::BROKER, key));
         settings
     }
@@ -119,7 +119,7 @@ impl<'a> EffectiveConfigs<'a> {
         let synonyms = synonyms.map(|&synonym| (synonym, unit_factor(synonym, key))).collect_vec();
         let mut settings = self.node_settings(broker, &synonyms);
         // Topics do not inherit a null broker value.
-        settings.retain(|setting| setting.value.is_some() && (broker < 0 || !setting.is_ignored()));
+        settings.retain(|setting| setting.value.is_some() && (broker < 0 || !setting.is_ignored_by_brokers()));
         settings.extend(Setting::kafka_default(ConfigResourceType::TOPIC, key));
         settings
     }
@@ -163,7 +163,7 @@ impl<'a> EffectiveConfigs<'a> {
 }
 
 /// The value that a topic itself sets for a key.
-pub(crate) fn topic_config<'a>(image: &'a Image, topic: &Topic, key: &str) -> Option<Cow<'a, str>> {
+pub(crate) fn topic_config_override<'a>(image: &'a Image, topic: &Topic, key: &str) -> Option<Cow<'a, str>> {
     let resource = ConfigResource { kind: ConfigResourceType::TOPIC.0, name: topic.name().clone() };
     image.config_value(*image.configs().get(&resource)?.get(key)?)
 }

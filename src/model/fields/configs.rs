@@ -6,7 +6,7 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Config};
 use crate::kafka::secrets;
 use crate::model::configs::{ConfigAgreement, ConfigLayer, ConfigSource, KeyComparison, Setting, ValueGroup};
-use crate::model::{DerivedState, Id, Object, ObjectData, ValueSink, entity_name};
+use crate::model::{DerivedState, Id, Object, ObjectData, ValueSink, quota_entity_name};
 use crate::record::MetadataRecord;
 use std::borrow::Cow;
 
@@ -129,7 +129,7 @@ pub(super) static CONFIG_DIFFERENCE: &[Field] = &[
         .derive_from_state(|o, d, to| {
             let Id::ConfigDifference(key) = o.id() else { return to.null() };
             let brokers = minority_groups(o, d).into_iter().flat_map(|group| group.brokers);
-            let changes = brokers.filter_map(|broker| d.node_history().static_config_change(broker, key));
+            let changes = brokers.filter_map(|broker| d.node_history().last_static_config_change(broker, key));
             to.put(changes.filter(|(since, _)| since.is_exact).map(|(since, _)| since.time).max());
         }),
     Field::flag("differs", "the brokers run with different values")
@@ -142,7 +142,7 @@ pub(super) static QUOTA: &[Field] = &[
     Field::text("entity", "the entity that the quota applies to")
         .default_column()
         .identity()
-        .read(|o, to| to.put(entity(o).map(entity_name))),
+        .read(|o, to| to.put(entity(o).map(quota_entity_name))),
     Field::text("user", "the user; null when it is for every user or names none")
         .compute(|o, to| to.put(entity(o).and_then(|e| e.part("user")).flatten())),
     Field::text("clientId", "the client id; null when it is for every client or names none")

@@ -6,11 +6,11 @@ use crate::kafka::levels;
 use crate::model::{Id, Object, ObjectData};
 
 pub(super) static FEATURE: &[Field] = &[
-    Field::text("name", "its name").default_column().identity().read(|o, to| to.put(feature(o))),
+    Field::text("name", "its name").default_column().identity().read(|o, to| to.put(feature_name(o))),
     Field::number("level", "level", "its finalized level").default_column().read(|o, to| to.put(level(o))),
     Field::text("levelName", "Kafka's name of a metadata.version; what a kraft.version means")
         .default_column()
-        .derive_from_state(|o, d, to| match (feature(o), level(o)) {
+        .derive_from_state(|o, d, to| match (feature_name(o), level(o)) {
             (Some(METADATA_VERSION), Some(level)) => to.put(levels::level(level).map(|known| known.name)),
             (Some(KRAFT_VERSION), _) => to.put(match d.state().image().quorum_kind() {
                 QuorumKind::Static => Some("static quorum"),
@@ -20,7 +20,7 @@ pub(super) static FEATURE: &[Field] = &[
             _ => to.null(),
         }),
     Field::text("neededRelease", "first release with this metadata.version").default_column().compute(|o, to| {
-        let level = level(o).filter(|_| feature(o) == Some(METADATA_VERSION));
+        let level = level(o).filter(|_| feature_name(o) == Some(METADATA_VERSION));
         to.put(level.and_then(levels::releases_reading).map(|(first, _)| first.to_string()));
     }),
 ];
@@ -29,6 +29,6 @@ fn level(object: &Object<'_>) -> Option<i16> {
     extract!(object.data(), ObjectData::FeatureLevel(level, _) => level?)
 }
 
-fn feature<'o>(object: &'o Object<'_>) -> Option<&'o str> {
+fn feature_name<'o>(object: &'o Object<'_>) -> Option<&'o str> {
     extract!(object.id(), Id::Feature(name) => &**name)
 }

@@ -10,7 +10,7 @@ use crate::model::{Fields, Id, Object, ObjectData};
 fn file_kind_name(kind: FileKind) -> &'static str {
     match kind {
         FileKind::Segment { .. } => "log segment",
-        FileKind::Snapshot { .. } | FileKind::UnnamedSnapshot { .. } => "snapshot",
+        FileKind::Snapshot { .. } | FileKind::SnapshotWithoutId { .. } => "snapshot",
         FileKind::Bootstrap => "bootstrap snapshot",
     }
 }
@@ -19,7 +19,7 @@ pub(super) static FILE: &[Field] = &[
     Field::text("path", "its path").default_column().identity().read(|o, to| match o.data() {
         ObjectData::File(file) => to.put(file.path.to_string_lossy()),
         ObjectData::IgnoredFile(file) => to.put(file.path.to_string_lossy()),
-        _ => to.put(side_file(o).as_ref().and_then(|content| content.get("path"))),
+        _ => to.put(side_file_content(o).as_ref().and_then(|content| content.get("path"))),
     }),
     Field::text("kind", "log segment, snapshot, bootstrap snapshot, ...").default_column().read(|o, to| {
         match (o.data(), o.id()) {
@@ -40,7 +40,7 @@ pub(super) static FILE: &[Field] = &[
         .read(|o, to| to.put(file(o).map(|file| ByteSize(file.size)))),
     Field::number("batches", "batches", "batches in it")
         .default_column()
-        .read(|o, to| to.put(file(o).map(|file| file.batch_range.len()))),
+        .read(|o, to| to.put(file(o).map(|file| file.batch_indexes.len()))),
     Field::number("firstOffset", "offset", "first offset of a segment")
         .default_column()
         .read(|o, to| to.put(segment(o).and_then(|s| o.log().file_batches(s).next()).map(|b| b.header.base_offset))),
@@ -55,7 +55,7 @@ pub(super) static FILE: &[Field] = &[
     Field::flag("footer", "whether a snapshot is complete")
         .read(|o, to| to.put(file(o).filter(|file| file.kind.is_snapshot()).map(|file| file.has_footer))),
     Field::new("content", T::Fields, "", "contents of a small file such as quorum-state")
-        .read(|o, to| to.put(side_file(o))),
+        .read(|o, to| to.put(side_file_content(o))),
 ];
 
 pub(super) static TRANSACTION: &[Field] = &[
@@ -85,7 +85,7 @@ pub(super) static TRANSACTION: &[Field] = &[
     Field::time("endTime", "when it ended").read(|o, to| to.put(end_origin(o).map(|origin| origin.time))),
 ];
 
-fn side_file(object: &Object<'_>) -> Option<Fields> {
+fn side_file_content(object: &Object<'_>) -> Option<Fields> {
     extract!(object.id(), Id::SideFile(file) => file.content(object.log().side_files())?)
 }
 

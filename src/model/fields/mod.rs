@@ -65,7 +65,7 @@ named! {
 
 impl FieldType {
     /// The element type, if this is a list type.
-    pub(crate) fn element(self) -> Option<Self> {
+    pub(crate) fn element_type(self) -> Option<Self> {
         match self {
             Self::Numbers => Some(Self::Number),
             Self::Texts | Self::Endpoints | Self::FeatureRanges => Some(Self::Text),
@@ -208,7 +208,7 @@ impl Field {
         Self { getter: Getter::Brokers(list), ..self }
     }
 
-    const fn directories(self) -> Self {
+    const fn directory_list(self) -> Self {
         Self { getter: Getter::Directories, ..self }
     }
 

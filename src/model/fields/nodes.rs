@@ -4,7 +4,7 @@ use super::{Field, FieldType as T};
 use crate::base::ids::{NodeId, Uuid};
 use crate::base::text::ByteSize;
 use crate::image::{Broker, Controller, METADATA_VERSION};
-use crate::kafka::decommission_marker::{DECOMMISSIONED_FEATURE, DECOMMISSIONED_VERSIONS};
+use crate::kafka::decommission_marker::{DECOMMISSIONED_FEATURE, MARKER_VERSION_RANGE};
 use crate::kafka::levels;
 use crate::model::nodes::{ControllerLifecycle, ControllerState, EventTime, FeatureRangeForm};
 use crate::model::value::DirectoryId;
@@ -165,7 +165,7 @@ fn decommissioned_at(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<
 /// Leaves out the decommission entry with its usual range, which is shown as a separate field.
 fn write_features(object: &Object<'_>, to: &mut dyn ValueSink) {
     let mut ranges = object.feature_ranges();
-    ranges.retain(|&(name, min, max)| !(name == *DECOMMISSIONED_FEATURE && (min, max) == DECOMMISSIONED_VERSIONS));
+    ranges.retain(|&(name, min, max)| !(name == *DECOMMISSIONED_FEATURE && (min, max) == MARKER_VERSION_RANGE));
     to.put_named(ranges.into_iter().map(|(name, min, max)| (name.to_str(), Value::LevelRange(min, max))));
 }
 

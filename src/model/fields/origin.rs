@@ -66,7 +66,7 @@ impl<'a> DerivedState<'a> {
             record => object.log().origin(record).as_ref().map(EventTime::from),
         };
         let time = time_of(object)?;
-        if time.is_exact || !self.has_full_replay() {
+        if time.is_exact || !self.is_full_replay_enabled() {
             return Some(time);
         }
         // If the log does not lead to what the snapshot has, its times say nothing about this object.

@@ -38,24 +38,27 @@ pub(super) static PROBLEM: &[Field] = &[
     Field::text("expected", "what should be there").read_defect(|p, to| to.put(p.expected.as_deref())),
     Field::text("found", "what is there").read_defect(|p, to| to.put(p.found.as_deref())),
     Field::new("against", T::Fields, "", "what it conflicts with, and where")
-        .read_defect(|p, to| to.put(p.conflict.as_ref().map(related_fields))),
+        .read_defect(|p, to| to.put(p.conflict.as_ref().map(related_location_fields))),
     Field::new("because", T::Fields, "", "the damage that caused it")
-        .read_defect(|p, to| to.put(p.caused_by.as_ref().map(related_fields))),
+        .read_defect(|p, to| to.put(p.caused_by.as_ref().map(related_location_fields))),
     Field::number("lostRecords", "records", "records lost by it")
         .read_defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.records))),
-    Field::number("lostFrom", "offset", "first offset lost by it")
-        .read_defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.offsets).map(|(first, _)| first))),
+    Field::number("lostFrom", "offset", "first offset lost by it").read_defect(|p, to| {
+        to.put(p.lost.as_ref().and_then(|lost| lost.first_and_last_offset).map(|(first, _)| first))
+    }),
     Field::number("lostTo", "offset", "last offset lost by it")
-        .read_defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.offsets).map(|(_, last)| last))),
+        .read_defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.first_and_last_offset).map(|(_, last)| last))),
     Field::new("lostBytes", T::Size, "bytes", "bytes lost by it")
         .read_defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.bytes).map(ByteSize))),
     Field::new("readable", T::Fields, "", "batches that are readable but not applied")
-        .read_defect(|p, to| to.put_all(p.salvageable.iter().map(salvageable_batch_fields))),
+        .read_defect(|p, to| to.put_all(p.salvageable_batches.iter().map(salvageable_batch_fields))),
     Field::text("kafka", "what Kafka does with it").read_defect(|p, to| to.put(p.kafka_behavior.as_deref())),
     Field::text("effect", "the same as a fixed value, if it affects a node's start")
         .read_defect(|p, to| to.put(p.effect.map(|effect| effect.name()))),
     Field::new("details", T::Fields, "", "further facts for people").read_problem(|p, to| {
-        to.put_all(p.details.iter().map(|(label, text)| Fields::new().with("label", &**label).with("text", &**text)));
+        to.put_all(
+            p.labeled_facts.iter().map(|(label, text)| Fields::new().with("label", &**label).with("text", &**text)),
+        );
     }),
     Field::flag("restLoads", "whether the rest would load without this record")
         .read_defect(|p, to| to.put(p.loads_if_record_skipped)),
@@ -102,7 +105,7 @@ fn location_fields(location: &Location) -> Fields {
     all.into_iter().filter(|field| !field.value.is_empty()).collect()
 }
 
-fn related_fields((location, what): &(Location, String)) -> Fields {
+fn related_location_fields((location, what): &(Location, String)) -> Fields {
     Fields::new().with("what", &**what).chain(location_fields(location))
 }
 
@@ -115,11 +118,11 @@ fn affected_objects_fields(found: &AffectedObjects) -> Fields {
     let object = |affected: &AffectedObject| {
         Fields::new()
             .with("object", &*affected.name)
-            .with("path", &*affected.path)
+            .with("path", &*affected.tree_path)
             .with("what", &*affected.description)
             .chain(location_fields(&affected.location))
     };
-    Fields::new().with("count", found.count).with("objects", found.objects.iter().map(object).collect::<Vec<_>>())
+    Fields::new().with("count", found.count).with("objects", found.first_objects.iter().map(object).collect::<Vec<_>>())
 }
 
 fn consequence_fields(consequence: &Consequence) -> Fields {
@@ -130,7 +133,7 @@ fn consequence_fields(consequence: &Consequence) -> Fields {
 }
 
 fn salvageable_batch_fields(batch: &SalvageableBatch) -> Fields {
-    let (first, last) = batch.offsets;
+    let (first, last) = batch.first_and_last_offset;
     Fields::new()
         .with("position", batch.position)
         .with("bytes", ByteSize(batch.bytes))
@@ -138,7 +141,7 @@ fn salvageable_batch_fields(batch: &SalvageableBatch) -> Fields {
         .with("lastOffset", last)
         .with("epoch", batch.epoch)
         .with("records", batch.records)
-        .with("crc", batch.crc.map(i64::from))
+        .with("crc", batch.verified_crc.map(i64::from))
 }
 
 /// Writes a record's value in hex, truncated if long. With a bad CRC the type may be corrupt too, so the value is

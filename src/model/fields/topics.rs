@@ -74,7 +74,7 @@ pub(super) static PARTITION: &[Field] = &[
     Field::new("elr", T::Numbers, "broker ids", "eligible leader replicas").broker_list(BrokerList::Elr),
     Field::new("lastKnownElr", T::Numbers, "broker ids", "last known eligible leader replicas")
         .broker_list(BrokerList::LastKnownElr),
-    Field::new("directories", T::Uuids, "", "log directory of each replica").directories(),
+    Field::new("directories", T::Uuids, "", "log directory of each replica").directory_list(),
     Field::text("leaderRecoveryState", "RECOVERED, or RECOVERING after an unclean election")
         .one_of(|| vec!["RECOVERED", "RECOVERING"])
         .read(|o, to| to.put(o.partition().map(|p| if p.is_recovering() { "RECOVERING" } else { "RECOVERED" }))),
@@ -122,7 +122,7 @@ fn mirror<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, MirrorState)> {
         ObjectData::TopicMirrorRecord(record) => record,
         _ => None,
     };
-    object.records().mirror(record?)
+    object.records().mirror_name_and_state(record?)
 }
 
 fn write_partition_count(object: &Object<'_>, to: &mut dyn ValueSink, predicate: impl Fn(&Partition) -> bool) {

@@ -17,16 +17,16 @@ pub(crate) fn admin_endpoints(image: &Image) -> Endpoints {
 fn voter_address(image: &Image, id: NodeId) -> Option<String> {
     let voter = image.quorum().voters().and_then(|set| set.voters.iter().find(|voter| voter.id == id));
     if let Some(endpoint) = voter.and_then(|voter| voter.endpoints.first()) {
-        return checked_address(&endpoint.host, endpoint.port);
+        return address_if_valid_host(&endpoint.host, endpoint.port);
     }
     registered_address(image, image.cluster().controllers().get(&id.0)?.registration)
 }
 
 fn registered_address(image: &Image, registration: RecordRef) -> Option<String> {
-    image.records().addresses(registration).first().and_then(|(host, port)| checked_address(host, *port))
+    image.records().listener_addresses(registration).first().and_then(|(host, port)| address_if_valid_host(host, *port))
 }
 
 /// `None` if the host has characters that no host name has.
-fn checked_address(host: &str, port: u16) -> Option<String> {
+fn address_if_valid_host(host: &str, port: u16) -> Option<String> {
     host.chars().all(|c| c.is_alphanumeric() || ".-_:%[]".contains(c)).then(|| format!("{host}:{port}"))
 }

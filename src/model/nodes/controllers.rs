@@ -21,7 +21,7 @@ named! {
         /// A voter that is not the leader.
         Voter = "voter",
         /// The files do not name the voters.
-        Registered = "registered",
+        RoleUnknown = "registered",
         /// Registered, but not among the voters.
         NotAVoter = "not a voter",
         /// Decommissioned, and yet a voter: it is ignored in decisions about levels that it must be able to read.
@@ -92,7 +92,7 @@ impl ControllerLifecycle {
                 (Some(true), false) => ControllerState::Decommissioned,
                 (_, true) if leadership.is_some() => ControllerState::Leader,
                 (_, true) => ControllerState::Voter,
-                (Some(false), false) if voters.is_empty() => ControllerState::Registered,
+                (Some(false), false) if voters.is_empty() => ControllerState::RoleUnknown,
                 (Some(false), false) => ControllerState::NotAVoter,
                 (None, false) => ControllerState::Removed,
             };
@@ -131,7 +131,7 @@ impl ControllerLifecycle {
         let blocked = levels.as_deref().unwrap_or("levels that it does not know");
         Some(match (self.state, self.range_form?) {
             (ControllerState::Leader | ControllerState::Voter | ControllerState::Removed, _) => return None,
-            (ControllerState::Registered | ControllerState::NotAVoter, form) => match form {
+            (ControllerState::RoleUnknown | ControllerState::NotAVoter, form) => match form {
                 FeatureRangeForm::Kept => format!("blocks {blocked}"),
                 FeatureRangeForm::Permissive => "blocks nothing: it claims every level".to_owned(),
                 FeatureRangeForm::Missing => "blocks every upgrade".to_owned(),
@@ -148,7 +148,7 @@ impl ControllerLifecycle {
     }
 
     /// What can be done about a registration that is no longer needed, as a sentence.
-    pub(crate) fn next_step(&self) -> Option<&'static str> {
+    pub(crate) fn cleanup_advice(&self) -> Option<&'static str> {
         Some(match self.state {
             ControllerState::DecommissionedVoter => "Restart it so that it counts again, or remove it from the voters.",
             ControllerState::Decommissioned if self.can_unregister => "It can be unregistered now.",
@@ -165,7 +165,7 @@ impl ControllerState {
         match self {
             Self::Leader | Self::Voter => event == ControllerEvent::AddedAsVoter,
             Self::Decommissioned | Self::DecommissionedVoter => event == ControllerEvent::Decommissioned,
-            Self::Registered | Self::NotAVoter | Self::Removed => true,
+            Self::RoleUnknown | Self::NotAVoter | Self::Removed => true,
         }
     }
 }

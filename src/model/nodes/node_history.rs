@@ -15,7 +15,7 @@ use std::fmt;
 use std::sync::Arc;
 
 /// How many events are kept per node.
-const MAX_EVENTS: usize = 64;
+const MAX_EVENTS_PER_NODE: usize = 64;
 
 /// When something happened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -105,7 +105,7 @@ impl NodeHistory {
 
     /// Since when a broker has reported its current value for a key, and the setting that it reported before. The time
     /// is an upper bound if the broker has never reported another value.
-    pub(crate) fn static_config_change(&self, broker: i32, key: &str) -> Option<(EventTime, Option<Setting>)> {
+    pub(crate) fn last_static_config_change(&self, broker: i32, key: &str) -> Option<(EventTime, Option<Setting>)> {
         let setting = |record: RecordRef| {
             let configs = RecordResolver::from_log(&self.log).broker_record(record)?.static_configs.present()?;
             let config = configs.iter().find(|config| config.name == *key)?;
@@ -142,7 +142,7 @@ impl NodeHistory {
         )
     }
 
-    fn add(&mut self, controller: i32, event: ControllerEvent, since: EventTime) {
+    fn add_controller_event(&mut self, controller: i32, event: ControllerEvent, since: EventTime) {
         push_bounded(self.controller_events.entry(controller).or_default(), (event, since));
     }
 
@@ -151,14 +151,14 @@ impl NodeHistory {
         // The first voter set in a log that was cleaned may be much older than its record.
         since.is_exact &= !before.is_empty() || self.log.first_applied_offset() <= Offset(0);
         for added in voters.difference(&before) {
-            self.add(added.0, ControllerEvent::AddedAsVoter, since);
+            self.add_controller_event(added.0, ControllerEvent::AddedAsVoter, since);
         }
         for removed in before.difference(&voters) {
-            self.add(removed.0, ControllerEvent::RemovedAsVoter, since);
+            self.add_controller_event(removed.0, ControllerEvent::RemovedAsVoter, since);
         }
     }
 
-    fn register_broker(&mut self, broker: i32, record: RecordRef) {
+    fn track_static_configs(&mut self, broker: i32, record: RecordRef) {
         let records = RecordResolver::from_log(&self.log);
         let configs = |record: RecordRef| {
             let configs = records.broker_record(record)?.static_configs.present()?;
@@ -179,7 +179,7 @@ pub(crate) fn max_metadata_version(registration: &RegisterControllerRecord<'_>) 
 }
 
 fn push_bounded<T>(events: &mut VecDeque<T>, event: T) {
-    if events.len() == MAX_EVENTS {
+    if events.len() == MAX_EVENTS_PER_NODE {
         events.pop_front();
     }
     events.push_back(event);
@@ -195,7 +195,7 @@ impl Observer for &mut NodeHistory {
         let since = || log.origin(record).as_ref().map(EventTime::from);
         match change {
             Change::Broker { id, after: Some(broker), .. } if broker.registration == record => {
-                self.register_broker(*id, record)
+                self.track_static_configs(*id, record)
             }
             Change::Controller { id, before, after } => {
                 let [before, after] =
@@ -210,7 +210,7 @@ impl Observer for &mut NodeHistory {
                     (Some(_), None) => ControllerEvent::Unregistered,
                     _ => return,
                 };
-                since().into_iter().for_each(|since| self.add(*id, event, since));
+                since().into_iter().for_each(|since| self.add_controller_event(*id, event, since));
             }
             Change::Voters { after, .. } => {
                 self.has_dynamic_quorum = true;

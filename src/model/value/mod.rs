@@ -320,7 +320,7 @@ impl PartialEq for Value {
 }
 
 /// The names of reserved directory ids (`DirectoryId`).
-pub(crate) fn directory_name(id: Uuid) -> Option<&'static str> {
+pub(crate) fn reserved_directory_name(id: Uuid) -> Option<&'static str> {
     match id {
         Uuid::ZERO => Some("MIGRATING"),
         Uuid::UNASSIGNED => Some("UNASSIGNED"),

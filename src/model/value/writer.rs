@@ -1,6 +1,6 @@
 //! Single-line formatting of values.
 
-use super::{Value, ValueSink, directory_name, format_version_range};
+use super::{Value, ValueSink, format_version_range, reserved_directory_name};
 use crate::base::text::{Append as _, ByteSize, JavaDouble, Thousands, escape, is_plain_ascii};
 use crate::kafka::{codes, secrets};
 use crate::record::Array;
@@ -116,7 +116,7 @@ impl ValueSink for ValueWriter<'_> {
             Value::Count(number) | Value::Size(number) if is_machine_readable => out.number(*number),
             Value::Time(time) if time.0 >= 0 => quote_if_json(format, out, |out| out.time(*time)),
             Value::Uuid(id) => quote_if_json(format, out, |out| out.id(*id)),
-            Value::Directory(id) => match directory_name(*id) {
+            Value::Directory(id) => match reserved_directory_name(*id) {
                 Some(name) if !is_machine_readable => out.add(name),
                 _ => quote_if_json(format, out, |out| out.id(*id)),
             },

@@ -1,7 +1,7 @@
 //! Dynamic configs and quotas.
 
 use super::RevertPhase::{Configs, Quotas};
-use super::{Difference, FILE_PLACEHOLDER, RevertCommand, RevertPhase, RevertPlanner, RevertStep};
+use super::{Difference, RevertCommand, RevertPhase, RevertPlanner, RevertStep, TEMP_FILE_VARIABLE};
 use crate::base::text::JavaDouble;
 use crate::image::{ConfigResource, QuotaEntity};
 use crate::kafka::admin_commands::{AdminCommand, ConfigChange};
@@ -123,7 +123,7 @@ pub(super) fn alter_configs_step(
     let change = ConfigChange {
         entity: target.to_vec(),
         set: set.iter().filter(|_| file.is_none()).map(|(key, value)| (key.to_string(), value.clone())).collect(),
-        add_config_file: file.as_ref().map(|_| FILE_PLACEHOLDER.to_owned()),
+        add_config_file: file.as_ref().map(|_| TEMP_FILE_VARIABLE.to_owned()),
         delete: delete.iter().map(ToString::to_string).collect(),
         is_sent_to_controllers: false,
     };

@@ -20,12 +20,12 @@ use std::collections::BTreeMap;
 use topics::TopicChanges;
 
 /// The shell word by which a command names its file. The script must set the variable.
-pub(crate) const FILE_PLACEHOLDER: &str = "\"$file\"";
+pub(crate) const TEMP_FILE_VARIABLE: &str = "\"$file\"";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct RevertCommand {
     pub admin: AdminCommand,
-    /// What the [`FILE_PLACEHOLDER`] must contain, if the command reads one.
+    /// What the [`TEMP_FILE_VARIABLE`] must contain, if the command reads one.
     pub file_content: Option<String>,
     /// Whether it deletes data or an identity that cannot be recovered.
     pub is_destructive: bool,
@@ -38,7 +38,7 @@ impl RevertCommand {
         let argv = self.admin.argv(&[CONNECTION]);
         // A name may look like a placeholder, but it follows the connection and precedes the file.
         let connection = argv.iter().position(|word| word == CONNECTION);
-        let file = self.file_content.as_ref().and_then(|_| argv.iter().rposition(|word| word == FILE_PLACEHOLDER));
+        let file = self.file_content.as_ref().and_then(|_| argv.iter().rposition(|word| word == TEMP_FILE_VARIABLE));
         let is_placeholder = |index| [connection, file].contains(&Some(index));
         let quote =
             |(index, word): (_, &String)| if is_placeholder(index) { word.clone() } else { shell_quote(word).into() };
@@ -66,7 +66,7 @@ named! {
     /// The phases of a restore, in execution order.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
     pub(crate) enum RevertPhase {
-        ManualNodes = "nodes to restore by hand",
+        RestoreNodesByHand = "nodes to restore by hand",
         RaiseFeatures = "feature levels to raise",
         DeleteTopics = "topics to delete",
         CreateTopics = "topics and partitions to create",

@@ -1,6 +1,6 @@
 //! Restore steps for feature levels, brokers, controllers, voters and static configs.
 
-use super::RevertPhase::{LowerFeatures, ManualNodes, RaiseFeatures, UnregisterNodes, Unrestorable, Voters};
+use super::RevertPhase::{LowerFeatures, RaiseFeatures, RestoreNodesByHand, UnregisterNodes, Unrestorable, Voters};
 use super::{Difference, RevertPlanner, RevertStep, describe_former_values, format_manual_command};
 use crate::base::ids::NodeId;
 use crate::diff::Action;
@@ -42,10 +42,10 @@ impl RevertPlanner<'_> {
                 self.add_note(UnregisterNodes, difference, message);
                 self.add_destructive(UnregisterNodes, AdminCommand::UnregisterBroker(NodeId(id)));
             }
-            Action::Removed => self.add_note(ManualNodes, difference, "start it, and it registers itself"),
+            Action::Removed => self.add_note(RestoreNodesByHand, difference, "start it, and it registers itself"),
             _ => {
                 if difference.became_true("fenced") {
-                    self.add_note(ManualNodes, difference, "it is fenced: start it");
+                    self.add_note(RestoreNodesByHand, difference, "it is fenced: start it");
                 }
                 self.add_registration_note(difference);
             }
@@ -57,7 +57,7 @@ impl RevertPlanner<'_> {
         let has_note = |name: &str| name == "decommissioned" || (name == "fenced" && difference.became_true(name));
         let former = describe_former_values(difference, |name| !has_note(name));
         if !former.is_empty() {
-            self.add_note(ManualNodes, difference, format!("reported by the node itself: {former}"));
+            self.add_note(RestoreNodesByHand, difference, format!("reported by the node itself: {former}"));
         }
     }
 
@@ -83,14 +83,18 @@ impl RevertPlanner<'_> {
                     self.add_destructive(UnregisterNodes, AdminCommand::UnregisterController(NodeId(id)));
                 }
             }
-            Action::Removed => self.add_note(ManualNodes, difference, "start it, and it registers itself"),
+            Action::Removed => self.add_note(RestoreNodesByHand, difference, "start it, and it registers itself"),
             _ => {
                 if difference.became_true("decommissioned") {
-                    self.add_note(ManualNodes, difference, "it was decommissioned: start it, and it registers itself");
+                    self.add_note(
+                        RestoreNodesByHand,
+                        difference,
+                        "it was decommissioned: start it, and it registers itself",
+                    );
                 } else if difference.field("decommissioned").is_some() {
                     let command = format_manual_command(&AdminCommand::DecommissionController(NodeId(id)));
                     let message = format!("it was decommissioned before; on patched Kafka run {command}");
-                    self.add_note(ManualNodes, difference, message);
+                    self.add_note(RestoreNodesByHand, difference, message);
                 }
                 self.add_registration_note(difference);
             }
@@ -127,6 +131,6 @@ impl RevertPlanner<'_> {
             Some(Value::Null) => format!("not set in the file of broker {id}: {key}"),
             Some(value) => format!("in the file of broker {id}: {key}={}", value.inline()),
         };
-        self.add_note(ManualNodes, difference, message);
+        self.add_note(RestoreNodesByHand, difference, message);
     }
 }

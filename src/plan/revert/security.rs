@@ -89,7 +89,7 @@ fn acl_binding(image: &Image, record: RecordRef) -> Result<AclBinding, &'static 
         AclResourceType::USER => ("--user-principal", Some(resource)),
         _ => return Err("Kafka's tools do not support this resource type"),
     };
-    Ok(AclBinding { resource, is_prefixed, is_allow: allows, principal, host, operation })
+    Ok(AclBinding { resource_option: resource, is_prefixed, is_allow: allows, principal, host, operation })
 }
 
 /// The name Kafka's tools use for an operation, or `None` if the resource type does not support it.

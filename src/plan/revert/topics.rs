@@ -1,7 +1,7 @@
 //! Restore steps for topics, partitions, replica assignments and leaders.
 
 use super::RevertPhase::{CreateTopics, DeleteTopics, ElectLeaders, MoveReplicas, Unrestorable};
-use super::{Difference, FILE_PLACEHOLDER, RevertCommand, RevertPlanner, RevertStep};
+use super::{Difference, RevertCommand, RevertPlanner, RevertStep, TEMP_FILE_VARIABLE};
 use crate::base::ids::Uuid;
 use crate::base::text::counted;
 use crate::diff::{Action, format_ids};
@@ -42,7 +42,7 @@ const MAX_ARGUMENT_LEN: usize = 100_000;
 
 impl TopicChanges {
     fn entry(&mut self, difference: &Difference, topic: Uuid) -> Option<&mut TopicChange> {
-        let Some(name) = &difference.topic else {
+        let Some(name) = &difference.topic_name else {
             self.ambiguous_topic_paths.insert(Id::Topic(topic).path(None));
             return None;
         };
@@ -90,7 +90,7 @@ impl PartitionsFile {
     }
 
     fn into_step(self, command: fn(String) -> AdminCommand) -> Option<RevertStep> {
-        let (admin, file_content) = (command(FILE_PLACEHOLDER.to_owned()), Some(self.text + "\n]}\n"));
+        let (admin, file_content) = (command(TEMP_FILE_VARIABLE.to_owned()), Some(self.text + "\n]}\n"));
         (!self.is_empty).then_some(RevertStep::Run(RevertCommand { admin, file_content, is_destructive: false }))
     }
 }

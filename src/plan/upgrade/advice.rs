@@ -82,13 +82,13 @@ impl Adviser<'_> {
             Some(remedy) if remedy.actions.is_empty() || remedy.turns_into_downgrade() => return Vec::new(),
             Some(remedy) => remedy.edited_changes(self.request),
         };
-        let metadata_only = self.request.uses_pre_4_0_cli(self.cluster.active_controller.release);
+        let metadata_only = self.request.uses_pre_4_0_tool(self.cluster.active_controller.release);
         let command = |update: UpgradeType| {
             let levels = changes.iter().filter(|change| change.kind == update);
             let levels: Vec<_> = levels.map(|FeatureChange { feature, level, .. }| (feature.clone(), *level)).collect();
             let command = match self.request.release_as_typed.clone().filter(|_| changes == self.request.changes) {
                 _ if levels.is_empty() => return None,
-                Some(version) => AdminCommand::UpdateRelease { update, version, metadata_only },
+                Some(version) => AdminCommand::UpdateFeaturesToRelease { update, version, metadata_only },
                 None => AdminCommand::UpdateFeatures(update, levels),
             };
             Some(command.command(self.endpoints))
@@ -107,7 +107,7 @@ impl Adviser<'_> {
         let mut tasks: BTreeMap<NodeTask, Vec<BlockingNode>> = BTreeMap::new();
         let mut add = |task, node| tasks.entry(task).or_default().push(cluster.resolve_active_controller(node));
         let mut needed_release = String::new();
-        let voters = cluster.voters();
+        let voters = cluster.live_and_static_voters();
         for action in &remedy.actions {
             match action {
                 RemedyAction::RunRelease { node, release } => {
@@ -145,7 +145,10 @@ impl Adviser<'_> {
                         fixes.push(Fix::new(format!("upgrade all nodes to Kafka {release}, and no further")));
                     }
                     let raise = format!("raise {METADATA_VERSION} to that of Kafka {release}");
-                    fixes.push(self.fix(raise, AdminCommand::UpgradeMetadata { release: release.to_string() }));
+                    fixes.push(self.fix_with_command(
+                        raise,
+                        AdminCommand::UpgradeMetadataVersion { release: release.to_string() },
+                    ));
                 }
                 RemedyAction::ChangeUpgradeType { .. } => {}
                 RemedyAction::AddFeature { feature, level } => {
@@ -190,7 +193,7 @@ impl Adviser<'_> {
                     replicas => format!("move {} away and remove it", counted(replicas, "replica", "replicas")),
                 };
                 let action = format!("start broker {id} on the new release; if it is gone, {remove}");
-                self.fix(action, AdminCommand::UnregisterBroker(NodeId(id)))
+                self.fix_with_command(action, AdminCommand::UnregisterBroker(NodeId(id)))
             }
             NodeTask::Decommission => self.retirement_fix(RetirementKind::Decommission, id),
             _ => self.retirement_fix(RetirementKind::Unregister, id),
@@ -212,13 +215,16 @@ impl Adviser<'_> {
         if retirement.is_impossible() {
             return steps;
         }
-        if self.cluster.voters().into_iter().eq([id]) {
+        if self.cluster.live_and_static_voters().into_iter().eq([id]) {
             steps.push(Fix::new("it is the only voter: add another controller to the quorum, and remove this one"));
         } else {
             let voters = self.image.quorum().voters().into_iter().flat_map(|set| &set.voters);
             steps.extend(voters.filter(|voter| voter.id == NodeId(id)).map(|voter| {
                 let action = format!("remove controller {id} from the voters, and stop it");
-                self.fix(action, AdminCommand::RemoveController { id: voter.id, directory_id: voter.directory_id })
+                self.fix_with_command(
+                    action,
+                    AdminCommand::RemoveController { id: voter.id, directory_id: voter.directory_id },
+                )
             }));
             let edit = format!("take controller {id} out of controller.quorum.voters on every node, and stop it");
             steps.extend(self.cluster.static_voters.ids.contains(&id).then(|| Fix::new(edit)));
@@ -232,10 +238,10 @@ impl Adviser<'_> {
             RetirementKind::Decommission => AdminCommand::DecommissionController(NodeId(id)),
             RetirementKind::Unregister => AdminCommand::UnregisterController(NodeId(id)),
         };
-        self.fix(format!("{kind} controller {id}"), command)
+        self.fix_with_command(format!("{kind} controller {id}"), command)
     }
 
-    fn fix(&self, action: String, command: AdminCommand) -> Fix {
+    fn fix_with_command(&self, action: String, command: AdminCommand) -> Fix {
         Fix::new(action).command(command.command(self.endpoints))
     }
 

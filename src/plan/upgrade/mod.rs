@@ -75,8 +75,10 @@ impl Preflight {
     }
 
     /// Whether kraft.version was asked for by name, from a release that accepts it and then ignores it.
-    pub(crate) fn has_no_effect(&self) -> bool {
-        self.request.release_level.is_none() && self.raises_kraft_version() && self.cluster.ignores_kraft_upgrade()
+    pub(crate) fn is_kraft_upgrade_ignored(&self) -> bool {
+        self.request.release_metadata_version.is_none()
+            && self.raises_kraft_version()
+            && self.cluster.ignores_kraft_upgrade()
     }
 
     /// Whether the request turns a static quorum into a dynamic one.
@@ -86,10 +88,10 @@ impl Preflight {
     }
 
     /// The steps that prepare and send the feature changes.
-    fn update_steps(&self) -> Vec<Fix> {
+    fn feature_update_steps(&self) -> Vec<Fix> {
         let Some(first) = self.variants.first() else { return Vec::new() };
         let mut steps = Vec::new();
-        if self.has_no_effect() {
+        if self.is_kraft_upgrade_ignored() {
             steps.push(Fix::new(format!("upgrade every node to Kafka {FIRST_KRAFT_UPGRADE_RELEASE} or later")));
         }
         let is_shared = |fix: &&Fix| self.variants.iter().all(|answer| answer.fixes.contains(fix));
@@ -119,7 +121,7 @@ pub(crate) fn preflight(
     let image = state.image();
     let endpoints = &admin_endpoints(image);
     let mut cluster = ClusterFeatures::from_image(image, overrides);
-    let request = request.clone().adjust_for_cli(cluster.active_controller.release);
+    let request = request.clone().adjust_for_features_tool(cluster.active_controller.release);
     let retirements: Vec<_> =
         request.retirements.iter().map(|&(kind, id)| Retirement::decide(kind, id, &mut cluster)).collect();
     let adviser = Adviser { image, cluster: &cluster, request: &request, endpoints };
@@ -133,10 +135,10 @@ pub(crate) fn preflight(
     let losses = find_downgrade_losses(image, &cluster, &request);
     let mut preflight =
         Preflight { accepted: None, safe, request, cluster, retirements, variants, configs, losses, notes, steps };
-    let accepted = accepted && !preflight.has_no_effect();
+    let accepted = accepted && !preflight.is_kraft_upgrade_ignored();
     preflight.accepted = (!accepted || state.unapplied().count == 0).then_some(accepted);
     if !preflight.retirements.iter().any(Retirement::is_impossible) {
-        preflight.steps.extend(preflight.update_steps());
+        preflight.steps.extend(preflight.feature_update_steps());
     }
     preflight
 }
@@ -145,7 +147,7 @@ fn decide_for_variant(adviser: &Adviser<'_>, variant: KafkaVariant) -> VariantVe
     let Adviser { image, cluster, request, .. } = *adviser;
     let verdicts = decide_updates(cluster, &request.changes, variant);
     let accepted = verdicts.iter().all(FeatureVerdict::is_accepted);
-    let skips = variant == KafkaVariant::Patched && cluster.checks_controllers();
+    let skips = variant == KafkaVariant::Patched && cluster.checks_controller_ranges();
     let leader = cluster.active_controller.id();
     let skipped = cluster.controllers.values().filter(|c| skips && c.decommissioned && Some(c.id) != leader);
     let remedy = (!accepted).then(|| find_remedy(cluster, request, variant));

@@ -72,7 +72,7 @@ pub(crate) fn find_remedy(start: &ClusterFeatures, request: &Request, variant: K
     let (mut cluster, mut changes) = (start.clone(), request.changes.clone());
     let mut actions = Vec::new();
     let upgrades = changes.iter().filter(|change| change.kind == UpgradeType::Upgrade);
-    let needed_release = upgrades.filter_map(FeatureChange::first_release).max();
+    let needed_release = upgrades.filter_map(FeatureChange::first_supporting_release).max();
     if cluster.has_unfinished_migration && needed_release.is_some_and(|release| release.major >= 4) {
         actions.push(RemedyAction::FinishMigration);
     }
@@ -165,7 +165,7 @@ fn find_request_edits(verdicts: &[FeatureVerdict], request: &Request) -> Vec<Rem
         });
         // A release implies features that the user may not want; only metadata.version is essential.
         let is_optional = request.changes.len() > 1 && feature != METADATA_VERSION;
-        if is_optional && (is_unfixable || corrected_kind.is_some() && request.release_level.is_some()) {
+        if is_optional && (is_unfixable || corrected_kind.is_some() && request.release_metadata_version.is_some()) {
             actions.push(RemedyAction::DropFeature { feature });
             continue;
         }
@@ -281,22 +281,24 @@ impl RemedyAction {
                 let ranges = release_ranges(*release);
                 match *node {
                     BlockingNode::ActiveController => {
-                        cluster.active_controller.ranges = ranges;
+                        cluster.active_controller.supported_ranges = ranges;
                         cluster.active_controller.release = Some(*release);
                     }
-                    BlockingNode::Broker(id) => cluster.brokers.entry(id).or_default().ranges = ranges,
+                    BlockingNode::Broker(id) => cluster.brokers.entry(id).or_default().supported_ranges = ranges,
                     BlockingNode::Controller(id) => {
-                        cluster.controllers.insert(id, RegisteredNode { id, ranges, ..RegisteredNode::default() });
+                        cluster
+                            .controllers
+                            .insert(id, RegisteredNode { id, supported_ranges: ranges, ..RegisteredNode::default() });
                     }
                 }
             }
             Self::IntermediateUpgrade { release, is_newer } => {
                 cluster.metadata_version = levels::latest_production_level(*release);
                 if *is_newer {
-                    cluster.active_controller.ranges = release_ranges(*release);
+                    cluster.active_controller.supported_ranges = release_ranges(*release);
                     cluster.active_controller.release = Some(*release);
                     for broker in cluster.brokers.values_mut() {
-                        broker.ranges = release_ranges(*release);
+                        broker.supported_ranges = release_ranges(*release);
                     }
                 }
             }

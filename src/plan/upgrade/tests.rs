@@ -58,11 +58,11 @@ fn impossible_requests_have_no_remedy() {
 #[test]
 fn remedy_drops_features_implied_by_release() {
     let mut cluster = cluster(24);
-    cluster.features.insert("group.version".into(), 1);
+    cluster.other_feature_levels.insert("group.version".into(), 1);
     let request = Request::parse(&["4.0-IV1".to_owned()], UpgradeType::SafeDowngrade).unwrap();
     // transaction.version 0 and group.version 1 are the current levels, so nothing is raised.
     assert!(refusals(&cluster, &request.changes, KafkaVariant::Stock).is_empty());
-    cluster.features.clear();
+    cluster.other_feature_levels.clear();
     let found = find_remedy(&cluster, &request, KafkaVariant::Stock);
     let left_out = RemedyAction::DropFeature { feature: "group.version".into() };
     assert_eq!(found.actions, [left_out]);
@@ -115,10 +115,10 @@ impl Random {
         }
         if self.below(3) == 0 {
             cluster.active_controller.release = Some(R40);
-            cluster.active_controller.ranges = release_ranges(R40);
+            cluster.active_controller.supported_ranges = release_ranges(R40);
         }
         if self.below(2) == 0 {
-            cluster.features.insert("group.version".into(), 1);
+            cluster.other_feature_levels.insert("group.version".into(), 1);
         }
         cluster
     }

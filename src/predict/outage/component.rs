@@ -112,7 +112,7 @@ impl FailedComponents {
                 Component::Directory(id) => {
                     let is_log_dir = broker_log_dirs(image).any(|(_, all)| all.contains(id));
                     failed.directories.extend(is_log_dir.then_some(*id));
-                    let voter = find_voter(image, *id);
+                    let voter = find_voter_by_directory(image, *id);
                     failed.controllers.extend(voter);
                     // Kafka: ReplicaManager.handleLogDirFailure halts the process that has its metadata there.
                     failed.brokers.extend(voter.filter(is_broker));
@@ -158,7 +158,7 @@ fn broker_log_dirs(image: &Image) -> impl Iterator<Item = (i32, Vec<Uuid>)> {
 }
 
 /// The voter that has its metadata log in a directory.
-fn find_voter(image: &Image, directory: Uuid) -> Option<i32> {
+fn find_voter_by_directory(image: &Image, directory: Uuid) -> Option<i32> {
     let voters = &image.quorum().voters()?.voters;
     let voter = voters.iter().find(|voter| voter.directory_id == directory)?;
     (!directory.is_reserved()).then_some(voter.id.0)

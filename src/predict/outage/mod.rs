@@ -176,7 +176,7 @@ impl<'a> Outage<'a> {
         }
         self.touched += 1;
         let outcome = self.elect_leader(topic, view);
-        let min_isr = self.min_isr.value(topic, partition);
+        let min_isr = self.min_isr.for_partition(topic, partition);
         let is_under_min_isr = |count: usize| i32::try_from(count).unwrap_or(i32::MAX) < min_isr.0;
         let leader = outcome.leader;
         let impact = if partition.is_offline() {
@@ -294,7 +294,7 @@ fn predict_quorum(image: &Image, failed: &FailedComponents) -> QuorumOutcome {
         count if count < majority => Some(false),
         count => (count - unknown_rack.len() >= majority).then_some(true),
     };
-    let leader_gone = match image.quorum().leaders().last().map(|last| last.leader.0) {
+    let leader_gone = match image.quorum().leader_history().last().map(|last| last.leader.0) {
         Some(id) if failed.unknown_rack.contains(&id) => None,
         leader => Some(leader.is_some_and(|id| failed.controllers.contains(&id))),
     };

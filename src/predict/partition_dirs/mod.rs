@@ -123,7 +123,7 @@ pub struct MissingReplica {
 pub(crate) struct AbsentDirReplicas {
     pub count: u64,
     /// The first few partitions with no other complete replica.
-    pub lost_last_replicas: Vec<String>,
+    pub first_lost_partitions: Vec<String>,
 }
 
 /// What a node's log directories hold and lack, compared with the metadata.
@@ -361,8 +361,8 @@ impl ReplicaInventory {
                 if !incomplete.contains(&key) && !here.contains(&directory) && registered_dirs.contains(&directory) {
                     let absent_dir = self.absent_dirs.entry(directory).or_default();
                     absent_dir.count += 1;
-                    if absent_dir.lost_last_replicas.len() < MAX_LISTED && recovery == ReplicaRecovery::Lost {
-                        absent_dir.lost_last_replicas.push(format!("{}-{}", topic.name(), partition.id()));
+                    if absent_dir.first_lost_partitions.len() < MAX_LISTED && recovery == ReplicaRecovery::Lost {
+                        absent_dir.first_lost_partitions.push(format!("{}-{}", topic.name(), partition.id()));
                     }
                     continue;
                 }

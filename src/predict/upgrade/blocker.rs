@@ -66,7 +66,7 @@ pub(crate) fn find_blockers(
     variant: KafkaVariant,
     verdicts: &[FeatureVerdict],
 ) -> Vec<Blocker> {
-    let (voters, down) = (cluster.voters(), cluster.down_brokers());
+    let (voters, down) = (cluster.live_and_static_voters(), cluster.down_brokers());
     let mut seen = BTreeSet::new();
     let mut blockers = Vec::new();
     for (verdict, refusal) in verdicts.iter().flat_map(|v| v.refusals.iter().map(move |refusal| (v, refusal))) {
@@ -95,9 +95,9 @@ pub(crate) fn find_blockers(
         }
         let registered = cluster.registered_node(node).filter(|_| cause != BlockerCause::Software);
         let (ranges, release) = if refused_by == BlockingNode::ActiveController {
-            (Some(&cluster.active_controller.ranges), cluster.active_controller.release)
+            (Some(&cluster.active_controller.supported_ranges), cluster.active_controller.release)
         } else {
-            (registered.map(|own| &own.ranges), registered.and_then(|own| own.release()))
+            (registered.map(|own| &own.supported_ranges), registered.and_then(|own| own.inferred_release()))
         };
         let status = match (node, registered) {
             (BlockingNode::Broker(id), _) if down.contains(&id) => Some(NodeStatus::Down),
@@ -110,7 +110,7 @@ pub(crate) fn find_blockers(
             _ => None,
         };
         let registration = registered.and_then(|registered| registered.registration);
-        let addresses = registration.into_iter().flat_map(|record| image.records().addresses(record));
+        let addresses = registration.into_iter().flat_map(|record| image.records().listener_addresses(record));
         blockers.push(Blocker {
             variant,
             node,

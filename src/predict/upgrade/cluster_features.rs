@@ -20,9 +20,9 @@ pub(crate) const FIRST_KRAFT_UPGRADE_RELEASE: Release = Release::new(4, 1);
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClusterOverrides {
     /// The release of the active controller.
-    pub release: Option<Release>,
+    pub active_controller_release: Option<Release>,
     /// The static voters and where they come from.
-    pub voters: Option<(Vec<i32>, VoterSource)>,
+    pub static_voters: Option<(Vec<i32>, VoterSource)>,
     /// Whether an earlier state was requested, to which the files next to the log do not apply.
     pub is_past_state: bool,
 }
@@ -64,7 +64,7 @@ pub struct ActiveController {
     pub release: Option<Release>,
     /// What its software supports.
     #[serde(skip)]
-    pub ranges: Arc<SupportedRanges>,
+    pub supported_ranges: Arc<SupportedRanges>,
     /// How the release was determined.
     pub source: RangeSource,
 }
@@ -129,7 +129,7 @@ pub struct ClusterFeatures {
     pub kraft_version: i16,
     /// Other finalized features.
     #[serde(skip)]
-    pub features: BTreeMap<Arc<str>, i16>,
+    pub other_feature_levels: BTreeMap<Arc<str>, i16>,
     /// Registered brokers.
     #[serde(skip)]
     pub brokers: BTreeMap<i32, RegisteredNode>,
@@ -176,7 +176,11 @@ impl ClusterFeatures {
         Self {
             metadata_version,
             kraft_version,
-            features: image.features().non_metadata_features().map(|(name, level, _)| (name.clone(), level)).collect(),
+            other_feature_levels: image
+                .features()
+                .non_metadata_features()
+                .map(|(name, level, _)| (name.clone(), level))
+                .collect(),
             active_controller: find_active_controller(image, &controllers, &brokers, overrides),
             brokers,
             controllers,
@@ -192,19 +196,19 @@ impl ClusterFeatures {
         match feature {
             METADATA_VERSION => self.metadata_version.unwrap_or(0),
             KRAFT_VERSION => self.kraft_version,
-            _ => self.features.get(feature).copied().unwrap_or(0),
+            _ => self.other_feature_levels.get(feature).copied().unwrap_or(0),
         }
     }
 
     /// The finalized levels that registrations are checked against, metadata.version first.
     pub(crate) fn finalized_levels(&self) -> impl Iterator<Item = (&str, i16)> {
-        let others = self.features.iter().map(|(name, level)| (&**name, *level));
+        let others = self.other_feature_levels.iter().map(|(name, level)| (&**name, *level));
         self.metadata_version.map(|level| (METADATA_VERSION, level)).into_iter().chain(others)
     }
 
     /// Whether controller registrations are checked. This depends on the level before the change.
     // Kafka: MetadataVersion.isControllerRegistrationSupported.
-    pub(crate) fn checks_controllers(&self) -> bool {
+    pub(crate) fn checks_controller_ranges(&self) -> bool {
         self.metadata_version.is_some_and(|level| level >= levels::CONTROLLER_REGISTRATION)
     }
 
@@ -228,7 +232,7 @@ impl ClusterFeatures {
     }
 
     /// The union of live and static voters.
-    pub(crate) fn voters(&self) -> BTreeSet<i32> {
+    pub(crate) fn live_and_static_voters(&self) -> BTreeSet<i32> {
         let live = self.live_voters.iter().flatten();
         live.chain(&self.static_voters.ids).copied().collect()
     }
@@ -238,7 +242,7 @@ impl ClusterFeatures {
     pub(crate) fn is_leader_checked_via_registration(&self) -> bool {
         match (self.active_controller.source, self.active_controller.id()) {
             (RangeSource::Brokers, Some(id)) => self.brokers.contains_key(&id),
-            (RangeSource::Controllers, None) => self.checks_controllers(),
+            (RangeSource::Controllers, None) => self.checks_controller_ranges(),
             _ => false,
         }
     }
@@ -266,13 +270,13 @@ impl ClusterFeatures {
 
     /// Whether a node is a live or static voter.
     pub(crate) fn is_voter(&self, id: i32) -> bool {
-        self.voters().contains(&id)
+        self.live_and_static_voters().contains(&id)
     }
 }
 
 /// The leader according to the log, or to `quorum-state` if that has a later epoch.
 fn find_leader(image: &Image, overrides: &ClusterOverrides) -> Option<Leader> {
-    let last = image.quorum().leaders().last().map(|l| Leader { id: l.leader.0, epoch: l.epoch });
+    let last = image.quorum().leader_history().last().map(|l| Leader { id: l.leader.0, epoch: l.epoch });
     let state =
         image.log().side_files().quorum_state.as_ref().filter(|s| !overrides.is_past_state && s.leader_id.0 >= 0);
     let state = state.map(|state| Leader { id: state.leader_id.0, epoch: state.leader_epoch });
@@ -286,16 +290,16 @@ fn find_active_controller(
     overrides: &ClusterOverrides,
 ) -> ActiveController {
     let leader = find_leader(image, overrides);
-    let has_real_ranges = |node: &&RegisteredNode| !node.has_unbounded_ranges() && !node.ranges.is_empty();
-    let from_node = |node: &RegisteredNode, source| (node.release(), node.ranges.clone(), source);
+    let has_real_ranges = |node: &&RegisteredNode| !node.has_unbounded_ranges() && !node.supported_ranges.is_empty();
+    let from_node = |node: &RegisteredNode, source| (node.inferred_release(), node.supported_ranges.clone(), source);
     let from_release =
         |release: Option<Release>, source| (release, release.map_or_else(Arc::default, release_ranges), source);
     let voters = image.quorum().voter_ids();
     let may_lead = |node: &&RegisteredNode| voters.is_empty() || voters.contains(&NodeId(node.id));
     let newest =
         controllers.values().filter(has_real_ranges).filter(may_lead).max_by_key(|c| c.range(METADATA_VERSION).1);
-    let (release, ranges, source) = if overrides.release.is_some() {
-        from_release(overrides.release, RangeSource::Given)
+    let (release, ranges, source) = if overrides.active_controller_release.is_some() {
+        from_release(overrides.active_controller_release, RangeSource::Given)
     } else if let Some(own) = leader.and_then(|leader| controllers.get(&leader.id)).filter(has_real_ranges) {
         from_node(own, RangeSource::Registration)
     } else if let Some(newest) = newest {
@@ -305,27 +309,28 @@ fn find_active_controller(
     } else {
         from_release(levels::releases().last().map(|(release, _)| release), RangeSource::NewestRelease)
     };
-    ActiveController { leader, release, ranges, source }
+    ActiveController { leader, release, supported_ranges: ranges, source }
 }
 
 /// The newest release among the brokers that are up, or else among all brokers.
 fn newest_release(brokers: &BTreeMap<i32, RegisteredNode>) -> Option<Release> {
-    let release = |broker: &RegisteredNode| broker.release().filter(|_| !broker.has_unbounded_ranges());
+    let release = |broker: &RegisteredNode| broker.inferred_release().filter(|_| !broker.has_unbounded_ranges());
     let up = brokers.values().filter(|broker| !broker.fenced).filter_map(release).max();
     up.or_else(|| brokers.values().filter_map(release).max())
 }
 
 fn find_static_voters(image: &Image, kraft_version: i16, overrides: &ClusterOverrides) -> StaticVoters {
-    if let Some((ids, source)) = &overrides.voters {
+    if let Some((ids, source)) = &overrides.static_voters {
         return StaticVoters { ids: ids.clone(), source: source.clone() };
     }
     // Kafka: LeaderState writes the voters that the leader knows, which in a static quorum come from its config.
     let is_static = kraft_version == 0 && image.quorum().voters().is_none();
     let quorum_state = image.log().side_files().quorum_state.as_ref().filter(|_| !overrides.is_past_state);
-    let (ids, source) = match (image.quorum().leaders().last(), quorum_state.and_then(|s| s.current_voters.as_ref())) {
-        (Some(last), _) if is_static => (&last.voters[..], VoterSource::LeaderChange),
-        (None, Some(ids)) if is_static => (&ids[..], VoterSource::QuorumState),
-        _ => (&[][..], VoterSource::Unknown),
-    };
+    let (ids, source) =
+        match (image.quorum().leader_history().last(), quorum_state.and_then(|s| s.current_voters.as_ref())) {
+            (Some(last), _) if is_static => (&last.voters[..], VoterSource::LeaderChange),
+            (None, Some(ids)) if is_static => (&ids[..], VoterSource::QuorumState),
+            _ => (&[][..], VoterSource::Unknown),
+        };
     StaticVoters { ids: ids.iter().map(|id| id.0).collect(), source }
 }

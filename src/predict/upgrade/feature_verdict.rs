@@ -151,11 +151,11 @@ fn check_support(cluster: &ClusterFeatures, change: &FeatureChange, kafka: Kafka
             refusals.push(Refusal::Unsupported { node, range });
         }
     };
-    check_range(BlockingNode::ActiveController, range(&cluster.active_controller.ranges, feature));
+    check_range(BlockingNode::ActiveController, range(&cluster.active_controller.supported_ranges, feature));
     for (id, broker) in &cluster.brokers {
         check_range(BlockingNode::Broker(*id), broker.range(feature));
     }
-    if !cluster.checks_controllers() {
+    if !cluster.checks_controller_ranges() {
         return;
     }
     let is_checked = |decommissioned: bool| kafka == KafkaVariant::Stock || !decommissioned;
@@ -216,7 +216,7 @@ fn check_kraft_version(
         } else {
             // Kafka: LeaderState needs an UpdateVoter request from every voter, which a static one sends from 4.1 on.
             let is_too_old = |id: &&i32| {
-                let release = cluster.controllers.get(id).and_then(|voter| voter.release());
+                let release = cluster.controllers.get(id).and_then(|voter| voter.inferred_release());
                 Some(**id) != cluster.active_controller.id()
                     && release.is_some_and(|release| release < FIRST_KRAFT_UPGRADE_RELEASE)
             };

@@ -20,7 +20,7 @@ pub struct RegisteredNode {
     /// Its `node.id`.
     pub id: i32,
     /// Without the decommission entry.
-    pub ranges: Arc<SupportedRanges>,
+    pub supported_ranges: Arc<SupportedRanges>,
     /// Controllers only.
     pub decommissioned: bool,
     /// Brokers only.
@@ -34,16 +34,16 @@ pub struct RegisteredNode {
 impl RegisteredNode {
     /// Whether any range extends to 32767, which no release registers on its own.
     pub(crate) fn has_unbounded_ranges(&self) -> bool {
-        self.ranges.values().any(|(_, max)| *max == i16::MAX)
+        self.supported_ranges.values().any(|(_, max)| *max == i16::MAX)
     }
 
     /// The range of a feature.
     pub(crate) fn range(&self, feature: &str) -> (i16, i16) {
-        range(&self.ranges, feature)
+        range(&self.supported_ranges, feature)
     }
 
     /// The oldest release that registers these levels of metadata.version.
-    pub(crate) fn release(&self) -> Option<Release> {
+    pub(crate) fn inferred_release(&self) -> Option<Release> {
         let (_, max) = self.range(METADATA_VERSION);
         // The upcoming release shares its first levels with the previous one, where they are unstable.
         levels::first_production_release(max)
@@ -86,7 +86,7 @@ pub(super) fn parse_registration<'a>(
             node.repeated_features.push(name);
         }
     }
-    RegisteredNode { ranges: Arc::new(ranges), ..node }
+    RegisteredNode { supported_ranges: Arc::new(ranges), ..node }
 }
 
 /// The ranges that a release registers.

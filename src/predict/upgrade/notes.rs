@@ -10,7 +10,7 @@ use crate::kafka::admin_commands::UpgradeType;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::features::{self, ELR_VERSION};
 use crate::kafka::levels::{self, METADATA_VERSION, MetadataVersionText};
-use crate::model::availability::MIN_ISR;
+use crate::model::availability::MIN_ISR_KEY;
 use serde::Serialize;
 
 /// Something to know about a request. `audit` reports what is wrong with the registrations themselves.
@@ -40,7 +40,7 @@ impl Note {
 }
 
 /// The config resource type of brokers.
-const BROKER: i8 = ConfigResourceType::BROKER.0;
+const BROKER_RESOURCE_TYPE: i8 = ConfigResourceType::BROKER.0;
 
 /// The first metadata.version of Kafka 4: 4.0-IV0.
 const FIRST_4X_LEVEL: i16 = 22;
@@ -54,19 +54,19 @@ pub(crate) fn collect_notes(
 ) -> Vec<Note> {
     let mut all = Vec::new();
     let mut add = |name, message| all.push(Note { name, message });
-    if let Some(missing) = image.log().find_missing_records() {
+    if let Some(missing) = image.log().find_record_loss_defect() {
         let location = &missing.location;
         let message = format!("missing records may change the answer ({location}: {})", missing.summary);
         add("records-missing", message + "; check a complete copy");
     }
     let current_level = MetadataVersionText(cluster.metadata_version.unwrap_or(0));
-    let (min, max) = range(&cluster.active_controller.ranges, METADATA_VERSION);
+    let (min, max) = range(&cluster.active_controller.supported_ranges, METADATA_VERSION);
     if cluster.metadata_version.is_some_and(|level| !(min..=max).contains(&level)) {
         let message =
             format!("the release of the active controller does not start at metadata.version {current_level}");
         add("finalized-out-of-range", message);
     }
-    if cluster.metadata_version.is_some() && !cluster.checks_controllers() {
+    if cluster.metadata_version.is_some() && !cluster.checks_controller_ranges() {
         let message = format!(
             "controllers do not register at metadata.version {current_level}, so Kafka does not check them: make sure that \
              each runs the new release"
@@ -89,7 +89,7 @@ pub(crate) fn collect_notes(
             );
             add("decommissioned-voter", message);
         }
-        if controller.decommissioned && controller.ranges.is_empty() {
+        if controller.decommissioned && controller.supported_ranges.is_empty() {
             let message = format!(
                 "controller {id} is decommissioned and lists no levels, so stock Kafka treats every feature as 0 to 0"
             );
@@ -109,7 +109,7 @@ pub(crate) fn collect_notes(
             add("refused-topic-config", message);
         }
         if feature == ELR_VERSION && change.level > 0 && cluster.level(feature) == 0 {
-            add("writes-min-isr", describe_elr_changes(image));
+            add("writes-min-isr", describe_min_isr_changes(image));
         }
         if feature != METADATA_VERSION && features::feature(feature).is_none() && cluster.level(feature) != 0 {
             let message = format!("no known release has {feature}: this build of Kafka may behave differently");
@@ -136,20 +136,20 @@ fn describe_invalid_topic_configs(image: &Image) -> Option<String> {
 
 /// Describes the config changes that Kafka makes when eligible leader replicas are enabled.
 // Kafka: ConfigurationControlManager.maybeGenerateElrSafetyRecords.
-fn describe_elr_changes(image: &Image) -> String {
+fn describe_min_isr_changes(image: &Image) -> String {
     let configs = image.configs();
     let has = |name: &str| {
-        let resource = ConfigResource { kind: BROKER, name: name.into() };
-        configs.get(&resource).is_some_and(|keys| keys.contains_key(MIN_ISR))
+        let resource = ConfigResource { kind: BROKER_RESOURCE_TYPE, name: name.into() };
+        configs.get(&resource).is_some_and(|keys| keys.contains_key(MIN_ISR_KEY))
     };
-    let own = configs
-        .iter()
-        .filter(|(resource, keys)| resource.kind == BROKER && !resource.name.is_empty() && keys.contains_key(MIN_ISR));
+    let own = configs.iter().filter(|(resource, keys)| {
+        resource.kind == BROKER_RESOURCE_TYPE && !resource.name.is_empty() && keys.contains_key(MIN_ISR_KEY)
+    });
     let brokers: Vec<String> = own.map(|(resource, _)| resource.name.to_string()).collect();
     let default = if has("") {
-        format!("the cluster's {MIN_ISR} stays")
+        format!("the cluster's {MIN_ISR_KEY} stays")
     } else {
-        format!("the active controller's {MIN_ISR} becomes the cluster's")
+        format!("the active controller's {MIN_ISR_KEY} becomes the cluster's")
     };
     let removed = match brokers.as_slice() {
         [] => String::new(),
@@ -160,12 +160,13 @@ fn describe_elr_changes(image: &Image) -> String {
 
 /// Reports the outcome for the other levels that an upcoming release may end up with.
 fn describe_candidate_levels(cluster: &ClusterFeatures, request: &Request, variants: &[KafkaVariant]) -> Option<Note> {
-    let requested = request.release_level?;
+    let requested = request.release_metadata_version?;
     let kind = request.changes.first()?.kind;
-    let candidates = request.candidate_levels.iter().filter_map(|&n| levels::level(n));
+    let candidates = request.next_release_levels.iter().filter_map(|&n| levels::level(n));
     let others = candidates.filter(|level| level.level != requested.level);
     let others = others.map(|level| {
-        let changes = Request::for_release(level, kind).adjust_for_cli(cluster.active_controller.release).changes;
+        let changes =
+            Request::for_release(level, kind).adjust_for_features_tool(cluster.active_controller.release).changes;
         let accepts = |variant| decide_updates(cluster, &changes, variant).iter().all(FeatureVerdict::is_accepted);
         let refusing: Vec<_> = variants.iter().filter(|variant| !accepts(**variant)).map(|v| v.name()).collect();
         let level = MetadataVersionText(level.level);

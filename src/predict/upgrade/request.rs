@@ -34,7 +34,7 @@ pub struct FeatureChange {
 
 impl FeatureChange {
     /// The first known release that supports the level, if any.
-    pub(crate) fn first_release(&self) -> Option<Release> {
+    pub(crate) fn first_supporting_release(&self) -> Option<Release> {
         if self.feature == METADATA_VERSION {
             return levels::first_production_release(self.level);
         }
@@ -53,11 +53,11 @@ pub struct Request {
     /// At most one per feature.
     pub changes: Vec<FeatureChange>,
     /// The release that they represent, when one was named.
-    pub release_level: Option<&'static Level>,
+    pub release_metadata_version: Option<&'static Level>,
     /// That release as it was spelled: `4.4` or `4.4-IV2`.
     pub release_as_typed: Option<String>,
     /// The candidate levels of an upcoming release whose level is not final.
-    pub candidate_levels: &'static [i16],
+    pub next_release_levels: &'static [i16],
 }
 
 impl Request {
@@ -75,7 +75,7 @@ impl Request {
             let mut request = parse_release(arg).map(|level| Self::for_release(level, kind))?;
             request.release_as_typed = Some(arg.clone());
             if arg.parse() == Ok(levels::NEXT_RELEASE) && levels::level_by_name(arg).is_none() {
-                request.candidate_levels = levels::NEXT_RELEASE_LEVELS;
+                request.next_release_levels = levels::NEXT_RELEASE_MAX_LEVELS;
             }
             return Ok(request);
         }
@@ -91,8 +91,8 @@ impl Request {
     }
 
     /// The request as `kafka-features.sh` would send it to an active controller of this release.
-    pub(crate) fn adjust_for_cli(mut self, running_release: Option<Release>) -> Self {
-        if self.uses_pre_4_0_cli(running_release) {
+    pub(crate) fn adjust_for_features_tool(mut self, running_release: Option<Release>) -> Self {
+        if self.uses_pre_4_0_tool(running_release) {
             self.changes.retain(|change| change.feature == METADATA_VERSION);
         }
         self
@@ -101,8 +101,8 @@ impl Request {
     /// Whether a release is requested with tools before 4.0, whose `upgrade --metadata` sets only metadata.version. The
     /// tools are assumed to be of the running or the requested release, whichever is newer.
     // Kafka: FeatureCommand of 3.9; KIP-1022 brought --release-version.
-    pub(crate) fn uses_pre_4_0_cli(&self, running_release: Option<Release>) -> bool {
-        let (Some(level), Some(_)) = (self.release_level, running_release) else { return false };
+    pub(crate) fn uses_pre_4_0_tool(&self, running_release: Option<Release>) -> bool {
+        let (Some(level), Some(_)) = (self.release_metadata_version, running_release) else { return false };
         running_release.max(levels::first_production_release(level.level)) < Some(RELEASE_VERSION_OPTION_SINCE)
     }
 
@@ -118,7 +118,7 @@ impl Request {
             .filter(|c| c.level > 0 || kind != UpgradeType::Upgrade);
         Self {
             changes: std::iter::once(change(METADATA_VERSION, level.level)).chain(others).collect(),
-            release_level: Some(level),
+            release_metadata_version: Some(level),
             release_as_typed: Some(level.name.to_owned()),
             ..Self::default()
         }
@@ -126,7 +126,7 @@ impl Request {
 }
 
 fn parse_release(arg: &str) -> Result<&'static Level, String> {
-    let level = levels::level_by_name(arg).or_else(|| levels::level_of_release(arg).and_then(levels::level));
+    let level = levels::level_by_name(arg).or_else(|| levels::parse_release_level(arg).and_then(levels::level));
     level.ok_or_else(|| format!("{arg}: expected FEATURE=LEVEL or a known release, such as 4.4 or 4.4-IV2"))
 }
 

@@ -49,15 +49,17 @@ impl StaticConfigCheck {
     pub(crate) fn new(image: &Image, cluster: &ClusterFeatures, request: &Request, files: &[ServerProperties]) -> Self {
         let mut check = Self::default();
         let is_upgrade = request.changes.iter().all(|change| change.kind == UpgradeType::Upgrade);
-        let target = match request.release_level {
+        let target = match request.release_metadata_version {
             Some(level) => levels::first_production_release(level.level),
-            None => request.changes.iter().filter_map(FeatureChange::first_release).max().filter(|_| is_upgrade),
+            None => {
+                request.changes.iter().filter_map(FeatureChange::first_supporting_release).max().filter(|_| is_upgrade)
+            }
         };
         let Some(target) = target else { return check };
         // A node that already runs a newer release stays on it.
         let release_for = |registered: Option<&RegisteredNode>| {
             registered
-                .and_then(RegisteredNode::release)
+                .and_then(RegisteredNode::inferred_release)
                 .filter(|_| is_upgrade)
                 .map_or(target, |running| running.max(target))
         };
@@ -69,14 +71,16 @@ impl StaticConfigCheck {
             let release = release_for(node.and_then(|node| cluster.registered_node(node)));
             let path = file.path.display().to_string();
             for (key, value) in file.keys().filter_map(|key| Some((key, file.get(key)?))) {
-                check.add(node, Some(&path), release, key, value);
+                check.check_config(node, Some(&path), release, key, value);
             }
             check.files.push(path);
         }
         let configs = BrokerConfigs::new(image, files);
         for broker in cluster.brokers.values() {
             let release = release_for(Some(broker));
-            if !configs.knows_static_configs(broker.id) && broker.release().is_some_and(|running| running != release) {
+            if !configs.knows_static_configs(broker.id)
+                && broker.inferred_release().is_some_and(|running| running != release)
+            {
                 check.unchecked_brokers.push(broker.id);
             }
             // A given file is what the broker starts with next, whatever it reported at its last start.
@@ -85,14 +89,21 @@ impl StaticConfigCheck {
                 let Some(value) = &setting.value else { continue };
                 // Brokers report their defaults too, and another release brings its own.
                 if !configs::config(Scope::Broker, &setting.key).is_some_and(|known| known.is_default(value)) {
-                    check.add(Some(BlockingNode::Broker(broker.id)), None, release, &setting.key, value);
+                    check.check_config(Some(BlockingNode::Broker(broker.id)), None, release, &setting.key, value);
                 }
             }
         }
         check
     }
 
-    fn add(&mut self, node: Option<BlockingNode>, file: Option<&str>, release: Release, key: &str, value: &str) {
+    fn check_config(
+        &mut self,
+        node: Option<BlockingNode>,
+        file: Option<&str>,
+        release: Release,
+        key: &str,
+        value: &str,
+    ) {
         let Some(definition) = configs::config(Scope::Broker, key) else { return };
         let problem = |reason| ConfigProblem {
             node,

@@ -14,7 +14,7 @@ pub(crate) const R43: Release = Release::new(4, 3);
 pub(crate) const R44: Release = Release::new(4, 4);
 
 pub(crate) fn node_with_ranges(id: i32, ranges: Arc<SupportedRanges>) -> RegisteredNode {
-    RegisteredNode { id, ranges, ..RegisteredNode::default() }
+    RegisteredNode { id, supported_ranges: ranges, ..RegisteredNode::default() }
 }
 
 pub(crate) fn decommissioned(id: i32, ranges: Arc<SupportedRanges>) -> RegisteredNode {
@@ -34,13 +34,13 @@ pub(crate) fn cluster(level: i16) -> ClusterFeatures {
     ClusterFeatures {
         metadata_version: Some(level),
         kraft_version: 1,
-        features: BTreeMap::new(),
+        other_feature_levels: BTreeMap::new(),
         brokers: [on_44(4)].into(),
         controllers: [on_44(1), on_44(2), on_44(3)].into(),
         active_controller: ActiveController {
             leader: Some(Leader { id: 1, epoch: Epoch(1) }),
             release: Some(R44),
-            ranges: release_ranges(R44),
+            supported_ranges: release_ranges(R44),
             source: RangeSource::Given,
         },
         static_voters: StaticVoters { ids: Vec::new(), source: VoterSource::Unknown },
@@ -154,7 +154,7 @@ fn active_controller_is_checked_by_release() {
     let mut cluster = cluster(25);
     cluster.controllers.insert(1, decommissioned(1, Arc::default()));
     assert_eq!(refusals(&cluster, &upgrade(MV, 26), KafkaVariant::Stock), NO_REFUSALS);
-    cluster.active_controller.ranges = release_ranges(R40);
+    cluster.active_controller.supported_ranges = release_ranges(R40);
     let own = Refusal::Unsupported { node: BlockingNode::ActiveController, range: (7, 25) };
     assert_eq!(refusals(&cluster, &upgrade(MV, 26), KafkaVariant::Patched), [own]);
 }

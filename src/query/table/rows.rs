@@ -19,7 +19,7 @@ pub struct Table<'a> {
     /// The id of each row. Unused for partitions, of which there can be millions.
     ids: Vec<Id>,
     /// For a partition table, each topic with its first row.
-    topics: Vec<(RowIndex, &'a Arc<Topic>)>,
+    first_rows_and_topics: Vec<(RowIndex, &'a Arc<Topic>)>,
     len: RowIndex,
 }
 
@@ -32,14 +32,15 @@ impl<'a> Table<'a> {
     /// Like [`Self::new`], for a state that comes with `server.properties` files.
     pub(crate) fn from_derived(derived: DerivedState<'a>, kind: Kind, reveal: bool) -> Self {
         let state = derived.state();
-        let mut table = Self { kind, reveal_secrets: reveal, derived, ids: Vec::new(), topics: Vec::new(), len: 0 };
+        let mut table =
+            Self { kind, reveal_secrets: reveal, derived, ids: Vec::new(), first_rows_and_topics: Vec::new(), len: 0 };
         if kind == Kind::Partition {
             let topics = state.image().topics().sorted_by_name().map(|topic| {
                 let first = table.len;
                 table.len += partition_count(topic);
                 (first, topic)
             });
-            table.topics = topics.collect();
+            table.first_rows_and_topics = topics.collect();
         } else {
             table.ids = table.derived.ids(kind);
             table.len = table.ids.len() as RowIndex;
@@ -71,7 +72,7 @@ impl<'a> Table<'a> {
 
     /// The rows with the partitions of a topic.
     pub(crate) fn topic_rows(&self, id: Uuid) -> Range<RowIndex> {
-        let found = self.topics.iter().find(|(_, topic)| topic.id() == id);
+        let found = self.first_rows_and_topics.iter().find(|(_, topic)| topic.id() == id);
         found.map_or(0..0, |(first, topic)| *first..first + partition_count(topic))
     }
 
@@ -91,7 +92,7 @@ impl<'a> Table<'a> {
     }
 
     /// A value normalized for comparing, counting and searching: secrets as displayed, and subfields as text.
-    pub(crate) fn value(&self, field: &Field, object: &Object<'a>) -> Value {
+    pub(crate) fn comparable_value(&self, field: &Field, object: &Object<'a>) -> Value {
         value_order::to_comparable(field.value(object, Some(&self.derived)), self.reveal_secrets)
     }
 }
@@ -123,8 +124,8 @@ impl<'a> RowCursor<'_, 'a> {
     }
 
     fn seek_partition(&mut self, row: RowIndex) -> Option<Object<'a>> {
-        let after = self.table.topics.partition_point(|(first, _)| *first <= row);
-        let (first, topic) = self.table.topics[after.checked_sub(1)?];
+        let after = self.table.first_rows_and_topics.partition_point(|(first, _)| *first <= row);
+        let (first, topic) = self.table.first_rows_and_topics[after.checked_sub(1)?];
         let partition = topic.partitions().get((row - first) as usize)?;
         self.topic_rows = first..first + partition_count(topic);
         let id = Id::Partition(topic.id(), partition.id());

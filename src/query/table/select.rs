@@ -68,8 +68,9 @@ pub(crate) fn sort(
         let values: Vec<Value> = match field.value_type {
             FieldType::Number | FieldType::Size | FieldType::Time | FieldType::Bool => Vec::new(),
             _ => {
-                let counts =
-                    count_values(table, &rows, &|_| progress(0), |object, add| add(table.value(field, object)))?;
+                let counts = count_values(table, &rows, &|_| progress(0), |object, add| {
+                    add(table.comparable_value(field, object))
+                })?;
                 counts.into_keys().map(|value| value.0).collect()
             }
         };
@@ -84,7 +85,7 @@ pub(crate) fn sort(
                 let object = cursor.seek(*row)?;
                 let value = match field.read_int_without_decoding(object) {
                     Some(number) => number.map_or(Value::Null, Value::Int),
-                    None => table.value(field, object),
+                    None => table.comparable_value(field, object),
                 };
                 (!matches!(value, Value::Null)).then(|| key(&value))
             };
@@ -136,7 +137,7 @@ fn integer_key(value: &Value) -> Option<i64> {
 
 /// Counts rows by field value, most frequent first. A list counts once per distinct element, or as null if empty.
 pub(crate) fn count_by_field(table: &Table<'_>, rows: &[RowIndex], field: &'static Field) -> Vec<(Value, u64)> {
-    let counts = count_values(table, rows, &|_| true, |object, add| match table.value(field, object) {
+    let counts = count_values(table, rows, &|_| true, |object, add| match table.comparable_value(field, object) {
         Value::List(list) if list.is_empty() => add(Value::Null),
         Value::List(list) => list.into_iter().sorted_by(value_order).dedup().for_each(add),
         value => add(value),
@@ -207,7 +208,7 @@ mod tests {
             assert!(!sequential.is_empty());
             let selected = select(&table, table.rows(), &[filter], &|_| true).unwrap();
             assert_eq!(selected, sequential);
-            let value = |row: &RowIndex| table.value(field, table.cursor().seek(*row).unwrap());
+            let value = |row: &RowIndex| table.comparable_value(field, table.cursor().seek(*row).unwrap());
             for descending in [false, true] {
                 let sorted = sort(&table, selected.clone(), &[(field, descending)], &|_| true).unwrap();
                 let mut expected = selected.clone();

@@ -46,7 +46,7 @@ impl Annotation {
     }
 
     /// A total, and how many of those need attention.
-    fn count(all: usize, affected: usize, status: StatusMark, what: &str) -> Self {
+    fn total_and_affected(all: usize, affected: usize, status: StatusMark, what: &str) -> Self {
         let all = Thousands(all as u64);
         if affected == 0 {
             Self::plain(all)
@@ -57,7 +57,7 @@ impl Annotation {
 }
 
 /// Kafka's name for a metadata.version level, or the number if the level is unknown.
-pub(crate) fn level_name(level: i16) -> Cow<'static, str> {
+pub(crate) fn metadata_version_name(level: i16) -> Cow<'static, str> {
     levels::level(level).map_or_else(|| level.to_string().into(), |known| known.name.into())
 }
 
@@ -102,10 +102,10 @@ impl Tree<'_> {
             }
             Node::Objects(Kind::Controller) => {
                 let all = image.cluster().controllers().len();
-                Annotation::count(all, decommissioned(), StatusMark::Decommissioned, "decommissioned")
+                Annotation::total_and_affected(all, decommissioned(), StatusMark::Decommissioned, "decommissioned")
             }
             Node::Objects(Kind::Broker) => {
-                Annotation::count(image.cluster().brokers().len(), fenced(), StatusMark::Warning, "fenced")
+                Annotation::total_and_affected(image.cluster().brokers().len(), fenced(), StatusMark::Warning, "fenced")
             }
             Node::Objects(Kind::Problem) => {
                 let counts = state.defects().counts().map(|(.., count)| count);
@@ -134,7 +134,7 @@ impl Tree<'_> {
             },
             Node::ProgramVersion => Annotation::plain(env!("CARGO_PKG_VERSION")),
             Node::Root | Node::Image | Node::Local | Node::Quorum | Node::ProducerIds => Annotation::default(),
-            Node::TopicField(..) => Annotation::plain(self.kafka_text(node).unwrap_or_default()),
+            Node::TopicField(..) => Annotation::plain(self.metadata_shell_text(node).unwrap_or_default()),
             Node::Partition(..) | Node::DecommissionedController(_) | Node::Object(_) => {
                 self.object(node).map_or_else(|| Annotation::plain("none"), |object| self.object_annotation(&object))
             }
@@ -179,7 +179,7 @@ impl Tree<'_> {
             }
             ObjectData::FeatureLevel(level, _) => match (object.id(), level) {
                 (Id::Feature(name), Some(level)) if **name == *METADATA_VERSION => {
-                    Annotation::plain(format!("{} ({level})", level_name(level)))
+                    Annotation::plain(format!("{} ({level})", metadata_version_name(level)))
                 }
                 (Id::Feature(name), None) if **name == *KRAFT_VERSION => Annotation::plain("not known"),
                 (_, level) => Annotation::plain(level.map_or_else(|| "none".to_owned(), |level| level.to_string())),
@@ -187,7 +187,7 @@ impl Tree<'_> {
             ObjectData::EpochLeader(leader) => Annotation::plain(format!("node {}", leader.leader)),
             ObjectData::File(file) => Annotation::plain(format!("{:#}", ByteSize(file.size))),
             ObjectData::IgnoredFile(file) => Annotation::plain(format!("ignored: {}", file.reason)),
-            ObjectData::Record(_) if matches!(object.id(), Id::Acl(_)) => {
+            ObjectData::SingleRecord(_) if matches!(object.id(), Id::Acl(_)) => {
                 let fields = ["permissionType", "principal", "operation", "resourceType", "resourceName"];
                 Annotation::plain(fields.iter().filter_map(|field| Some(object.get(field)?.inline())).join(" "))
             }
@@ -207,8 +207,8 @@ impl Tree<'_> {
 /// A total, and the number of offline or else under-replicated partitions.
 fn replication_annotation(all: usize, offline: usize, under_replicated: usize) -> Annotation {
     match offline {
-        0 => Annotation::count(all, under_replicated, StatusMark::Warning, "under-replicated"),
-        _ => Annotation::count(all, offline, StatusMark::Error, "offline"),
+        0 => Annotation::total_and_affected(all, under_replicated, StatusMark::Warning, "under-replicated"),
+        _ => Annotation::total_and_affected(all, offline, StatusMark::Error, "offline"),
     }
 }
 

@@ -9,7 +9,7 @@ use itertools::Itertools;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Completions {
     /// The first matches in Java string order, up to the requested limit. The flag marks directories.
-    pub matches: Vec<(String, bool)>,
+    pub first_matches: Vec<(String, bool)>,
     /// The total number of matches.
     pub total: usize,
     /// The longest common prefix of all matches.
@@ -28,7 +28,7 @@ impl Completions {
         });
         let first = matching.k_smallest_by(limit, |a, b| java_cmp(a.0.as_ref(), b.0.as_ref()));
         let matches = first.map(|(name, is_directory)| (name.as_ref().to_owned(), is_directory)).collect();
-        Self { matches, total, common_prefix: common_prefix.unwrap_or_default() }
+        Self { first_matches: matches, total, common_prefix: common_prefix.unwrap_or_default() }
     }
 }
 
@@ -45,7 +45,7 @@ impl Tree<'_> {
     }
 
     /// The first component of a path that names no child, and the node that lacks it.
-    pub(crate) fn first_missing_part(&self, path: &str) -> Option<(Node, Component)> {
+    pub(crate) fn first_missing_component(&self, path: &str) -> Option<(Node, Component)> {
         let mut parent = Node::Root;
         for component in split(path) {
             let (Component::Quoted(name) | Component::Unquoted(name)) = &component;
@@ -56,8 +56,8 @@ impl Tree<'_> {
     }
 
     /// The name among the first `limit` children that is most like a misspelled one.
-    pub(crate) fn nearest_child(&self, parent: &Node, name: &str, limit: usize) -> Option<String> {
-        let names = self.complete(parent, "", limit).matches.into_iter();
+    pub(crate) fn most_similar_child_name(&self, parent: &Node, name: &str, limit: usize) -> Option<String> {
+        let names = self.complete(parent, "", limit).first_matches.into_iter();
         names.filter_map(|(other, _)| Some((distance_if_similar(name, &other)?, other))).min().map(|(_, other)| other)
     }
 }
@@ -99,7 +99,7 @@ mod tests {
     fn keeps_first_matches_and_counts_all() {
         let names = (0..1000).rev().map(|n| (format!("orders-{n:04}"), n == 1));
         let completions = Completions::collect(names, "orders", 3);
-        let first: Vec<_> = completions.matches.iter().map(|(name, flag)| (name.as_str(), *flag)).collect();
+        let first: Vec<_> = completions.first_matches.iter().map(|(name, flag)| (name.as_str(), *flag)).collect();
         assert_eq!(first, [("orders-0000", false), ("orders-0001", true), ("orders-0002", false)]);
         assert_eq!(completions.total, 1000);
         assert_eq!(completions.common_prefix, "orders-0");

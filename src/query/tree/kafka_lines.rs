@@ -48,7 +48,10 @@ impl Tree<'_> {
     ) -> Result<(), E> {
         let shown = if path.is_empty() { "/" } else { path }.to_owned();
         if !node.is_directory() {
-            return line(KafkaTreeLine { path: shown, text: Some(self.kafka_text(node).unwrap_or_default() + "\n") });
+            return line(KafkaTreeLine {
+                path: shown,
+                text: Some(self.metadata_shell_text(node).unwrap_or_default() + "\n"),
+            });
         }
         line(KafkaTreeLine { path: shown, text: None })?;
         for (name, child) in self.kafka_children(node) {
@@ -70,7 +73,7 @@ impl Tree<'_> {
             // Kafka: ClientQuotasImageNode omits default parts, so the name may be empty or ambiguous.
             let plain = entity.without_defaults();
             let exists = !plain.is_empty() && quotas.get(&plain).is_some();
-            (entity_names::entity_name(&plain), exists.then_some(Node::QuotaEntity(plain)))
+            (entity_names::quota_entity_name(&plain), exists.then_some(Node::QuotaEntity(plain)))
         });
         listed.sorted_by(|a, b| java_cmp(&a.0, &b.0)).collect()
     }

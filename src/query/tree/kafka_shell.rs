@@ -157,7 +157,7 @@ impl<'a> KafkaShellTree<'a> {
         match node {
             ShellNode::Node(Node::Object(Id::Provenance)) => super::kafka_text::provenance_text(self.provenance),
             ShellNode::Node(Node::ProgramVersion) => env!("CARGO_PKG_VERSION").to_owned(),
-            ShellNode::Node(node) => self.tree.kafka_text(node).unwrap_or_default(),
+            ShellNode::Node(node) => self.tree.metadata_shell_text(node).unwrap_or_default(),
             // Kafka: AppInfoParser reports this for a build without a commit id.
             ShellNode::CommitId => "unknown".to_owned(),
             ShellNode::Unresolvable => String::new(),

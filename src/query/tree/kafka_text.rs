@@ -15,7 +15,7 @@ use std::fmt::Display;
 impl Tree<'_> {
     /// The text MetadataShell prints for a leaf under `/image`, without the final newline. `None` for directories and
     /// nodes outside Kafka's tree.
-    pub fn kafka_text(&self, node: &Node) -> Option<String> {
+    pub fn metadata_shell_text(&self, node: &Node) -> Option<String> {
         let object = match node {
             Node::TopicField(_, _, field) => return Some(self.object(node)?.get(field)?.inline()),
             Node::Partition(..) | Node::Object(_) => self.object(node)?,
@@ -28,7 +28,7 @@ impl Tree<'_> {
             (ObjectData::FeatureLevel(level, _), _) => match (id, level) {
                 (Id::Feature(name), _) if **name == *KRAFT_VERSION => return None,
                 (Id::Feature(name), level) if **name == *METADATA_VERSION => {
-                    java_optional(level.map(super::level_name))
+                    java_optional(level.map(super::metadata_version_name))
                 }
                 (_, level) => level.unwrap_or_default().to_string(),
             },
@@ -65,12 +65,12 @@ impl Tree<'_> {
             }
             (ObjectData::Quota(value, _), _) => JavaDouble(value).to_string(),
             (ObjectData::ProducerIds(next, _), _) => next.unwrap_or(-1).to_string(),
-            (ObjectData::Record(_), Some(MetadataRecord::Config(_))) => match object.get("value") {
+            (ObjectData::SingleRecord(_), Some(MetadataRecord::Config(_))) => match object.get("value") {
                 Some(Value::Secret(text)) => secret(text),
                 Some(Value::Text(text)) => text,
                 _ => return None,
             },
-            (ObjectData::Record(_), Some(MetadataRecord::AccessControlEntry(r))) => format!(
+            (ObjectData::SingleRecord(_), Some(MetadataRecord::AccessControlEntry(r))) => format!(
                 "StandardAcl[resourceType={}, resourceName={}, patternType={}, principal={}, \
                  host={}, operation={}, permissionType={}]",
                 codes::AclResourceType(r.resource_type),
@@ -81,7 +81,7 @@ impl Tree<'_> {
                 codes::AclOperation(r.operation),
                 codes::AclPermissionType(r.permission_type),
             ),
-            (ObjectData::Record(_), Some(MetadataRecord::UserScramCredential(r))) => format!(
+            (ObjectData::SingleRecord(_), Some(MetadataRecord::UserScramCredential(r))) => format!(
                 "ScramCredentialData(salt={}, storedKey={}, serverKey={}, iterations={})",
                 secret(Hex(r.salt).to_string()),
                 secret(Hex(r.stored_key).to_string()),
@@ -90,7 +90,7 @@ impl Tree<'_> {
                 r.iterations,
             ),
             // Kafka: TokenInformation and DelegationTokenData print these unbalanced parentheses.
-            (ObjectData::Record(_), Some(MetadataRecord::DelegationToken(r))) => format!(
+            (ObjectData::SingleRecord(_), Some(MetadataRecord::DelegationToken(r))) => format!(
                 "DelegationTokenDatatokenId={}(owner={}(tokenRequester={}(renewers={}, \
                  issueTimestamp={}, maxTimestamp={}), expiryTimestamp={}",
                 r.token_id.to_str(),
@@ -135,13 +135,13 @@ fn broker_text(object: &Object<'_>, view: &BrokerView<'_>) -> String {
 }
 
 // Kafka: listeners and features are maps, so the last duplicate wins. They print in Java string order.
-fn join_map<'a>(entries: impl Iterator<Item = (Text<'a>, String)>) -> String {
+fn join_sorted_by_key<'a>(entries: impl Iterator<Item = (Text<'a>, String)>) -> String {
     let by_name: BTreeMap<_, _> = entries.map(|(name, text)| (name.to_str(), text)).collect();
     by_name.into_iter().sorted_by(|a, b| java_cmp(&a.0, &b.0)).map(|(_, text)| text).join(", ")
 }
 
 fn listeners_text(node: &Object<'_>) -> String {
-    join_map(node.endpoints().into_iter().map(|(key, host, port, protocol)| {
+    join_sorted_by_key(node.endpoints().into_iter().map(|(key, host, port, protocol)| {
         let (name, host, protocol) = (key.to_str(), host.to_str(), codes::SecurityProtocol(protocol));
         (key, format!("Endpoint(listenerName='{name}', securityProtocol={protocol}, host='{host}', port={port})"))
     }))
@@ -149,7 +149,9 @@ fn listeners_text(node: &Object<'_>) -> String {
 
 fn supported_features_text(node: &Object<'_>) -> String {
     let ranges = node.feature_ranges().into_iter();
-    join_map(ranges.map(|(name, min, max)| (name, format!("{}: {}", name.to_str(), format_version_range(min, max)))))
+    join_sorted_by_key(
+        ranges.map(|(name, min, max)| (name, format!("{}: {}", name.to_str(), format_version_range(min, max)))),
+    )
 }
 
 /// Java's `Optional.toString`.

@@ -15,7 +15,7 @@ mod offline_reason;
 pub use crate::base::text::GlobPattern;
 pub(crate) use crate::base::text::tree_path::push as push_component;
 pub use crate::base::text::tree_path::{Component, quote, split};
-pub(crate) use annotation::{Annotation, StatusMark, level_name};
+pub(crate) use annotation::{Annotation, StatusMark, metadata_version_name};
 pub(crate) use completion::{Completions, split_partial_path};
 pub use kafka_shell::{KafkaShellTree, read_as_kafka_shell};
 pub(crate) use kafka_shell::{ShellEntry, ShellNode};
@@ -221,7 +221,7 @@ impl<'a> Tree<'a> {
                 id.to_string()
             }
             Node::ConfigResource(resource) => entity_names::resource_name(resource),
-            Node::QuotaEntity(entity) => entity_names::entity_name(entity),
+            Node::QuotaEntity(entity) => entity_names::quota_entity_name(entity),
             Node::ScramMechanism(mechanism) => mechanism_name(*mechanism),
             Node::Object(Id::File(n)) => log.files().get(*n).map_or_else(String::new, |file| file_name(&file.path)),
             Node::Object(Id::IgnoredFile(n)) => {
@@ -266,7 +266,7 @@ impl<'a> Tree<'a> {
     }
 
     /// The node of an object. Topics are addressed by name if the name resolves to them.
-    pub fn node(&self, id: Id) -> Node {
+    pub fn node_for_object(&self, id: Id) -> Node {
         let by = |id: Uuid| {
             let topics = self.state.image().topics();
             let is_named = topics.by_id(id).is_some_and(|topic| topics.is_reachable_by_name(topic));
@@ -315,7 +315,7 @@ impl<'a> Tree<'a> {
     }
 
     /// The record that last set a node.
-    pub(crate) fn last_set_record(&self, node: &Node) -> Option<RecordRef> {
+    pub(crate) fn origin_record(&self, node: &Node) -> Option<RecordRef> {
         self.object(node)?.origin_record()
     }
 

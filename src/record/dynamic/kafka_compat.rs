@@ -28,7 +28,7 @@ pub enum KafkaDecodeError {
     #[error(
         "Could not deserialize metadata record due to unknown frame version {0}(only frame version 1 is supported)"
     )]
-    FrameVersion(i16),
+    UnknownFrameVersion(i16),
     /// No record of Kafka 4.4.0 has this apiKey.
     #[error("org.apache.kafka.common.errors.UnsupportedVersionException: Unknown metadata id {0}")]
     UnknownType(i16),
@@ -55,10 +55,10 @@ pub fn decode_as_kafka<'a>(schemas: &'a Schemas, value: &'a [u8]) -> Result<Dyna
     match frame_version {
         1 => {}
         0 => return Err(KafkaDecodeError::Kafka28Preview),
-        other => return Err(KafkaDecodeError::FrameVersion(other)),
+        other => return Err(KafkaDecodeError::UnknownFrameVersion(other)),
     }
     let api_key = read_frame_field(&mut cursor, FrameField::ApiKey)?;
-    let version = read_frame_field(&mut cursor, FrameField::Version)?;
+    let version = read_frame_field(&mut cursor, FrameField::RecordVersion)?;
     let (body, body_start) = (cursor.rest(), cursor.position());
     let frame = Frame { api_key, version, body, body_start };
     let schema = schemas.metadata(api_key).filter(|_| api_key != ACCESS_CONTROL_RECORD_API_KEY);

@@ -85,7 +85,7 @@ pub fn decode_control<'a>(
     let mut cursor = Cursor::new(value);
     let data = Reader::new(schema, version, Strictness::Strict)
         .read_struct(&schema.layout, &mut cursor, value)
-        .map_err(|error| ControlRecordError::Value { type_id, error })?;
+        .map_err(|error| ControlRecordError::MalformedValue { type_id, error })?;
     Ok(Some(DynamicControlRecord { schema, data, leftover: cursor.rest() }))
 }
 
@@ -269,7 +269,7 @@ pub(crate) fn default_value<'a>(field: &'a schema::Field) -> Value<'a> {
     match (&field.default, &field.kind) {
         (DefaultValue::Null, _) | (_, Type::Struct(_)) => Value::Null,
         (DefaultValue::Text(text), _) => Value::Text(Text::new(text.as_bytes())),
-        (DefaultValue::Id(id), _) => Value::Uuid(*id),
+        (DefaultValue::Uuid(id), _) => Value::Uuid(*id),
         (DefaultValue::Int(n), Type::Bool) => Value::Bool(*n != 0),
         (DefaultValue::Int(n), Type::Uint16) => Value::Uint16(u16::try_from(*n).unwrap_or_default()),
         (DefaultValue::Int(n), _) => Value::Int(*n),

@@ -39,7 +39,7 @@ impl Reader {
     }
 
     /// Reads a compact length or count: an unsigned varint of the length plus one, or 0 for null.
-    pub(super) fn compact_length(self, cursor: &mut Cursor<'_>) -> CursorResult<Option<u32>> {
+    pub(super) fn read_compact_length(self, cursor: &mut Cursor<'_>) -> CursorResult<Option<u32>> {
         let length = crate::record::value::read_compact_length(cursor)?;
         // Kafka: a length that is negative as an int is null too.
         Ok(length.filter(|&n| self.strictness == Strictness::Strict || i32::try_from(n).is_ok()))
@@ -153,7 +153,7 @@ impl Reader {
             Type::Float64 => Value::Float(cursor.f64()?),
             Type::Uuid => Value::Uuid(cursor.uuid()?),
             Type::String => self.read_text(cursor)?,
-            Type::Bytes => match self.compact_length(cursor)? {
+            Type::Bytes => match self.read_compact_length(cursor)? {
                 Some(length) => Value::Bytes(cursor.take(length as usize)?),
                 None => Value::Null,
             },
@@ -164,7 +164,7 @@ impl Reader {
 
     fn read_text<'a>(self, cursor: &mut Cursor<'a>) -> CursorResult<Value<'a>> {
         let position = cursor.position();
-        let Some(length) = self.compact_length(cursor)? else {
+        let Some(length) = self.read_compact_length(cursor)? else {
             return Ok(Value::Null);
         };
         if length > MAX_STRING_BYTES {
@@ -180,7 +180,7 @@ impl Reader {
         value: &'a [u8],
     ) -> CursorResult<Option<List<'a>>> {
         let position = cursor.position();
-        let Some(len) = self.compact_length(cursor)? else {
+        let Some(len) = self.read_compact_length(cursor)? else {
             return Ok(None);
         };
         let start = cursor.position();

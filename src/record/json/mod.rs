@@ -81,7 +81,7 @@ impl JsonWriter {
 
 /// Adds what comes before the fields of a record in Kafka's JSON.
 pub(crate) fn write_record_prefix(schema: &Record, version: i16, out: &mut String) {
-    out.add("{\"type\":\"").add(schema.kafka_name()).add("\",\"version\":").number(version).add(",\"data\":");
+    out.add("{\"type\":\"").add(schema.upper_snake_name()).add("\",\"version\":").number(version).add(",\"data\":");
 }
 
 /// Appends a field's key, preceded by a comma unless it is the first.
@@ -208,7 +208,7 @@ mod tests {
                 .set("Endpoints", [fields().set("Name", "C").set("Host", "h").set("Port", 9093)])
                 .set("KRaftVersionFeature", fields().set("MaxSupportedVersion", 1))],
         );
-        let (key, value) = (voters.key().unwrap().unwrap(), voters.to_bytes().unwrap());
+        let (key, value) = (voters.control_key().unwrap().unwrap(), voters.to_bytes().unwrap());
         let control = decode_control(Schemas::builtin(), &key, &value).unwrap().unwrap();
         assert_eq!(
             struct_json(&control.data),

@@ -24,7 +24,7 @@ pub struct JsonTemplate {
 #[derive(Debug)]
 struct FieldTemplate {
     /// `,"leaderEpoch":` and its length. A copy of fixed size is faster than an exact one.
-    key: ([u8; 32], usize),
+    padded_key_and_len: ([u8; 32], usize),
     item_type: Scalar,
     is_list: bool,
     /// For a tagged field, its tag and its default as JSON.
@@ -53,7 +53,7 @@ impl JsonTemplate {
                     .map(|version| JsonTemplate::new(schemas.metadata_for_version(key, version)?, version))
                     .collect()
             };
-            (0..=schemas.all_builtin_metadata().last().map_or(0, |schema| schema.key)).map(versions).collect()
+            (0..=schemas.all_builtin_metadata().last().map_or(0, |schema| schema.type_id)).map(versions).collect()
         });
         TEMPLATES.get(frame.api_key as usize)?.get(frame.version as usize)?.as_ref()
     }
@@ -111,7 +111,7 @@ impl JsonTemplate {
                 continue;
             };
             if let Some(value) = tagged.as_mut().and_then(|tagged| tagged.get_mut(*tag)?.take()) {
-                let (mut value, start) = (Cursor::new(value), out.length.saturating_add(template.key.1));
+                let (mut value, start) = (Cursor::new(value), out.length.saturating_add(template.padded_key_and_len.1));
                 template.write(&mut value, &mut out)?;
                 // Kafka never writes tagged defaults, and our two JSON forms treat them differently.
                 if value.remaining() > 0 || out.text.get(start..out.length)? == default.as_bytes() {
@@ -142,12 +142,12 @@ impl FieldTemplate {
             JsonWriter::default().write_value(dynamic::default_value(field), &mut default);
             (tag as usize, default)
         });
-        Some(Self { key, item_type: item, is_list, tag_and_default: tagged })
+        Some(Self { padded_key_and_len: key, item_type: item, is_list, tag_and_default: tagged })
     }
 
     #[inline(always)]
     fn write(&self, cursor: &mut Cursor<'_>, out: &mut FixedBuffer<'_>) -> Option<()> {
-        out.put(self.key.0, self.key.1)?;
+        out.put(self.padded_key_and_len.0, self.padded_key_and_len.1)?;
         if !self.is_list {
             return out.write_scalar(self.item_type, cursor);
         }

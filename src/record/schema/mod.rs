@@ -121,7 +121,7 @@ impl Schemas {
 }
 
 fn find_by_key(records: &[Arc<Record>], key: i16) -> Option<&Arc<Record>> {
-    let index = records.binary_search_by_key(&key, |r| r.key).ok()?;
+    let index = records.binary_search_by_key(&key, |r| r.type_id).ok()?;
     records.get(index)
 }
 
@@ -129,12 +129,12 @@ fn find_by_key(records: &[Arc<Record>], key: i16) -> Option<&Arc<Record>> {
 #[derive(Debug)]
 pub struct Record {
     /// The apiKey of a metadata record, the type of a control record.
-    pub key: i16,
+    pub type_id: i16,
     /// The versions that this schema knows.
     pub versions: Versions,
     /// Its name and fields.
     pub layout: Struct,
-    kafka_name: String,
+    upper_snake_name: String,
 }
 
 impl Record {
@@ -144,8 +144,8 @@ impl Record {
     }
 
     /// The name of its type in Kafka's text forms, such as `TOPIC_RECORD`.
-    pub fn kafka_name(&self) -> &str {
-        &self.kafka_name
+    pub fn upper_snake_name(&self) -> &str {
+        &self.upper_snake_name
     }
 }
 
@@ -284,7 +284,7 @@ pub enum DefaultValue {
     /// A string that is not empty.
     Text(Arc<str>),
     /// An id other than the zero id.
-    Id(Uuid),
+    Uuid(Uuid),
     /// The type's zero value: 0, false, the zero id or empty.
     Zero,
 }
@@ -344,7 +344,7 @@ impl fmt::Display for Versions {
 
 /// The type name of a record in Kafka's text forms: its schema name in upper snake case.
 // Kafka: MetadataRecordType; the constants are made by the message generator.
-pub(crate) fn kafka_name(schema_name: &str) -> String {
+pub(crate) fn upper_snake_case(schema_name: &str) -> String {
     snake_case(schema_name).to_ascii_uppercase()
 }
 
@@ -422,7 +422,7 @@ mod tests {
             ("NoOpRecord", "NO_OP_RECORD"),
             ("ZkMigrationStateRecord", "ZK_MIGRATION_STATE_RECORD"),
         ] {
-            assert_eq!(kafka_name(schema), kafka);
+            assert_eq!(upper_snake_case(schema), kafka);
         }
     }
 }

@@ -68,11 +68,11 @@ impl SuppliedSchemas {
                 Err(error) => return Err(error.with_location(Location::file(file))),
             };
             for record in found {
-                if let Some((other, other_file)) = records.iter().find(|(r, _)| r.key == record.key) {
+                if let Some((other, other_file)) = records.iter().find(|(r, _)| r.type_id == record.type_id) {
                     let message = format!(
                         "{} has apiKey {}, and so has {} in {}",
                         record.name(),
-                        record.key,
+                        record.type_id,
                         other.name(),
                         other_file.display()
                     );
@@ -132,7 +132,7 @@ fn list_files(files: &Storage, dir: &Path) -> Result<Vec<PathBuf>> {
 fn read_schema_text(files: &Storage, path: &Path) -> Result<String> {
     // Read one byte past the limit, so that an oversized file is detected.
     let limit = u64::try_from(MAX_SCHEMA_BYTES).unwrap_or(u64::MAX).saturating_add(1);
-    let (bytes, _) = files.head(path, limit).map_err(|e| Error::io(e, path))?;
+    let (bytes, _) = files.head_and_size(path, limit).map_err(|e| Error::io(e, path))?;
     let text = String::from_utf8(bytes).map_err(|_| schema_error(path, "the file is not UTF-8"))?;
     Ok(text.strip_prefix('\u{feff}').unwrap_or(&text).to_owned())
 }
@@ -140,11 +140,11 @@ fn read_schema_text(files: &Storage, path: &Path) -> Result<String> {
 impl Schemas {
     /// Returns these schemas plus the `supplied` metadata schemas, which take precedence. Keeps one per apiKey.
     pub fn with_supplied(&self, mut supplied: Vec<Arc<Record>>) -> Self {
-        supplied.sort_by_key(|record| record.key);
-        supplied.dedup_by_key(|record| record.key);
+        supplied.sort_by_key(|record| record.type_id);
+        supplied.dedup_by_key(|record| record.type_id);
         let mut overridden = Vec::new();
         for record in &supplied {
-            let Some(builtin) = self.builtin_metadata(record.key) else {
+            let Some(builtin) = self.builtin_metadata(record.type_id) else {
                 continue;
             };
             let shared_versions = builtin.versions.intersect(&record.versions);
@@ -152,7 +152,7 @@ impl Schemas {
             let versions = (shared_versions.lowest()..=shared_versions.highest()).filter(|&version| {
                 record.name() != builtin.name() || !record.layout.decodes_like(&builtin.layout, version)
             });
-            overridden.extend(versions.map(|version| (record.key, version)));
+            overridden.extend(versions.map(|version| (record.type_id, version)));
         }
         Self { supplied, overridden_versions: overridden, ..self.clone() }
     }
@@ -160,10 +160,10 @@ impl Schemas {
     /// Returns the version ranges of `supplied` that the built-in schemas lack or decode differently, as
     /// `(low, high, overrides)`. `overrides` is true in the second case.
     pub fn added_or_overridden_versions(&self, supplied: &Record) -> Vec<(i16, i16, bool)> {
-        let built_in = self.builtin_metadata(supplied.key);
+        let built_in = self.builtin_metadata(supplied.type_id);
         let overrides_builtin = |version: i16| match built_in {
             Some(builtin) if builtin.versions.contains(version) => {
-                let overrides = !self.uses_builtin_layout(supplied.key, version);
+                let overrides = !self.uses_builtin_layout(supplied.type_id, version);
                 overrides.then_some(true)
             }
             _ => Some(false),

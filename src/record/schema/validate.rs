@@ -4,7 +4,7 @@
 use super::parse::{
     self, Document, RawField, RawRecord, RawScalar, RawStruct, SchemaError, SchemaResult, TextPosition,
 };
-use super::{DefaultValue, Field, Record, Struct, Type, Versions, kafka_name};
+use super::{DefaultValue, Field, Record, Struct, Type, Versions, upper_snake_case};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Uuid;
 use std::sync::Arc;
@@ -54,13 +54,13 @@ fn load_text(text: &str) -> SchemaResult<SchemaFile> {
     for raw in raw {
         let position = raw.name.position;
         let Some(record) = build_record(raw)? else { continue };
-        if let Some(other) = records.iter().find(|other| other.key == record.key) {
+        if let Some(other) = records.iter().find(|other| other.type_id == record.type_id) {
             let message = format!("{} and {} share a key", other.name(), record.name());
             return Err(SchemaError::new(position, message));
         }
         records.push(Arc::new(record));
     }
-    records.sort_by_key(|r| r.key);
+    records.sort_by_key(|r| r.type_id);
     Ok(SchemaFile::Records(records))
 }
 
@@ -83,8 +83,8 @@ fn build_record(raw: RawRecord) -> SchemaResult<Option<Record>> {
     }
     let mut builder =
         LayoutBuilder { common_structs: &raw.common_structs, remaining_fields: MAX_FIELDS, record_versions: versions };
-    let layout = builder.layout(name, &name.text, &raw.fields, 0)?;
-    Ok(Some(Record { key: api_key, versions, kafka_name: kafka_name(&layout.name), layout }))
+    let layout = builder.build_struct(name, &name.text, &raw.fields, 0)?;
+    Ok(Some(Record { type_id: api_key, versions, upper_snake_name: upper_snake_case(&layout.name), layout }))
 }
 
 /// Makes the structs of one record.
@@ -96,7 +96,7 @@ struct LayoutBuilder<'r> {
 }
 
 impl LayoutBuilder<'_> {
-    fn layout(&mut self, name: &RawScalar, path: &str, raw: &[RawField], depth: usize) -> SchemaResult<Struct> {
+    fn build_struct(&mut self, name: &RawScalar, path: &str, raw: &[RawField], depth: usize) -> SchemaResult<Struct> {
         check_name(name, path)?;
         if depth > MAX_DEPTH {
             let message = format!("{path} is nested deeper than {MAX_DEPTH}, or in itself");
@@ -109,7 +109,7 @@ impl LayoutBuilder<'_> {
                 let message = format!("more than {MAX_FIELDS} fields, including nested ones");
                 SchemaError::new(raw.name.position, message)
             })?;
-            let Some(field) = self.field(raw, &path, depth)? else {
+            let Some(field) = self.build_field(raw, &path, depth)? else {
                 continue;
             };
             if fields.iter().any(|f| f.json_name == field.json_name) {
@@ -129,7 +129,7 @@ impl LayoutBuilder<'_> {
     }
 
     /// Builds a field. Returns `None` if no version of the record has it.
-    fn field(&mut self, raw: &RawField, path: &str, depth: usize) -> SchemaResult<Option<Field>> {
+    fn build_field(&mut self, raw: &RawField, path: &str, depth: usize) -> SchemaResult<Option<Field>> {
         check_name(&raw.name, path)?;
         let optional = |token: &Option<RawScalar>| match token {
             Some(token) => parse_versions(token, path),
@@ -225,7 +225,7 @@ impl LayoutBuilder<'_> {
                     (None, fields) => fields,
                 };
                 let text = name.to_owned();
-                let nested = self.layout(&RawScalar { position, text }, path, fields, depth.saturating_add(1))?;
+                let nested = self.build_struct(&RawScalar { position, text }, path, fields, depth.saturating_add(1))?;
                 return Ok(Type::Struct(Arc::new(nested)));
             }
             _ => return error(format!("has the type {text:?}")),
@@ -288,7 +288,7 @@ fn parse_default(token: &RawScalar, kind: &Type, path: &str) -> SchemaResult<Def
         }),
         (t, Type::Uuid) => t.parse().ok().map(|id: Uuid| match id {
             Uuid::ZERO => DefaultValue::Zero,
-            id => DefaultValue::Id(id),
+            id => DefaultValue::Uuid(id),
         }),
         _ => None,
     };

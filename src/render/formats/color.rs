@@ -22,7 +22,7 @@ impl Paint {
         for line in page.terminal_lines(width) {
             for (tone, text) in line.spans {
                 match tone {
-                    Some(tone) => write!(out, "{}", self.text(tone, text))?,
+                    Some(tone) => write!(out, "{}", self.colorize(tone, text))?,
                     None => write!(out, "{text}")?,
                 }
             }
@@ -32,7 +32,7 @@ impl Paint {
     }
 
     /// Text that is already escaped, in a color.
-    pub(crate) fn text(self, tone: Tone, text: impl std::fmt::Display) -> String {
+    pub(crate) fn colorize(self, tone: Tone, text: impl std::fmt::Display) -> String {
         if !self.is_enabled {
             return text.to_string();
         }

@@ -40,7 +40,7 @@ impl CsvWriter {
         writeln!(out, "{header}").map(|()| Self(header.split(',').collect()))
     }
 
-    pub(crate) fn row(&self, row: &impl Serialize, out: &mut dyn Write) -> io::Result<()> {
+    pub(crate) fn write_row(&self, row: &impl Serialize, out: &mut dyn Write) -> io::Result<()> {
         fn cell(value: &Json) -> String {
             match value {
                 Json::Null => String::new(),

@@ -63,7 +63,7 @@ impl RowWriter {
                 serde_json::to_writer(&mut *out, row)?;
                 writeln!(out)
             }
-            Self::Csv(csv) => csv.row(row, out),
+            Self::Csv(csv) => csv.write_row(row, out),
         }
     }
 

@@ -59,7 +59,7 @@ impl RowBuffer<'_> {
 
     /// Appends a cell, and ends the row after its last column.
     #[inline(always)]
-    pub(crate) fn cell(&mut self, write: impl FnOnce(&mut dyn ValueSink)) {
+    pub(crate) fn push_cell(&mut self, write: impl FnOnce(&mut dyn ValueSink)) {
         let TableWriter { format, columns, reveal, .. } = *self.table;
         let Some(Column(name, kind)) = columns.get(self.column) else {
             return;
@@ -121,7 +121,7 @@ impl CellWriter for RowBuffer<'_> {
     }
 
     fn write_cell(&mut self, write: &dyn Fn(&mut dyn ValueSink)) {
-        self.cell(write);
+        self.push_cell(write);
     }
 }
 
@@ -230,24 +230,24 @@ impl TextLayout<'_> {
         if is_first {
             let names: Vec<&str> = self.table.columns.iter().map(|Column(name, _)| *name).collect();
             let mut head = String::new();
-            self.line(&names, &mut head);
-            writeln!(out, "{}", self.table.paint.text(Tone::Heading, head.trim_end()))?;
+            self.append_row(&names, &mut head);
+            writeln!(out, "{}", self.table.paint.colorize(Tone::Heading, head.trim_end()))?;
         }
-        for lines in buffers.par_iter().map(|buffer| self.lines(buffer)).collect::<Vec<_>>() {
+        for lines in buffers.par_iter().map(|buffer| self.format_rows(buffer)).collect::<Vec<_>>() {
             out.write_all(lines.as_bytes())?;
         }
         Ok(())
     }
 
-    fn lines(&self, buffer: &RowBuffer<'_>) -> String {
+    fn format_rows(&self, buffer: &RowBuffer<'_>) -> String {
         let mut lines = String::new();
         for row in buffer.cells().chunks(self.table.columns.len().max(1)) {
-            self.line(row, &mut lines);
+            self.append_row(row, &mut lines);
         }
         lines
     }
 
-    fn line(&self, cells: &[&str], line: &mut String) {
+    fn append_row(&self, cells: &[&str], line: &mut String) {
         let columns = self.widths.iter().zip(self.table.columns);
         for (n, (&cell, (&width, Column(_, kind)))) in cells.iter().zip(columns).enumerate() {
             let cell = match self.table.screen_width {

@@ -52,7 +52,7 @@ pub(crate) fn field_rows<'a>(
 
 /// The color of an event in the history of an object.
 pub(crate) fn event_tone(event: &ObjectEvent<'_>) -> Option<Tone> {
-    let is_offline = event.fields.iter().any(|field| field.name == "leader" && field.after == Some(Value::Null));
+    let is_offline = event.field_changes.iter().any(|field| field.name == "leader" && field.after == Some(Value::Null));
     use ObjectEventKind as K;
     match event.kind {
         K::Removed | K::Refused | K::InDamagedBatch | K::Undecoded | K::MissingOffsets | K::Truncated => {
@@ -70,16 +70,16 @@ pub(crate) fn event_summary(event: &ObjectEvent<'_>, reveal: bool) -> String {
         return event.note.clone().unwrap_or_default();
     }
     // Epochs and ids are shown only if nothing else changed, and flags only if they changed or are set.
-    let has_stable = event.fields.iter().any(|field| !field.is_volatile);
+    let has_stable = event.field_changes.iter().any(|field| !field.is_volatile);
     let is_unset = |field: &FieldChange| [&field.before, &field.after].into_iter().flatten().eq([&Value::Bool(false)]);
-    let fields = event.fields.iter().filter(|f| f.is_volatile != has_stable && f.name != "name" && !is_unset(f));
+    let fields = event.field_changes.iter().filter(|f| f.is_volatile != has_stable && f.name != "name" && !is_unset(f));
     let rows = field_rows(event.subject.id.as_ref(), fields, reveal);
     let phrase =
         |row: &Row| if row.label == "value" { row.text.clone() } else { format!("{} {}", row.label, row.text) };
     let mut parts: Vec<String> = rows.iter().take(MAX_FIELDS).map(phrase).collect();
     if rows.len() > MAX_FIELDS {
         parts.push(format!("{} more", rows.len() - MAX_FIELDS));
-    } else if event.fields.is_empty() && event.kind == ObjectEventKind::Changed {
+    } else if event.field_changes.is_empty() && event.kind == ObjectEventKind::Changed {
         parts.push("same value as before".to_owned());
     }
     parts.extend(event.note.clone());
@@ -89,7 +89,7 @@ pub(crate) fn event_summary(event: &ObjectEvent<'_>, reveal: bool) -> String {
 
 impl Page {
     /// Adds one event in the history of an object, with the position of its record.
-    pub(crate) fn event(&mut self, event: &ObjectEvent<'_>, reveal: bool) {
+    pub(crate) fn add_object_event(&mut self, event: &ObjectEvent<'_>, reveal: bool) {
         let note = event.note.as_deref();
         if !event.kind.is_object_event() {
             return self.line(format!("-- {} (offset {})", note.unwrap_or_default(), event.offset), Tone::Dim);
@@ -100,14 +100,14 @@ impl Page {
         let time = event.time.filter(|time| time.0 >= 0);
         let time = time.map_or_else(String::new, |time| format!("{before}{}  ", ShortUtc(time)));
         self.line(format!("{time}{} {} (offset {})", event.subject.describe(), event.kind.label(), event.offset), tone);
-        let mut rows = field_rows(event.subject.id.as_ref(), &event.fields, reveal);
+        let mut rows = field_rows(event.subject.id.as_ref(), &event.field_changes, reveal);
         if rows.is_empty() && event.kind == ObjectEventKind::Changed {
             rows.push(Row::new("note", "same value as before"));
         }
         rows.extend(note.map(|note| Row::new("note", note)));
         if let Some(origin) = &event.origin {
             let file = origin.file.file_name().unwrap_or_default().to_string_lossy();
-            let leader = event.leader.map_or_else(String::new, |leader| format!(", leader {leader}"));
+            let leader = event.quorum_leader.map_or_else(String::new, |leader| format!(", leader {leader}"));
             let (record, byte) = (event.record_type.unwrap_or("record"), origin.position);
             let text = format!("{record} at byte {byte} of {file} (epoch {}{leader})", origin.epoch);
             rows.push(Row::new("record", text).with_tone(Tone::Dim));

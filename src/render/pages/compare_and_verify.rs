@@ -33,7 +33,7 @@ pub(crate) fn describe_agreement(cluster: &Cluster) -> String {
 impl Page {
     /// How far each node's log goes, and what is known to be committed.
     pub(crate) fn add_log_ends(&mut self, Assessment { cluster, .. }: &Assessment) {
-        let nodes = cluster.histories.iter().flat_map(|history| &history.nodes);
+        let nodes = cluster.lineages.iter().flat_map(|history| &history.nodes);
         let mut rows: Vec<Row> = nodes.map(|&node| log_end_row(cluster, node)).collect();
         let history = cluster.lineage_of(cluster.best_node_index);
         rows.extend(history.commit_proof.map(|proof| {

@@ -1,7 +1,7 @@
 //! An object as a person wants to see it, for `cat` and the browser.
 
 use crate::base::text::{Thousands, Utc, counted};
-use crate::diff::format_setting;
+use crate::diff::format_setting_value;
 use crate::image::{ConfigResource, Image, Partition, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::nodes::EventTime;
@@ -21,11 +21,11 @@ const MAX_CHANGES: usize = 5;
 ///
 /// `verbose` adds the fields that are empty, derived or about the record's position, and lifts the limit on rows. Times that
 /// only a snapshot has read "before ...", unless `derived` is `DerivedState::with_full_replay` and the log has the record.
-pub fn details<'a>(tree: &Tree<'a>, node: &Node, derived: &DerivedState<'a>, verbose: bool) -> Page {
-    let mut details = DetailsBuilder { tree, derived, verbose, page: Page::default(), changes: Vec::new() };
+pub fn details_page<'a>(tree: &Tree<'a>, node: &Node, derived: &DerivedState<'a>, verbose: bool) -> Page {
+    let mut details = DetailsBuilder { tree, derived, verbose, page: Page::default(), last_changes: Vec::new() };
     let fields = tree.fields(node, derived);
     let Some(object) = tree.object(node) else {
-        let row = |NamedValue { name, value }| Row::new(&*name, format_setting(&name, &value));
+        let row = |NamedValue { name, value }| Row::new(&*name, format_setting_value(&name, &value));
         details.page.rows(fields.into_iter().map(row).collect());
         return details.page;
     };
@@ -89,7 +89,7 @@ fn humanize(NamedValue { name, value }: NamedValue, id: &Id) -> NamedValue {
             (1..).zip(steps).map(|(n, value)| NamedValue { name: format!("{n}.").into(), value }).collect(),
         ),
         (value, Id::Config(_, key) | Id::StaticConfig(_, key) | Id::Quota(_, key)) if name == "value" => {
-            Value::Text(format_setting(key, &value))
+            Value::Text(format_setting_value(key, &value))
         }
         (value, _) => value,
     };
@@ -106,7 +106,7 @@ struct DetailsBuilder<'t, 'a> {
     verbose: bool,
     page: Page,
     /// When each part of the object was last set.
-    changes: Vec<(EventTime, String)>,
+    last_changes: Vec<(EventTime, String)>,
 }
 
 impl<'a> DetailsBuilder<'_, 'a> {
@@ -115,11 +115,11 @@ impl<'a> DetailsBuilder<'_, 'a> {
     }
 
     fn link(&self, row: Row, id: Id) -> Row {
-        row.with_link(self.tree.path(&self.tree.node(id)))
+        row.with_link(self.tree.path(&self.tree.node_for_object(id)))
     }
 
     fn track_last_change(&mut self, object: &Object<'a>, what: String) {
-        self.changes
+        self.last_changes
             .extend(self.derived.record_time(object, |object| object.origin_record()).map(|since| (since, what)));
     }
 
@@ -129,7 +129,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
 
     /// Adds a section with the first of `count` rows, unless there are none.
     fn add_section(&mut self, heading: &str, mut rows: Vec<Row>, count: usize) {
-        rows.extend(Row::more(count.saturating_sub(rows.len()) as u64).map(|row| row.with_tone(Tone::Dim)));
+        rows.extend(Row::and_n_more(count.saturating_sub(rows.len()) as u64).map(|row| row.with_tone(Tone::Dim)));
         if count > 0 {
             self.page.blank_line();
             self.page.line(heading, Tone::Heading);
@@ -145,7 +145,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
             if let Some(config) = self.derived.object(id.clone()) {
                 self.track_last_change(&config, format!("{key} set"));
             }
-            rows.push(self.link(Row::new(&*key, format_setting(&key, &value)), id));
+            rows.push(self.link(Row::new(&*key, format_setting_value(&key, &value)), id));
         }
         let count = rows.len();
         self.add_section("Configs", rows, count);
@@ -169,7 +169,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
             Some((self.derived.record_time(&object(partition), |object| object.origin_record())?, partition))
         });
         if let Some((since, partition)) = times.max_by_key(|(since, _)| since.offset) {
-            self.changes.push((since, format!("the latest change of a partition ({})", partition.id())));
+            self.last_changes.push((since, format!("the latest change of a partition ({})", partition.id())));
         }
     }
 
@@ -226,7 +226,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
 
     /// The newest changes whose results are still there. Those that a snapshot hides share one row.
     fn add_last_changes(&mut self) {
-        let (mut exact, hidden): (Vec<_>, Vec<_>) = self.changes.drain(..).partition(|(since, _)| since.is_exact);
+        let (mut exact, hidden): (Vec<_>, Vec<_>) = self.last_changes.drain(..).partition(|(since, _)| since.is_exact);
         exact.sort_by_key(|(since, _)| Reverse(since.offset));
         let row = |(since, what): (EventTime, String)| {
             Row::new(if since.is_exact { Utc(since.time).to_string() } else { since.to_string() }, what)

@@ -10,7 +10,7 @@ use crate::evidence::{ClusterRelation, IdCollision, Node, short_path};
 use crate::history::activity::StopKind;
 use crate::image::{Image, State};
 use crate::plan::Assessment;
-use crate::query::tree::level_name;
+use crate::query::tree::metadata_version_name;
 use crate::render::{Page, Row, Tone};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -20,7 +20,7 @@ use std::sync::Arc;
 fn truncate_rows(rows: &mut Vec<Row>, max: usize) {
     if rows.len() > max {
         let more = rows.split_off(max.saturating_sub(1)).len();
-        rows.extend(Row::more(more as u64).filter(|_| max > 0));
+        rows.extend(Row::and_n_more(more as u64).filter(|_| max > 0));
     }
 }
 
@@ -52,14 +52,16 @@ impl Page {
                     .with_tone(Tone::from_severity(second.problem.severity)),
             );
         }
-        notes.extend(cluster.best_node().log.trust_note().map(|note| Row::new("read", note).with_tone(Tone::Warning)));
+        notes.extend(
+            cluster.best_node().log.damage_handling_note().map(|note| Row::new("read", note).with_tone(Tone::Warning)),
+        );
         let room = room.saturating_sub(steps.len());
         truncate_rows(&mut notes, room.min(3));
         let behavior = first.and_then(|cause| cause.problem.kafka_behavior.as_ref());
         let mut evidence: Vec<Row> = behavior.map(|kafka| Row::new("Kafka", kafka)).into_iter().collect();
         evidence.extend(first.into_iter().flat_map(evidence_rows));
         let room = room - notes.len();
-        let fact_rows = fact_rows(assessment, room.saturating_sub(evidence.len().min(2)));
+        let fact_rows = cluster_summary_rows(assessment, room.saturating_sub(evidence.len().min(2)));
         evidence.truncate(room.saturating_sub(fact_rows.len()));
         evidence.append(&mut loss);
         for rows in [[evidence, steps, notes].concat(), fact_rows].into_iter().filter(|rows| !rows.is_empty()) {
@@ -155,13 +157,13 @@ fn next_steps(assessment: &Assessment) -> (Option<String>, Vec<Row>) {
         return (describe_outlook(assessment), Vec::new());
     }
     if !plan.has_only_fixes() {
-        return (plan.start_warning(cluster), step_rows(assessment, &|index| index == 0));
+        return (plan.do_not_start_warning(cluster), step_rows(assessment, &|index| index == 0));
     }
     let mut rows = fix_rows(assessment, 0);
     let is_plain = |(fix, condition): (&crate::base::problem::Fix, Option<_>)| {
         fix.when.is_none() && fix.command.is_none() && condition.is_none()
     };
-    let plain = assessment.fixes(0).take_while(|fix| is_plain(*fix)).count();
+    let plain = assessment.fixes_for_cause(0).take_while(|fix| is_plain(*fix)).count();
     let sentences: Vec<String> = rows.drain(..plain).map(|row| sentence(&row.text)).collect();
     ((plain > 0).then(|| sentences.join(" ")), rows)
 }
@@ -177,7 +179,8 @@ fn describe_outlook(assessment: &Assessment) -> Option<String> {
     match diagnosis.situation {
         Situation::NeverStarted | Situation::AwaitingLeader | Situation::BootstrapFileOnly => {
             let state = cluster.best_node().state();
-            let mut records = vec![format!("metadata.version {}", level_name(bootstrap_metadata_version(state)?))];
+            let mut records =
+                vec![format!("metadata.version {}", metadata_version_name(bootstrap_metadata_version(state)?))];
             let bootstrap = state.image().log().open_bootstrap().map(|log| State::read(Arc::new(log)));
             let credentials =
                 [Some(state), bootstrap.as_ref()].into_iter().flatten().flat_map(|state| state.image().scram().iter());
@@ -212,7 +215,7 @@ pub(crate) fn bootstrap_metadata_version(state: &State) -> Option<i16> {
 }
 
 /// At most `max_rows` rows about the cluster. The least important go first.
-pub(crate) fn fact_rows(assessment: &Assessment, max_rows: usize) -> Vec<Row> {
+pub(crate) fn cluster_summary_rows(assessment: &Assessment, max_rows: usize) -> Vec<Row> {
     let Assessment { cluster, diagnosis, .. } = assessment;
     let (best, image) = (cluster.best_node(), cluster.best_node().state().image());
     let id = match cluster.id() {
@@ -220,7 +223,8 @@ pub(crate) fn fact_rows(assessment: &Assessment, max_rows: usize) -> Vec<Row> {
         id => id.unwrap_or("id unknown"),
     };
     let level = image.features().metadata_version().filter(|_| best.has_records());
-    let level = level.map_or_else(String::new, |(level, _)| format!(", metadata.version {}", level_name(level)));
+    let level =
+        level.map_or_else(String::new, |(level, _)| format!(", metadata.version {}", metadata_version_name(level)));
     let mut rows = vec![(5, Row::new("cluster", format!("{id}{level}")))];
     let mut state = Vec::new();
     if best.has_records() {
@@ -291,7 +295,7 @@ fn describe_node(node: &Node, image: &Image) -> String {
 }
 
 fn describe_quorum(image: &Image) -> String {
-    let (voters, leader) = (image.quorum().voter_ids(), image.quorum().leaders().last().map(|last| last.leader));
+    let (voters, leader) = (image.quorum().voter_ids(), image.quorum().leader_history().last().map(|last| last.leader));
     let named: Vec<String> = voters
         .iter()
         .map(|id| if leader == Some(*id) { format!("{id} (last leader)") } else { id.to_string() })

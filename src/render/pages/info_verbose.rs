@@ -10,9 +10,9 @@ use crate::image::{Broker, Image, METADATA_VERSION, Provenance, QuorumKind, Stat
 use crate::kafka::codes::ZkMigrationState;
 use crate::log::{BaseSnapshot, Batch, Log, file_name};
 use crate::model::availability::AvailabilityCounts;
-use crate::model::{directory_name, static_config_ids};
+use crate::model::{reserved_directory_name, static_config_ids};
 use crate::plan::Assessment;
-use crate::query::tree::{level_name, quote};
+use crate::query::tree::{metadata_version_name, quote};
 use crate::render::{Page, Row, Tone};
 use crate::source::RecordRef;
 use itertools::Itertools;
@@ -35,12 +35,12 @@ impl Page {
             self.rows(file_rows(node));
         }
         let state = cluster.best_node().state();
-        for rows in [quorum_rows(state.image()), object_rows(state, diagnosis.audited_state.image())] {
+        for rows in [quorum_rows(state.image()), state_summary_rows(state, diagnosis.audited_state.image())] {
             self.blank_line();
             self.rows(rows);
         }
         self.blank_line();
-        self.table(record_table(state));
+        self.table(record_type_table(state));
     }
 }
 
@@ -48,7 +48,7 @@ impl Page {
 fn limited_rows(label: &str, max: usize, texts: impl Iterator<Item = String>) -> Vec<Row> {
     let mut texts = texts.fuse();
     let mut rows: Vec<Row> = texts.by_ref().take(max).map(|text| Row::new("", text)).collect();
-    rows.extend(Row::more(texts.count() as u64));
+    rows.extend(Row::and_n_more(texts.count() as u64));
     rows.iter_mut().take(1).for_each(|row| label.clone_into(&mut row.label));
     rows
 }
@@ -108,7 +108,7 @@ fn file_rows(node: &Node) -> Vec<Row> {
     let schemas = log.schemas().supplied().iter().flat_map(|record| {
         log.schemas().added_or_overridden_versions(record).into_iter().map(move |(first, last, overrides)| {
             let overrides = if overrides { ", replacing the built-in schema" } else { "" };
-            format!("{} ({}) versions {first} to {last}{overrides}", record.name(), record.key)
+            format!("{} ({}) versions {first} to {last}{overrides}", record.name(), record.type_id)
         })
     });
     rows.extend(limited_rows("--schema", MAX_ROWS, schemas));
@@ -120,12 +120,12 @@ fn describe_oversized_batch(batch: &Batch<'_>) -> Option<String> {
     let header = &batch.header;
     let limit = if header.length > MAX_BATCH_BYTES {
         format!("a leader writes at most {MAX_BATCH_BYTES} bytes")
-    } else if header.count > MAX_BATCH_RECORDS {
+    } else if header.record_count > MAX_BATCH_RECORDS {
         format!("a controller writes at most {} records", Thousands(MAX_BATCH_RECORDS.unsigned_abs().into()))
     } else {
         return None;
     };
-    let records = counted(Thousands(header.count.unsigned_abs().into()), "record", "records");
+    let records = counted(Thousands(header.record_count.unsigned_abs().into()), "record", "records");
     let (first, last, size) = (header.base_offset, header.last_offset(), ByteSize(header.length.into()));
     Some(format!("batch of offsets {first} to {last} at byte {}: {size:#}, {records}; {limit}", batch.position()))
 }
@@ -150,7 +150,7 @@ fn quorum_rows(image: &Image) -> Vec<Row> {
     let mut rows = vec![Row::new("quorum", kind)];
     let voter_ids = quorum.voter_ids();
     rows.extend((quorum.voters().is_none() && !voter_ids.is_empty()).then(|| Row::new("voters", join_and(&voter_ids))));
-    let leader = quorum.leaders().last();
+    let leader = quorum.leader_history().last();
     rows.extend(leader.map(|last| {
         Row::new("leader", format!("{} of epoch {}{}", last.leader, last.epoch, since_suffix(log, last.record)))
     }));
@@ -161,7 +161,7 @@ fn quorum_rows(image: &Image) -> Vec<Row> {
     }));
     let describe = |voter: &Voter| {
         let directory =
-            directory_name(voter.directory_id).map_or_else(|| voter.directory_id.to_string(), str::to_owned);
+            reserved_directory_name(voter.directory_id).map_or_else(|| voter.directory_id.to_string(), str::to_owned);
         let endpoints = voter.endpoints.iter().map(|e| format!("{} {}:{}", e.name, e.host, e.port));
         format!("{}  {directory}  {}", voter.id, join_and(endpoints))
     };
@@ -188,7 +188,7 @@ fn quorum_rows(image: &Image) -> Vec<Row> {
         let range = record.and_then(|record| record.features.iter().find(|f| f.name == *METADATA_VERSION));
         let range = range.map_or_else(String::new, |range| {
             let (min, max) = (range.min_supported_version, range.max_supported_version);
-            format!(", metadata.version {} to {} ({min}-{max})", level_name(min), level_name(max))
+            format!(", metadata.version {} to {} ({min}-{max})", metadata_version_name(min), metadata_version_name(max))
         });
         format!("{}: {role}{range}", controller.id)
     });
@@ -198,7 +198,7 @@ fn quorum_rows(image: &Image) -> Vec<Row> {
 
 fn describe_features(state: &State) -> String {
     let features = state.image().features();
-    let level = |level: i16| format!("{} ({level})", level_name(level));
+    let level = |level: i16| format!("{} ({level})", metadata_version_name(level));
     let is_missing = state.defects().counts().any(|(code, ..)| code == Code::NoMetadataVersion);
     let has_data = [state.snapshot_tally(), state.log_tally()].iter().any(|tally| tally.metadata().next().is_some());
     let formatted = bootstrap_metadata_version(state).filter(|_| !has_data && !state.defects().has_damage_errors());
@@ -216,7 +216,7 @@ fn describe_features(state: &State) -> String {
 }
 
 /// What the state holds, counted. Partitions are counted as they were before a shutdown.
-fn object_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
+fn state_summary_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
     let (image, mut rows) = (state.image(), vec![Row::new("features", describe_features(state))]);
     let ids = |predicate: &dyn Fn(&Broker) -> bool| {
         image.cluster().brokers().values().filter(|b| predicate(b)).map(|b| b.id).collect::<Vec<_>>()
@@ -276,13 +276,13 @@ fn object_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
 }
 
 /// Records by type, those of the snapshot beside those of the log, the most bytes first.
-fn record_table(state: &State) -> Vec<Vec<String>> {
+fn record_type_table(state: &State) -> Vec<Vec<String>> {
     let mut types: BTreeMap<String, [TypeTally; 2]> = BTreeMap::new();
     for (column, tally) in [state.snapshot_tally(), state.log_tally()].into_iter().enumerate() {
         let data = tally.metadata().map(|(key, count)| (false, Some(key), count));
         let control = tally.control().map(|(key, count)| (true, Some(key), count));
         for (is_control, key, count) in
-            data.chain(control).chain([(false, None, tally.unknown_type)]).filter(|row| row.2.records > 0)
+            data.chain(control).chain([(false, None, tally.unreadable_type)]).filter(|row| row.2.records > 0)
         {
             types.entry(state.image().log().schemas().type_name(is_control, key)).or_default()[column] = count;
         }

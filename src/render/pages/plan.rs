@@ -32,7 +32,7 @@ pub(super) fn numbered_steps<'a>(steps: impl Iterator<Item = (String, Option<&'a
 /// The advice for one cause, each fix under its condition.
 pub(crate) fn fix_rows(assessment: &Assessment, cause: usize) -> Vec<Row> {
     let mut label = "fix";
-    let rows = assessment.fixes(cause).flat_map(|(fix, condition)| {
+    let rows = assessment.fixes_for_cause(cause).flat_map(|(fix, condition)| {
         let own = fix.when.map(str::to_owned).or_else(|| condition.map(|condition| condition.describe()));
         let action = Row::new(own.unwrap_or_else(|| std::mem::take(&mut label).to_owned()), &fix.action);
         [action].into_iter().chain(fix.command.as_ref().map(|command| Row::command("", command)))

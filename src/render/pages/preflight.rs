@@ -12,12 +12,12 @@ use crate::predict::upgrade::{
     Blocker, BlockerCause, BlockingNode, Condition, ConfigProblem, FIRST_KRAFT_UPGRADE_RELEASE, FeatureVerdict,
     KafkaVariant, NodeStatus, RangeSource, Retirement, RetirementKind, VoterSource, format_nodes, gained_capabilities,
 };
-use crate::query::tree::level_name;
+use crate::query::tree::metadata_version_name;
 use crate::render::{Page, Row, Tone};
 use std::collections::BTreeMap;
 
 /// Lays out an answer. `verbose` adds each feature, who decides, and every node that blocks.
-pub(crate) fn preflight(preflight: &Preflight, verbose: bool) -> Page {
+pub(crate) fn preflight_page(preflight: &Preflight, verbose: bool) -> Page {
     let mut page = Page::default();
     let Some((answer, others)) = preflight.variants.split_first() else { return page };
     let layout = PreflightPage { preflight, main_verdict: answer };
@@ -92,7 +92,7 @@ impl PreflightPage<'_> {
     /// Why the request fails whatever the nodes run.
     fn unconditional_refusal(&self) -> Option<String> {
         let cluster = &self.preflight.cluster;
-        if self.preflight.has_no_effect() {
+        if self.preflight.is_kraft_upgrade_ignored() {
             return Some(describe_condition(Condition::NoEffect));
         }
         let remedy = self.main_verdict.remedy.as_ref()?;
@@ -105,7 +105,7 @@ impl PreflightPage<'_> {
                 Some(format!("the migration left {left} in ZooKeeper mode, which Kafka 4.x does not have"))
             }
             RemedyAction::IntermediateUpgrade { .. } => {
-                let level = level_name(cluster.level(METADATA_VERSION));
+                let level = metadata_version_name(cluster.level(METADATA_VERSION));
                 Some(format!("Kafka 4.x does not start on {METADATA_VERSION} {level}, which the cluster has"))
             }
             _ => None,
@@ -125,7 +125,8 @@ impl PreflightPage<'_> {
         let releases: Option<Vec<_>> = self.main_verdict.remedy.iter().flat_map(|r| &r.actions).map(release).collect();
         match releases.and_then(|releases| releases.into_iter().max()) {
             Some(needed)
-                if self.preflight.request.release_level.is_some() && blockers.iter().all(only_needs_upgrade) =>
+                if self.preflight.request.release_metadata_version.is_some()
+                    && blockers.iter().all(only_needs_upgrade) =>
             {
                 format!("Not yet: first run Kafka {needed} on {nodes}, then raise the cluster to {target}.")
             }
@@ -162,7 +163,7 @@ impl PreflightPage<'_> {
         let verdicts: Vec<&FeatureVerdict> = self.main_verdict.verdicts.iter().filter(is_relevant).collect();
         // People know a release by its metadata.version.
         match verdicts.iter().find(|verdict| verdict.change.feature == METADATA_VERSION) {
-            Some(main) if self.preflight.request.release_level.is_some() => format_change(main),
+            Some(main) if self.preflight.request.release_metadata_version.is_some() => format_change(main),
             _ => join_and(verdicts.into_iter().map(format_change)),
         }
     }
@@ -241,7 +242,7 @@ impl PreflightPage<'_> {
 
         let are_registered = |ids: &Vec<i32>| ids.iter().all(|id| cluster.controllers.contains_key(id));
         let are_all_voters_checked =
-            cluster.checks_controllers() && cluster.live_voters.as_ref().is_some_and(are_registered);
+            cluster.checks_controller_ranges() && cluster.live_voters.as_ref().is_some_and(are_registered);
         let active = &cluster.active_controller;
         let is_assumed = !matches!(active.source, RangeSource::Given | RangeSource::Registration);
         let matters = is_assumed && !are_all_voters_checked && !request.changes.is_empty();
@@ -250,7 +251,7 @@ impl PreflightPage<'_> {
             rows.push(Row::new("assumed", text));
         }
         let lacks_voters = cluster.kraft_version == 0 && cluster.static_voters.source == VoterSource::Unknown;
-        if (lacks_voters && cluster.checks_controllers())
+        if (lacks_voters && cluster.checks_controller_ranges())
             || retirements.iter().any(|r| r.voter.is_none() && r.is_accepted())
         {
             rows.push(Row::new("not checked", "controller.quorum.voters; add --server-properties FILE"));
@@ -321,7 +322,7 @@ fn kafka_variant_label(kind: RetirementKind) -> &'static str {
 }
 
 fn format_level(feature: &str, level: i16) -> String {
-    if feature == METADATA_VERSION { level_name(level).into_owned() } else { level.to_string() }
+    if feature == METADATA_VERSION { metadata_version_name(level).into_owned() } else { level.to_string() }
 }
 
 fn format_change(verdict: &FeatureVerdict) -> String {

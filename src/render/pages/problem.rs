@@ -32,11 +32,11 @@ impl Page {
             let location_text = if symptom.location == Location::default() {
                 String::new()
             } else {
-                format!(" ({})", location(&symptom.location, dir))
+                format!(" ({})", format_location(&symptom.location, dir))
             };
             Row::new(symptom.code.as_str(), format!("{}{location_text}", symptom.summary))
         }));
-        rows.extend(Row::more(cause.symptoms.len().saturating_sub(MAX_SYMPTOMS) as u64 + cause.omitted));
+        rows.extend(Row::and_n_more(cause.symptoms.len().saturating_sub(MAX_SYMPTOMS) as u64 + cause.omitted));
         self.add_cause_block(assessment, index, rows);
     }
 
@@ -61,7 +61,7 @@ impl Page {
 const MAX_LISTED: usize = 3;
 
 fn labeled_details(problem: &Problem) -> impl Iterator<Item = Row> {
-    problem.details.iter().map(|(label, text)| Row::new(label, text))
+    problem.labeled_facts.iter().map(|(label, text)| Row::new(label, text))
 }
 
 /// The consequences and evidence of a cause, the most telling first.
@@ -73,11 +73,16 @@ pub(crate) fn evidence_rows(cause: &Cause) -> Vec<Row> {
     rows.extend(affected_rows(problem, MAX_LISTED));
     if problem.affected.is_none()
         && problem.location != Location::default()
-        && (problem.details.is_empty() || problem.location.offset.is_some() || problem.location.position.is_some())
+        && (problem.labeled_facts.is_empty()
+            || problem.location.offset.is_some()
+            || problem.location.position.is_some())
     {
         // Files in the metadata directory need no path.
         let dir = problem.location.file.as_deref().and_then(Path::parent);
-        rows.push(Row::new("at", location(&problem.location, dir.filter(|dir| dir.ends_with("__cluster_metadata-0")))));
+        rows.push(Row::new(
+            "at",
+            format_location(&problem.location, dir.filter(|dir| dir.ends_with("__cluster_metadata-0"))),
+        ));
     }
     // The same problem on another node is in the title.
     let is_new = |symptom: &&Problem| {
@@ -88,12 +93,12 @@ pub(crate) fn evidence_rows(cause: &Cause) -> Vec<Row> {
         let same = || {
             format!(
                 "the same at {}",
-                location(&symptom.location, problem.location.file.as_deref().and_then(Path::parent))
+                format_location(&symptom.location, problem.location.file.as_deref().and_then(Path::parent))
             )
         };
         Row::new("also", if symptom.summary == problem.summary { same() } else { symptom.summary.clone() })
     }));
-    rows.extend(Row::more(symptoms.len().saturating_sub(MAX_SYMPTOMS) as u64 + cause.omitted));
+    rows.extend(Row::and_n_more(symptoms.len().saturating_sub(MAX_SYMPTOMS) as u64 + cause.omitted));
     rows
 }
 
@@ -103,24 +108,24 @@ fn verbose_rows(problem: &Problem, dir: Option<&Path>) -> Vec<Row> {
     const MAX_DETAILS: usize = 10;
     let mut rows = affected_rows(problem, MAX_DETAILS);
     if problem.affected.is_none() && problem.location != Location::default() {
-        rows.push(Row::new("at", location(&problem.location, dir)));
+        rows.push(Row::new("at", format_location(&problem.location, dir)));
     }
     let values = [("expected", &problem.expected), ("found", &problem.found)];
     rows.extend(values.into_iter().filter_map(|(label, value)| Some(Row::new(label, value.as_ref()?))));
     let others = [("against", &problem.conflict), ("because", &problem.caused_by)];
     rows.extend(others.into_iter().filter_map(|(label, other)| {
         let (other_location, what) = other.as_ref()?;
-        Some(Row::new(label, format!("{what} ({})", location(other_location, dir))))
+        Some(Row::new(label, format!("{what} ({})", format_location(other_location, dir))))
     }));
     rows.extend(problem.lost.as_ref().and_then(describe_loss).map(|text| Row::new("lost", text)));
-    for (n, batch) in problem.salvageable.iter().take(MAX_DETAILS).enumerate() {
-        let crc = if batch.crc.is_some() { "CRC right" } else { "CRC not checked" };
-        let (first, last) = batch.offsets;
+    for (n, batch) in problem.salvageable_batches.iter().take(MAX_DETAILS).enumerate() {
+        let crc = if batch.verified_crc.is_some() { "CRC right" } else { "CRC not checked" };
+        let (first, last) = batch.first_and_last_offset;
         let records = counted(Thousands(batch.records), "record", "records");
         let text = format!("byte {}: {}, {records}, {crc}, not applied", batch.position, describe_offsets(first, last));
         rows.push(Row::new(if n == 0 { "readable" } else { "" }, text));
     }
-    if let more @ 1.. = problem.salvageable.len().saturating_sub(MAX_DETAILS) {
+    if let more @ 1.. = problem.salvageable_batches.len().saturating_sub(MAX_DETAILS) {
         rows.push(Row::new("", format!("and {}", counted(more, "more batch", "more batches"))));
     }
     rows.extend(consequence_rows(problem).chain(labeled_details(problem)));
@@ -139,16 +144,16 @@ fn verbose_rows(problem: &Problem, dir: Option<&Path>) -> Vec<Row> {
 /// The first objects that it is about, each with the record that made it so.
 fn affected_rows(problem: &Problem, max: usize) -> Vec<Row> {
     let Some(affected) = &problem.affected else { return Vec::new() };
-    let shown = affected.objects.iter().take(max);
+    let shown = affected.first_objects.iter().take(max);
     let mut rows: Vec<Row> = shown
         .filter(|_| !affected.is_described_by_summary)
         .map(|object| {
             let location_text = describe_log_offset(&object.location)
                 .map_or_else(String::new, |location_text| format!(" ({location_text})"));
-            Row::new(&*object.name, format!("{}{location_text}", object.description)).with_link(&*object.path)
+            Row::new(&*object.name, format!("{}{location_text}", object.description)).with_link(&*object.tree_path)
         })
         .collect();
-    rows.extend(Row::more(affected.count.saturating_sub(max as u64)));
+    rows.extend(Row::and_n_more(affected.count.saturating_sub(max as u64)));
     rows
 }
 
@@ -171,7 +176,7 @@ pub(crate) fn consequence_rows(problem: &Problem) -> impl Iterator<Item = Row> {
 fn describe_loss(loss: &DataLoss) -> Option<String> {
     let parts = [
         loss.records.map(|records| counted(Thousands(records), "record", "records")),
-        loss.offsets.map(|(first, last)| describe_offsets(first, last)),
+        loss.first_and_last_offset.map(|(first, last)| describe_offsets(first, last)),
         loss.bytes.map(|bytes| counted(Thousands(bytes), "byte", "bytes")),
     ];
     let parts: Vec<String> = parts.into_iter().flatten().collect();
@@ -187,7 +192,7 @@ fn describe_log_offset(location: &Location) -> Option<String> {
 }
 
 /// A place, with its file by its name in the directory.
-fn location(location: &Location, dir: Option<&Path>) -> String {
+fn format_location(location: &Location, dir: Option<&Path>) -> String {
     let mut location = location.clone();
     if let Some(file) = &location.file {
         let below = dir.and_then(|dir| file.strip_prefix(dir).ok());

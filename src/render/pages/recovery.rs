@@ -43,7 +43,7 @@ pub(crate) fn recovery_page(
     saved_plan_path: Option<&str>,
     verbose: bool,
 ) -> Page {
-    let Recovery { source, outcome, notes, plan } = recovery;
+    let Recovery { source, repaired_cluster: outcome, notes, plan } = recovery;
     let mut page = Page::default();
     match simpler_repair {
         Some(SimplerRepair::PlainStart) => page.line(

@@ -19,7 +19,7 @@ pub(super) fn capped_rows(all: impl ExactSizeIterator<Item = Row>) -> Vec<Row> {
 
 /// Says which state a page is based on, if the log ends with a shutdown.
 pub(crate) fn add_shutdown_note(page: &mut Page, audit: &Audit) {
-    let Some((shutdown, before)) = &audit.shutdown else { return };
+    let Some((shutdown, before)) = &audit.shutdown_and_prior_state else { return };
     page.blank_line();
     let text = if before.image().cluster().brokers().values().all(|broker| broker.fenced) {
         "The cluster is shut down, and these files do not have its earlier state.".to_owned()

@@ -74,7 +74,7 @@ pub(crate) struct RecordContext<'w, 'l> {
     pub(crate) record: &'w Record<'l>,
     pub(crate) content: &'w RecordContent<'l>,
     /// The topics seen so far.
-    pub(crate) names: &'w TopicNames<'l>,
+    pub(crate) topic_names: &'w TopicNames<'l>,
     /// The metadata transaction that it is in.
     pub(crate) transaction: Option<&'w TransactionSpan>,
 }
@@ -92,15 +92,19 @@ impl<'l> RecordContext<'_, 'l> {
 
     pub(crate) fn subject(&self) -> RecordSubject<'l> {
         match self.content {
-            RecordContent::Data(Err(ParseError::TrailingBytes(_, record, _))) => self.names.record_subject(record),
-            RecordContent::Control(Ok(control)) => self.names.control_subject(&control.record, self.batch.header.epoch),
-            content => content.record().map(|record| self.names.record_subject(record)).unwrap_or_default(),
+            RecordContent::Data(Err(ParseError::TrailingBytes(_, record, _))) => {
+                self.topic_names.record_subject(record)
+            }
+            RecordContent::Control(Ok(control)) => {
+                self.topic_names.control_subject(&control.record, self.batch.header.epoch)
+            }
+            content => content.record().map(|record| self.topic_names.record_subject(record)).unwrap_or_default(),
         }
     }
 
     /// Whether the record matches `selector`, including through any voter or static config that it contains.
     pub(crate) fn matches(&self, selector: &Selector) -> bool {
-        let matches_id = |id: Id| selector.matches(&self.names.subject(id));
+        let matches_id = |id: Id| selector.matches(&self.topic_names.subject(id));
         if selector.matches(&self.subject()) {
             return true;
         }
@@ -127,5 +131,11 @@ pub(crate) fn with_record<'l, T>(
 ) -> Option<T> {
     let (batch, record) = (log.batch_of_record(handle)?, log.record(handle)?);
     let content = RecordContent::decode(&batch, &record);
-    Some(visit(&RecordContext { batch: &batch, record: &record, content: &content, names, transaction: None }))
+    Some(visit(&RecordContext {
+        batch: &batch,
+        record: &record,
+        content: &content,
+        topic_names: names,
+        transaction: None,
+    }))
 }

@@ -3,7 +3,7 @@
 use super::redaction::{REDACTED, field_value, should_redact_field};
 use crate::base::ids::Timestamp;
 use crate::base::text::{Base64, Escaped, JavaDouble, Rfc3339};
-use crate::model::directory_name;
+use crate::model::reserved_directory_name;
 use crate::record::Field;
 use crate::record::dynamic::{Struct, Value};
 use std::fmt::{self, Display};
@@ -49,7 +49,7 @@ fn write_value(f: &mut fmt::Formatter<'_>, value: Value<'_>, is_directory: bool,
         Value::Int(n) => n.fmt(f),
         Value::Uint16(n) => n.fmt(f),
         Value::Float(n) => JavaDouble(n).fmt(f),
-        Value::Uuid(id) => match directory_name(id).filter(|_| is_directory) {
+        Value::Uuid(id) => match reserved_directory_name(id).filter(|_| is_directory) {
             Some(name) => f.write_str(name),
             None => id.fmt(f),
         },

@@ -47,17 +47,17 @@ impl Display for RecordLine<'_, '_, '_> {
             TransactionOutcome::Aborted | TransactionOutcome::Open => Tone::Warning,
         };
         let name = name.as_ref().map(|name| format!(" \"{}\"", Escaped(name))).unwrap_or_default();
-        write!(f, "  {}", self.paint.text(tone, format_args!("({outcome} transaction{name})")))
+        write!(f, "  {}", self.paint.colorize(tone, format_args!("({outcome} transaction{name})")))
     }
 }
 
 impl<'l> RecordLine<'_, '_, 'l> {
     fn paint_error(&self, text: impl Display) -> String {
-        self.paint.text(Tone::Error, text)
+        self.paint.colorize(Tone::Error, text)
     }
 
     fn paint_warning(&self, text: impl Display) -> String {
-        self.paint.text(Tone::Warning, text)
+        self.paint.colorize(Tone::Warning, text)
     }
 
     /// Whether to redact bytes outside any known field.
@@ -144,7 +144,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
                     "{}; {} bytes: {}",
                     self.paint_error(error),
                     value.len(),
-                    hex(value, self.redacts_unparsed_bytes())
+                    hex_or_redacted(value, self.redacts_unparsed_bytes())
                 )
             }
         }
@@ -220,7 +220,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
             f,
             "  {} {}",
             self.paint_error(format_args!("{} bytes left over:", bytes.len())),
-            hex(bytes, self.redacts_unparsed_bytes())
+            hex_or_redacted(bytes, self.redacts_unparsed_bytes())
         )
     }
 
@@ -229,7 +229,8 @@ impl<'l> RecordLine<'_, '_, 'l> {
         dynamic::unknown_tags::for_each_unknown_tag(&decoded.data, &mut |path, tag, bytes| {
             let location = if path.is_root() { String::new() } else { format!(" in {path}") };
             let label = self.paint_warning(format_args!("unknown tag {tag}{location}:"));
-            result = result.and_then(|()| write!(f, "  {label} {}", hex(bytes, self.redacts_unparsed_bytes())));
+            result =
+                result.and_then(|()| write!(f, "  {label} {}", hex_or_redacted(bytes, self.redacts_unparsed_bytes())));
         });
         result
     }
@@ -274,13 +275,13 @@ impl<'l> RecordLine<'_, '_, 'l> {
         let record = self.context.record;
         let hidden = !self.reveal && !self.context.batch.has_valid_crc();
         if let Some(key) = record.key.filter(|_| !self.context.batch.header.is_control()) {
-            write!(f, "  key: {}", hex(key, hidden))?;
+            write!(f, "  key: {}", hex_or_redacted(key, hidden))?;
         }
         for (key, value) in record.headers() {
             if hidden {
                 write!(f, "  header: {REDACTED}")?;
             } else {
-                let value = value.map_or_else(|| "null".to_owned(), |value| hex(value, false));
+                let value = value.map_or_else(|| "null".to_owned(), |value| hex_or_redacted(value, false));
                 write!(f, "  header {}: {value}", QuotedIfNeeded(&Text::new(key).to_str()))?;
             }
         }
@@ -350,7 +351,7 @@ fn fields_shown_in_name(subject: &RecordSubject<'_>) -> &'static [&'static str] 
 }
 
 /// Bytes in hex, truncated if long.
-fn hex(bytes: &[u8], hidden: bool) -> String {
+fn hex_or_redacted(bytes: &[u8], hidden: bool) -> String {
     match bytes.len() {
         _ if hidden => REDACTED.to_owned(),
         0 => "empty".to_owned(),

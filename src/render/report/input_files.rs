@@ -1,7 +1,7 @@
 //! The files that a report was made from.
 
 use super::Report;
-use super::markup::{table, text};
+use super::markup::{table, text_to_html};
 use crate::base::problem::Defects;
 use crate::base::text::{Thousands, join_and};
 use crate::evidence::{Cluster, sha256};
@@ -32,11 +32,11 @@ pub(super) fn to_html(cluster: &Cluster, server_properties: &[ServerProperties],
     let head = &["File", "Bytes", "SHA-256"][..if report.shows_checksums { 3 } else { 2 }];
     let rows = dirs.iter().map(|(dir, files)| {
         html! {
-            tr.directory { td colspan=(head.len()) { (text(&dir.to_string_lossy())) } }
+            tr.directory { td colspan=(head.len()) { (text_to_html(&dir.to_string_lossy())) } }
             @for (path, log) in files {
                 @let (size, hash) = size_and_sha256(path, log, report.shows_checksums).unzip();
                 tr.file {
-                    td { (text(&path.file_name().unwrap_or_default().to_string_lossy())) }
+                    td { (text_to_html(&path.file_name().unwrap_or_default().to_string_lossy())) }
                     td.number { (size.map_or_else(|| "unknown".to_owned(), |size| Thousands(size).to_string())) }
                     @if report.shows_checksums { td.hash { (hash.flatten().as_deref().unwrap_or("could not be read")) } }
                 }
@@ -46,7 +46,7 @@ pub(super) fn to_html(cluster: &Cluster, server_properties: &[ServerProperties],
     let partitions: usize = cluster.log_dirs().map(|dir| dir.partitions.len()).sum();
     html! {
         p.intro {
-            "Read from " (text(&join_and(report.paths.iter().map(|path| path.display())))) "."
+            "Read from " (text_to_html(&join_and(report.paths.iter().map(|path| path.display())))) "."
             @if partitions > 0 {
                 " The names and ids of " (Thousands(partitions as u64)) " partition directories were checked too."
             }

@@ -11,7 +11,7 @@ use maud::{Markup, html};
 pub(super) const MAX_ROWS: usize = 200;
 
 /// A sentence, with invisible characters spelled out as in a terminal. A command of ours is set as code.
-pub(super) fn text(sentence: &str) -> Markup {
+pub(super) fn text_to_html(sentence: &str) -> Markup {
     let escaped = escape_keeping_commands(sentence);
     match escaped.split_once("`kraftlens ").and_then(|(before, rest)| Some((before, rest.split_once('`')?))) {
         Some((before, (command, after))) => html! { (before) code { "kraftlens " (command) } (after) },
@@ -31,22 +31,22 @@ fn tone_class(tone: Option<Tone>) -> &'static str {
     }
 }
 
-pub(super) fn page(page: &Page) -> Markup {
+pub(super) fn page_to_html(page: &Page) -> Markup {
     html! { @for block in &page.blocks { @match block {
-        Block::Text(sentence, tone) => p.(tone_class(*tone)) { (text(sentence)) },
+        Block::Text(sentence, tone) => p.(tone_class(*tone)) { (text_to_html(sentence)) },
         Block::Headline(row, code) => h4.(tone_class(row.tone)) {
-            b { (row.label) } " " span { (text(&row.text)) } " " code { (code) }
+            b { (row.label) } " " span { (text_to_html(&row.text)) } " " code { (code) }
         },
-        Block::Rows(_, all) => (rows(all)),
-        Block::Table(all) => table { @for cells in all { tr { @for cell in cells { td { (text(cell)) } } } } },
+        Block::Rows(_, all) => (rows_to_html(all)),
+        Block::Table(all) => table { @for cells in all { tr { @for cell in cells { td { (text_to_html(cell)) } } } } },
     } } }
 }
 
-pub(super) fn rows(rows: &[Row]) -> Markup {
+pub(super) fn rows_to_html(rows: &[Row]) -> Markup {
     html! { dl { @for row in rows {
-        @if !row.label.is_empty() { dt { (text(&row.label)) } }
+        @if !row.label.is_empty() { dt { (text_to_html(&row.label)) } }
         dd.(tone_class(row.tone)) {
-            @if row.is_command { pre { (escape_keeping_commands(&row.text)) } } @else { (text(&row.text)) }
+            @if row.is_command { pre { (escape_keeping_commands(&row.text)) } } @else { (text_to_html(&row.text)) }
         }
     } } }
 }

@@ -6,7 +6,7 @@ mod input_files;
 mod markup;
 mod timeline;
 
-use super::pages::info::fact_rows;
+use super::pages::info::cluster_summary_rows;
 use super::{Page, Row, loss_rows, step_rows};
 use crate::base::ids::Offset;
 use crate::base::problem::Severity;
@@ -16,7 +16,7 @@ use crate::history::{ClusterEvent, ClusterEventKind, ClusterHistory, HistoryBoun
 use crate::log::ServerProperties;
 use crate::model::{DerivedState, Kind};
 use crate::plan::Assessment;
-use markup::{MAX_ROWS, object_table, page, table, text, truncation_note};
+use markup::{MAX_ROWS, object_table, page_to_html, table, text_to_html, truncation_note};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -39,7 +39,7 @@ const SECTIONS: [&str; 7] = [
 pub(crate) struct Report<'a> {
     pub(crate) clusters: Vec<ClusterReport<'a>>,
     /// What the clusters have to do with each other.
-    pub(crate) collisions: Vec<String>,
+    pub(crate) id_collision_notes: Vec<String>,
     /// The paths as they were given.
     pub(crate) paths: &'a [PathBuf],
     /// Why some of them could not be read.
@@ -91,14 +91,14 @@ impl Report<'_> {
     fn overview(&self, title: &str) -> Markup {
         let rows = self.clusters.iter().enumerate().map(|(index, cluster)| {
             html! { tr.(cluster.verdict_class(self)) {
-                td { a href={ "#c" (index + 1) } { (text(&cluster.title())) } }
-                td.what { (text(&cluster.assessment.headline())) }
+                td { a href={ "#c" (index + 1) } { (text_to_html(&cluster.title())) } }
+                td.what { (text_to_html(&cluster.assessment.headline())) }
             } }
         });
         html! {
             header { p.kicker { "Metadata report" } h1 { (title) } }
             (table(&["Cluster", "Verdict"], rows))
-            @for note in &self.collisions { p.notice { (text(note)) } }
+            @for note in &self.id_collision_notes { p.notice { (text_to_html(note)) } }
         }
     }
 }
@@ -117,7 +117,11 @@ impl ClusterReport<'_> {
         let node = self.assessment.cluster.best_node();
         let incomplete = IncompleteState::from_state(node.state()).map(|incomplete| incomplete.summary.join(" "));
         let read_errors = report.read_errors.iter().map(|error| format!("Not read: {error}"));
-        incomplete.into_iter().chain(read_errors).chain(node.log.trust_note().map(|note| sentence(&note))).collect()
+        incomplete
+            .into_iter()
+            .chain(read_errors)
+            .chain(node.log.damage_handling_note().map(|note| sentence(&note)))
+            .collect()
     }
 
     /// The CSS class of the verdict. Only a cluster without any doubt is green.
@@ -156,7 +160,7 @@ impl ClusterReport<'_> {
                 (self.source_nodes_note(&self.histories[0].0, None))
                 h3 { "Controllers" } (objects(Kind::Controller))
                 h3 { "Brokers" } (objects(Kind::Broker))
-                h3 { "Copies of the metadata" } (page(&copies))
+                h3 { "Copies of the metadata" } (page_to_html(&copies))
             },
             html! {
                 p.intro { "Configs whose value is not the same on all brokers, with broker ids in brackets." }
@@ -171,14 +175,14 @@ impl ClusterReport<'_> {
                 }
             },
             html! { ul {
-                @for gap in caveats.iter().chain(&unknown_configs).chain(&self.describe_unknowns()) { li { (text(gap)) } }
+                @for gap in caveats.iter().chain(&unknown_configs).chain(&self.describe_unknowns()) { li { (text_to_html(gap)) } }
             } },
             input_files::to_html(cluster, &self.server_properties, report),
         ];
         html! { article #{ "c" (number) } {
             header {
                 p.kicker { "Metadata report" }
-                h1 { (text(&self.title())) }
+                h1 { (text_to_html(&self.title())) }
                 p.intro {
                     @if end.time.0 > 0 { "State on " (ShortUtc(end.time)) ", up to offset " (end.offset) ". " }
                     "All times are UTC."
@@ -191,11 +195,11 @@ impl ClusterReport<'_> {
                         @if count > 0 { " · " (counted(count, name, &format!("{name}s"))) }
                     }
                 }
-                p.headline { (text(&self.assessment.headline())) }
-                @if let Some(step) = self.assessment.next_step() { p { (text(&step)) } }
-                @for caveat in caveats.iter().take(3) { p { strong { (text(caveat)) } } }
+                p.headline { (text_to_html(&self.assessment.headline())) }
+                @if let Some(step) = self.assessment.next_step() { p { (text_to_html(&step)) } }
+                @for caveat in caveats.iter().take(3) { p { strong { (text_to_html(caveat)) } } }
             }
-            (markup::rows(&fact_rows(self.assessment, 6)))
+            (markup::rows_to_html(&cluster_summary_rows(self.assessment, 6)))
             @for ((nodes, _), timeline) in self.histories.iter().zip(&timelines) {
                 @if let Some(timeline) = timeline { figure { (self.source_nodes_note(nodes, None)) (timeline.to_svg_figure()) } }
             }
@@ -209,7 +213,7 @@ impl ClusterReport<'_> {
     /// Says whose records follow, if the copies diverged.
     fn source_nodes_note(&self, nodes: &[NodeIndex], from: Option<Offset>) -> Markup {
         html! { @if self.histories.len() > 1 { p.source {
-            "According to " (text(&self.assessment.cluster.node_names(nodes)))
+            "According to " (text_to_html(&self.assessment.cluster.node_names(nodes)))
             @if let Some(offset) = from { ", from offset " (offset) " on" }
         } } }
     }
@@ -224,7 +228,7 @@ impl ClusterReport<'_> {
         let card = |index: usize| {
             let mut lines = Page::default();
             lines.add_verbose_cause(assessment, index);
-            page(&lines)
+            page_to_html(&lines)
         };
         let notes = notes
             .iter()
@@ -236,10 +240,10 @@ impl ClusterReport<'_> {
             (truncation_note(problems.len(), "kraftlens audit -v"))
             @if !plan_rows.is_empty() {
                 h3 { "Plan" }
-                @if let Some(summary) = plan.start_warning(cluster) { p { (text(&summary)) } }
-                (markup::rows(&plan_rows))
+                @if let Some(summary) = plan.do_not_start_warning(cluster) { p { (text_to_html(&summary)) } }
+                (markup::rows_to_html(&plan_rows))
             }
-            @if notes.len() > 0 { h3 { "Also worth knowing" } (markup::rows(&notes.collect::<Vec<_>>())) }
+            @if notes.len() > 0 { h3 { "Also worth knowing" } (markup::rows_to_html(&notes.collect::<Vec<_>>())) }
         }
     }
 
@@ -254,8 +258,8 @@ impl ClusterReport<'_> {
         let head = &["Time", "Offset", "Change", "Recorded on"][..if self.histories.len() > 1 { 4 } else { 3 }];
         let rows = changes.iter().map(|((point, summary), nodes)| {
             html! { tr {
-                td.time { (ShortUtc(point.time)) } td.number { (point.offset) } td.what { (text(&capitalize(summary))) }
-                @if head.len() > 3 { td { (text(&self.assessment.cluster.node_names(nodes))) } }
+                td.time { (ShortUtc(point.time)) } td.number { (point.offset) } td.what { (text_to_html(&capitalize(summary))) }
+                @if head.len() > 3 { td { (text_to_html(&self.assessment.cluster.node_names(nodes))) } }
             } }
         });
         html! {
@@ -319,7 +323,7 @@ fn event_table(history: &ClusterHistory, fork_offset: Option<Offset>) -> Markup 
     let rows = events[events.len().saturating_sub(MAX_ROWS)..].iter().map(|event| {
         html! { tr.(markup::severity_class(event.severity())) {
             td.time { (ShortUtc(event.start.time)) } td.number { (event.start.offset) }
-            td.what { (text(&capitalize(&event.summary()))) }
+            td.what { (text_to_html(&capitalize(&event.summary()))) }
         } }
     });
     html! { @if !events.is_empty() {

@@ -1,7 +1,7 @@
 //! The history as a picture with one lane for each subject, and the outages as a table.
 
 use super::is_access_change;
-use super::markup::{MAX_ROWS, table, text, truncation_note};
+use super::markup::{MAX_ROWS, table, text_to_html, truncation_note};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{DAY_MS, ShortUtc, capitalize, counted, escape, named};
 use crate::history::{BrokerPhase, ClusterHistory, HistoryBounds, Interval, IntervalKind};
@@ -54,7 +54,7 @@ struct LaneInterval {
 struct Bar<'a> {
     left: i64,
     right: i64,
-    count: usize,
+    interval_count: usize,
     longest: &'a LaneInterval,
 }
 
@@ -67,7 +67,7 @@ impl LaneInterval {
 
 impl Bar<'_> {
     fn label(&self) -> String {
-        match (&self.longest.interval.kind, self.count) {
+        match (&self.longest.interval.kind, self.interval_count) {
             (IntervalKind::Leader { id: Some(id), .. }, 1) => format!("controller {id}"),
             _ if self.longest.severity <= BarSeverity::AccessChange => String::new(),
             (_, 1) => self.longest.duration_text(),
@@ -77,8 +77,8 @@ impl Bar<'_> {
 }
 
 pub(super) struct Timeline {
-    from: i64,
-    to: i64,
+    from_ms: i64,
+    to_ms: i64,
     lanes: BTreeMap<Lane, Vec<LaneInterval>>,
 }
 
@@ -144,7 +144,7 @@ impl Timeline {
                 cause: None,
             });
         }
-        Some(Self { from, to, lanes })
+        Some(Self { from_ms: from, to_ms: to, lanes })
     }
 
     pub(super) fn to_svg_figure(&self) -> Markup {
@@ -157,7 +157,7 @@ impl Timeline {
         let height = AXIS_HEIGHT + lane_height * lanes.len() as i64;
         let is_used =
             |severity: &BarSeverity| lanes.iter().any(|(_, spans)| spans.iter().any(|span| span.severity == *severity));
-        let (from, to) = (ShortUtc(Timestamp(self.from)), ShortUtc(Timestamp(self.to)));
+        let (from, to) = (ShortUtc(Timestamp(self.from_ms)), ShortUtc(Timestamp(self.to_ms)));
         html! {
             h3 { "Timeline " span.intro { "from " (from) " to " (to) } }
             div.scroll { svg viewBox={ "0 0 " (WIDTH) " " (height) } role="img" aria-label="The outages of section 2" {
@@ -177,18 +177,20 @@ impl Timeline {
     }
 
     fn x_of_time(&self, time: i64) -> i64 {
-        let share = (time.clamp(self.from, self.to) - self.from) as f64 / (self.to - self.from).max(1) as f64;
+        let share =
+            (time.clamp(self.from_ms, self.to_ms) - self.from_ms) as f64 / (self.to_ms - self.from_ms).max(1) as f64;
         LANE_LABEL_WIDTH + (share * (WIDTH - LANE_LABEL_WIDTH - MIN_BAR_WIDTH) as f64) as i64
     }
 
     /// Up to ten round times, each with its day if that is new.
     fn draw_axis(&self, height: i64) -> Markup {
         const TICK_SECONDS: [i64; 15] = [1, 2, 5, 10, 30, 60, 120, 300, 600, 1800, 3600, 7200, 10_800, 21_600, 43_200];
-        let shortest = (self.to - self.from) / 9;
+        let shortest = (self.to_ms - self.from_ms) / 9;
         let step = TICK_SECONDS.iter().map(|seconds| seconds * 1000).find(|step| *step > shortest);
         let step = step.unwrap_or((shortest / DAY_MS + 1) * DAY_MS);
-        let ticks = (self.from / step..=self.to / step).map(|index| index * step);
-        let ticks: Vec<i64> = ticks.filter(|time| *time >= self.from && self.x_of_time(*time) < WIDTH - 24).collect();
+        let ticks = (self.from_ms / step..=self.to_ms / step).map(|index| index * step);
+        let ticks: Vec<i64> =
+            ticks.filter(|time| *time >= self.from_ms && self.x_of_time(*time) < WIDTH - 24).collect();
         html! { @for (index, &time) in ticks.iter().enumerate() {
             @let (x, text) = (self.x_of_time(time), ShortUtc(Timestamp(time)).to_string());
             @let (day, clock) = text.split_once(' ').unwrap_or_default();
@@ -211,10 +213,11 @@ impl Timeline {
                 .filter(|bar| from <= bar.right && (overlap == 0 || to <= bar.right + overlap) && to >= bar.left)
             {
                 Some(bar) => {
-                    (bar.left, bar.right, bar.count) = (bar.left.min(from), bar.right.max(to), bar.count + 1);
+                    (bar.left, bar.right, bar.interval_count) =
+                        (bar.left.min(from), bar.right.max(to), bar.interval_count + 1);
                     bar.longest = std::cmp::max_by_key(bar.longest, span, |span| span.interval.duration().ms);
                 }
-                None => bars.push(Bar { left: from, right: to, count: 1, longest: span }),
+                None => bars.push(Bar { left: from, right: to, interval_count: 1, longest: span }),
             }
         }
         // A label goes into its bar, or else beside it, wherever it covers no outage and no other label.
@@ -273,9 +276,9 @@ impl Timeline {
             html! { tr.(span.severity.name()) {
                 td.time { @if span.interval.began_before_log { "before " } (ShortUtc(span.interval.start.time)) }
                 td.number { (span.interval.start.offset) }
-                td.what { (text(&capitalize(&span.title))) @if span.interval.is_ongoing { ", until the log ends" } }
+                td.what { (text_to_html(&capitalize(&span.title))) @if span.interval.is_ongoing { ", until the log ends" } }
                 td.time { (span.duration_text()) }
-                td { (text(span.cause.as_deref().unwrap_or_default())) }
+                td { (text_to_html(span.cause.as_deref().unwrap_or_default())) }
             } }
         });
         html! {

@@ -36,9 +36,9 @@ impl Compression {
 pub(super) struct Decompressor<R: BufRead> {
     compression: Compression,
     /// The input between two frames.
-    input: Option<CountingReader<R>>,
+    input_between_frames: Option<CountingReader<R>>,
     frame: Option<FrameDecoder<CountingReader<R>>>,
-    position: u64,
+    compressed_position: u64,
 }
 
 enum FrameDecoder<R> {
@@ -48,14 +48,19 @@ enum FrameDecoder<R> {
 
 impl<R: BufRead> Decompressor<R> {
     pub(super) fn new(compression: Compression, input: R) -> Self {
-        Self { compression, input: Some(CountingReader::new(input)), frame: None, position: 0 }
+        Self {
+            compression,
+            input_between_frames: Some(CountingReader::new(input)),
+            frame: None,
+            compressed_position: 0,
+        }
     }
 }
 
 impl<R: BufRead> Read for Decompressor<R> {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
         loop {
-            if let Some(input) = self.input.take() {
+            if let Some(input) = self.input_between_frames.take() {
                 self.frame = Some(match self.compression {
                     Compression::Gzip => FrameDecoder::Gzip(Box::new(GzDecoder::new(input))),
                     // The library refuses windows above 128 MiB, which bounds the memory.
@@ -68,7 +73,7 @@ impl<R: BufRead> Read for Decompressor<R> {
                 None => return Ok(0),
             };
             let read = read.map_err(|error| self.compression.describe_error(error))?;
-            self.position = input.position();
+            self.compressed_position = input.position();
             if read > 0 || out.is_empty() {
                 return Ok(read);
             }
@@ -78,7 +83,7 @@ impl<R: BufRead> Read for Decompressor<R> {
             });
             // Tapes are padded with zeros, and a pipe's writer might never close it.
             let next = rest.as_mut().and_then(|rest| rest.fill_buf().ok()?.first().copied());
-            self.input = rest.filter(|_| next.is_some_and(|byte| byte != 0));
+            self.input_between_frames = rest.filter(|_| next.is_some_and(|byte| byte != 0));
         }
     }
 }
@@ -89,7 +94,7 @@ impl<R: BufRead> TarInput for Decompressor<R> {
     }
 
     fn position(&self) -> u64 {
-        self.position
+        self.compressed_position
     }
 
     fn finish(&mut self, _: u64) -> io::Result<()> {

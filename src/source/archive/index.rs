@@ -12,7 +12,7 @@ use std::sync::Arc;
 /// The memory cost of a member, in the index and as a potential log file.
 const MEMBER_MEMORY_COST: u64 = 1200;
 /// The number of copies of its name: in the index, in listings and with the file.
-const COPIES_PER_NAME: u64 = 4;
+const NAME_COPIES_IN_MEMORY: u64 = 4;
 /// Files up to this size are kept even for data topics, since one contains the topic id.
 const MAX_ALWAYS_RETAINED_SIZE: u64 = 4 << 10;
 
@@ -179,7 +179,7 @@ impl Archive {
                 let (read, error) = fill_until_error(&mut stream, &mut buffer);
                 damage = error.map(|error| ArchiveDamage { position: stream.position(), message: error.to_string() });
                 let bytes = buffer.get(..read).unwrap_or_default();
-                let chunk = Chunk { bytes, position, archive_position: stream.position() };
+                let chunk = Chunk { bytes, member_position: position, archive_position: stream.position() };
                 if read == 0 || !consume(chunk) || damage.is_some() {
                     return None;
                 }
@@ -227,5 +227,5 @@ fn borrow_member(contents: &Arc<Bytes>, entry: &tar::TarEntry) -> MemberData {
 /// The memory cost of a member with this name.
 fn member_cost(name: &Path) -> u64 {
     let length = name.as_os_str().len() as u64;
-    MEMBER_MEMORY_COST.saturating_add(length.saturating_mul(COPIES_PER_NAME))
+    MEMBER_MEMORY_COST.saturating_add(length.saturating_mul(NAME_COPIES_IN_MEMORY))
 }

@@ -13,7 +13,7 @@ type MemberContent<B = Bytes> = Result<(B, Option<Arc<str>>), Arc<str>>;
 #[derive(Debug)]
 pub(super) struct DeferredMember {
     container: Arc<Bytes>,
-    pub(super) raw: zip::RawData,
+    pub(super) data_location: zip::DataLocation,
     /// Decompressed size in bytes.
     size: u64,
     /// The last decompressed bytes, if known, so that checking an unused snapshot's footer needs no decompression.
@@ -22,15 +22,15 @@ pub(super) struct DeferredMember {
 }
 
 impl DeferredMember {
-    pub(super) fn new(container: Arc<Bytes>, raw: zip::RawData, size: u64) -> Self {
-        Self { container, raw, size, tail: [].into(), decompressed: OnceLock::new() }
+    pub(super) fn new(container: Arc<Bytes>, raw: zip::DataLocation, size: u64) -> Self {
+        Self { container, data_location: raw, size, tail: [].into(), decompressed: OnceLock::new() }
     }
 
     /// Compresses bytes that are unlikely to be needed.
     pub(super) fn compress(plain: &[u8]) -> Self {
         /// Trailing bytes to keep for the snapshot footer check.
         const TAIL_BYTES: usize = 256;
-        let (deflated, raw) = zip::RawData::deflate(plain);
+        let (deflated, raw) = zip::DataLocation::deflate(plain);
         let tail = plain.get(plain.len().saturating_sub(TAIL_BYTES)..).unwrap_or_default();
         let container = Arc::new(Bytes::Owned(deflated.into()));
         Self { tail: tail.into(), ..Self::new(container, raw, plain.len() as u64) }
@@ -41,7 +41,7 @@ impl DeferredMember {
             if !budget.try_take(self.size) {
                 return Err(OVER_LIMIT_REASON.into());
             }
-            let (bytes, damage) = self.raw.decompress(&self.container, self.size, self.size);
+            let (bytes, damage) = self.data_location.decompress(&self.container, self.size, self.size);
             budget.add(self.size.saturating_sub(bytes.len() as u64));
             Ok((Arc::new(Bytes::Owned(bytes.into())), damage.map(Into::into)))
         });
@@ -60,10 +60,10 @@ impl Archive {
             MemberData::Plain { buffer, range, damage } => {
                 Ok((Bytes::Slice(Arc::clone(buffer), range.clone()), damage.clone()))
             }
-            MemberData::Deferred(deferred) if deferred.raw.is_uncompressed() => {
-                let bytes = Bytes::Slice(Arc::clone(&deferred.container), deferred.raw.range.clone());
+            MemberData::Deferred(deferred) if deferred.data_location.is_uncompressed() => {
+                let bytes = Bytes::Slice(Arc::clone(&deferred.container), deferred.data_location.range.clone());
                 let damage = match limit {
-                    None => deferred.raw.check_crc(&bytes).map(Into::into),
+                    None => deferred.data_location.check_crc(&bytes).map(Into::into),
                     Some(_) => None,
                 };
                 Ok((bytes, damage))
@@ -71,7 +71,7 @@ impl Archive {
             MemberData::Deferred(deferred) => match limit.filter(|limit| *limit < member.size) {
                 Some(limit) if !self.member_probe_budget.try_take(limit) => Err(OVER_LIMIT_REASON.into()),
                 Some(limit) => {
-                    let (bytes, _) = deferred.raw.decompress(&deferred.container, member.size, limit);
+                    let (bytes, _) = deferred.data_location.decompress(&deferred.container, member.size, limit);
                     Ok((Bytes::Owned(bytes.into()), None))
                 }
                 None => deferred.decompress_all(&self.budget),

@@ -307,7 +307,7 @@ impl Archive {
             MemberData::Plain { .. } => {
                 matches!(self.format, ArchiveFormat::CompressedTar(_) | ArchiveFormat::Compressed(_))
             }
-            MemberData::Deferred(deferred) => !deferred.raw.is_uncompressed(),
+            MemberData::Deferred(deferred) => !deferred.data_location.is_uncompressed(),
             MemberData::Unreadable(_) => false,
         })
     }

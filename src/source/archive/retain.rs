@@ -25,7 +25,7 @@ pub(crate) const TOPIC_DATA_REASON: &str = "it holds a topic's data";
 pub(super) struct Chunk<'a> {
     pub(super) bytes: &'a [u8],
     /// Where it is in the file.
-    pub(super) position: u64,
+    pub(super) member_position: u64,
     /// Archive bytes consumed so far.
     pub(super) archive_position: u64,
 }
@@ -79,7 +79,8 @@ impl Archive {
                 return false;
             }
             charged = charged.saturating_add(cost);
-            let hole = usize::try_from(chunk.position).unwrap_or(usize::MAX).saturating_sub(buffer.bytes().len());
+            let hole =
+                usize::try_from(chunk.member_position).unwrap_or(usize::MAX).saturating_sub(buffer.bytes().len());
             let length = hole.saturating_add(chunk.bytes.len());
             let added = buffer.append(length, |spare| {
                 if !is_blank && let Some(spare) = spare.get_mut(hole..length) {

@@ -198,7 +198,11 @@ impl<S: TarInput> TarReader<S> {
     }
 
     /// Reads an extended header; `None` if it is too long.
-    fn read_extension(&mut self, size: u64, report: &mut dyn FnMut(ArchiveDamage)) -> io::Result<Option<Vec<u8>>> {
+    fn read_extended_header(
+        &mut self,
+        size: u64,
+        report: &mut dyn FnMut(ArchiveDamage),
+    ) -> io::Result<Option<Vec<u8>>> {
         if size > MAX_EXTENDED_HEADER_BYTES {
             report(self.damage(format!("a name or attributes of {size} bytes")));
             return Ok(None);
@@ -209,7 +213,7 @@ impl<S: TarInput> TarReader<S> {
     }
 
     fn read_long_name(&mut self, size: u64, report: &mut dyn FnMut(ArchiveDamage)) -> io::Result<Option<Vec<u8>>> {
-        let mut bytes = self.read_extension(size, report)?;
+        let mut bytes = self.read_extended_header(size, report)?;
         if let Some(bytes) = &mut bytes
             && let Some(end) = bytes.iter().position(|b| *b == 0)
         {
@@ -224,7 +228,7 @@ impl<S: TarInput> TarReader<S> {
         extended: &mut ExtendedHeader,
         report: &mut dyn FnMut(ArchiveDamage),
     ) -> io::Result<()> {
-        let bytes = self.read_extension(size, report)?.unwrap_or_default();
+        let bytes = self.read_extended_header(size, report)?.unwrap_or_default();
         let (mut major, mut minor) = (None, 0);
         for attribute in PaxExtensions::new(&bytes).filter_map(Result::ok) {
             let value = attribute.value_bytes();
@@ -414,7 +418,7 @@ impl<S: TarInput> TarReader<S> {
                 let region = buffer.get_mut(..wanted).unwrap_or_default();
                 let (read, error) = fill_until_error(self, region);
                 let bytes = region.get(..read).unwrap_or_default();
-                if read > 0 && !consume(Chunk { bytes, position, archive_position: self.position() }) {
+                if read > 0 && !consume(Chunk { bytes, member_position: position, archive_position: self.position() }) {
                     return None;
                 }
                 position = position.saturating_add(read as u64);
@@ -428,7 +432,7 @@ impl<S: TarInput> TarReader<S> {
             }
         }
         // It may end with a hole.
-        consume(Chunk { bytes: &[], position: entry.size, archive_position: self.position() });
+        consume(Chunk { bytes: &[], member_position: entry.size, archive_position: self.position() });
         None
     }
 }

@@ -14,12 +14,12 @@ pub(super) struct ZipEntry {
     /// The file size in bytes.
     pub(super) size: u64,
     /// Its stored data, or why it is unreadable.
-    pub(super) data: Result<RawData, String>,
+    pub(super) data: Result<DataLocation, String>,
 }
 
 /// The location and compression of a member's data.
 #[derive(Clone, Debug)]
-pub(super) struct RawData {
+pub(super) struct DataLocation {
     pub(super) range: Range<usize>,
     is_deflated: bool,
     /// The expected CRC.
@@ -72,7 +72,7 @@ pub(super) fn for_each_entry(
             Err(format!("it is compressed by method {number} ({name}); stored and deflated members are read"))
         } else {
             match zip.get_entry(header.wayfinder()) {
-                Ok(entry) => raw_data(entry.compressed_data_range(), method, header.crc32()),
+                Ok(entry) => data_location(entry.compressed_data_range(), method, header.crc32()),
                 Err(error) => Err(format!("its local header cannot be parsed ({error})")),
             }
         };
@@ -91,12 +91,12 @@ pub(super) fn for_each_entry(
     }
 }
 
-fn raw_data((start, end): (u64, u64), method: CompressionMethod, crc: u32) -> Result<RawData, String> {
+fn data_location((start, end): (u64, u64), method: CompressionMethod, crc: u32) -> Result<DataLocation, String> {
     let to_usize = |n: u64| usize::try_from(n).map_err(|e| e.to_string());
-    Ok(RawData { range: to_usize(start)?..to_usize(end)?, is_deflated: method == CompressionMethod::DEFLATE, crc })
+    Ok(DataLocation { range: to_usize(start)?..to_usize(end)?, is_deflated: method == CompressionMethod::DEFLATE, crc })
 }
 
-impl RawData {
+impl DataLocation {
     /// Deflates bytes into a buffer of their own.
     pub(super) fn deflate(plain: &[u8]) -> (Vec<u8>, Self) {
         let mut crc = Crc::new();

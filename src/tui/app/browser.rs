@@ -15,7 +15,7 @@ use crate::tui::data::time_travel::{Destination, StateUpdate, TimeTravel};
 use crate::tui::detail::{DetailPane, Section};
 use crate::tui::layout::{Layout, LayoutRequest, content_area};
 use crate::tui::task::{Task, take_result};
-use crate::tui::views::records::{is_at_offset, record_at};
+use crate::tui::views::records::{is_at_offset, record_at_or_after};
 use crate::tui::views::table::TableView;
 use crate::tui::views::{Response, ScreenId, Selection, Target, View, controllers, diff, effective_configs, overview};
 use crate::tui::widgets::page_view::wrap_line;
@@ -57,7 +57,7 @@ pub(crate) struct Browser {
     pub(crate) time_travel: TimeTravel,
     diagnosis_task: Option<Task<DiagnosisSummary>>,
     /// The diagnosis of the end of the log, kept while other moments are shown.
-    end_diagnosis: Option<(Offset, Arc<DiagnosisSummary>)>,
+    end_of_log_diagnosis: Option<(Offset, Arc<DiagnosisSummary>)>,
     history_task: Option<Task<EventHistory>>,
     /// Whether the log has grown since its history was read.
     history_is_stale: bool,
@@ -77,7 +77,7 @@ pub(crate) struct Browser {
     /// The path that `cd` led to, unless that is the root.
     pub(crate) cd_path: Option<String>,
     /// Another copy that the user asked for; the model reads it.
-    pub(crate) requested_copy: Option<PathBuf>,
+    pub(crate) requested_node_copy: Option<PathBuf>,
 }
 
 impl Browser {
@@ -88,7 +88,7 @@ impl Browser {
             ctx,
             time_travel: time,
             diagnosis_task: None,
-            end_diagnosis: None,
+            end_of_log_diagnosis: None,
             history_task: None,
             history_is_stale: false,
             reuses_stale_diagnosis: false,
@@ -98,7 +98,7 @@ impl Browser {
             focus: Focus::View,
             banner: Vec::new(),
             cd_path: None,
-            requested_copy: None,
+            requested_node_copy: None,
         };
         browser.start_diagnosis();
         browser
@@ -117,14 +117,14 @@ impl Browser {
     }
 
     /// How far the history has been read, in percent.
-    pub(crate) fn history_progress(&self) -> Option<usize> {
+    pub(crate) fn history_percent(&self) -> Option<usize> {
         self.history_task.as_ref().map(Task::percent)
     }
 
     /// Whether anything on the screen waits for a background task.
     pub(crate) fn is_busy(&self) -> bool {
         self.screen().panels.iter().chain(self.filler_panels()).any(|view| view.progress().is_some())
-            || self.time_travel.progress().is_some()
+            || self.time_travel.travel_percent().is_some()
             || self.detail.as_ref().is_some_and(DetailPane::is_busy)
             || self.is_diagnosing()
             || self.history_task.is_some()
@@ -133,14 +133,15 @@ impl Browser {
     /// Switches to another state, keeping the position in each view.
     pub(crate) fn set_context(&mut self, mut ctx: Context) {
         if self.ctx.log_position.is_end {
-            self.end_diagnosis = self.ctx.diagnosis.clone().map(|diagnosis| (self.ctx.log_position.offset, diagnosis));
+            self.end_of_log_diagnosis =
+                self.ctx.diagnosis.clone().map(|diagnosis| (self.ctx.log_position.offset, diagnosis));
         }
         if !Arc::ptr_eq(&ctx.input, &self.ctx.input) || ctx.secrets != self.ctx.secrets {
-            (self.history_task, self.end_diagnosis) = (None, None);
+            (self.history_task, self.end_of_log_diagnosis) = (None, None);
         }
         let is_current =
             |(offset, _): &(Offset, _)| *offset == ctx.log_position.offset && self.time_travel.following.is_none();
-        let cached = self.end_diagnosis.clone().filter(is_current);
+        let cached = self.end_of_log_diagnosis.clone().filter(is_current);
         let reused = self.ctx.diagnosis.clone().filter(|_| self.reuses_stale_diagnosis);
         ctx.diagnosis = ctx.diagnosis.or(cached.map(|(_, diagnosis)| diagnosis)).or(reused);
         self.history_is_stale |= self.time_travel.following.is_some();
@@ -163,7 +164,7 @@ impl Browser {
 
     fn show_overview_at(&mut self, to: Destination) {
         self.travel(to);
-        self.show(ScreenId::Overview);
+        self.show_main_screen(ScreenId::Overview);
     }
 
     /// Shows the target of a move in time once it is loaded. Returns a status message.
@@ -177,7 +178,7 @@ impl Browser {
                 let (is_marked, message) = (loaded.mark.is_some(), loaded.message);
                 self.set_context(self.ctx.at_moment(*loaded));
                 if is_marked {
-                    self.show(ScreenId::Changes);
+                    self.show_main_screen(ScreenId::Changes);
                 }
                 message.map(str::to_owned)
             }
@@ -255,7 +256,7 @@ impl Browser {
     }
 
     /// Switches to a main screen.
-    pub(crate) fn show(&mut self, id: ScreenId) {
+    pub(crate) fn show_main_screen(&mut self, id: ScreenId) {
         self.close_details();
         let take =
             |stacks: &mut Vec<ScreenStack>| stacks.iter().position(|stack| stack.id == id).map(|i| stacks.remove(i));
@@ -270,7 +271,7 @@ impl Browser {
         if self.shows_main_screen(id) && self.focus == Focus::View {
             self.activate_next_panel(true);
         }
-        self.show(id);
+        self.show_main_screen(id);
     }
 
     /// Activates the next or previous panel. The overview hides its empty ones.
@@ -298,7 +299,7 @@ impl Browser {
     }
 
     /// Opens a view on top of the current screen.
-    pub(crate) fn push(&mut self, view: Box<dyn View>) {
+    pub(crate) fn push_view(&mut self, view: Box<dyn View>) {
         self.close_details();
         self.stack_mut().0.screens.push(Screen { panels: vec![view], active_panel: 0, max_detail_lines: 0 });
     }
@@ -316,28 +317,28 @@ impl Browser {
     pub(crate) fn go(&mut self, target: Target) -> Option<String> {
         match target {
             Target::Details => (self.expands_details, self.focus) = (true, Focus::Detail),
-            Target::Screen(id) => self.show(id),
+            Target::Screen(id) => self.show_main_screen(id),
             Target::Node(node) => self.open_node(node),
             Target::NodeInTree(node) => self.show_and_select(ScreenId::Tree, &Target::Node(node)),
-            Target::Path(path) => match self.find_node(&path) {
+            Target::TreePath(path) => match self.find_node(&path) {
                 Some(node) => self.open_node(self.ctx.prefer_by_name_node(node)),
                 None => return Some("it does not exist at this point in time".to_owned()),
             },
-            Target::Table { kind, title, condition } => self.push(TableView::open_where(kind, &title, condition)),
+            Target::Table { kind, title, condition } => self.push_view(TableView::open_where(kind, &title, condition)),
             Target::Record(_) => self.show_and_select(ScreenId::Records, &target),
-            Target::RecordAt(offset) => match record_at(self.ctx.state.image().log(), offset) {
+            Target::RecordAtOffset(offset) => match record_at_or_after(self.ctx.state.image().log(), offset) {
                 Some(record) if is_at_offset(&self.ctx, record, offset) => return self.go(Target::Record(record)),
                 // It is in a segment that only an earlier state is built from.
                 _ => {
-                    self.travel(Destination::TypedMoment(offset.to_string()));
-                    self.show(ScreenId::Records);
+                    self.travel(Destination::MomentText(offset.to_string()));
+                    self.show_main_screen(ScreenId::Records);
                 }
             },
             Target::OverviewAtOffset(offset) => self.show_overview_at(Destination::Offset(offset)),
-            Target::OverviewAtTime(time) => self.show_overview_at(Destination::TypedMoment(Rfc3339(time).to_string())),
-            Target::Changes(from, to) => self.push(diff::open(diff::DiffSource::Offsets(from, to))),
+            Target::OverviewAtTime(time) => self.show_overview_at(Destination::MomentText(Rfc3339(time).to_string())),
+            Target::Changes(from, to) => self.push_view(diff::open(diff::DiffSource::Offsets(from, to))),
             Target::TimelineEvent(_) => self.show_and_select(ScreenId::Timeline, &target),
-            Target::NodeCopy(path) => self.requested_copy = Some(path),
+            Target::NodeCopy(path) => self.requested_node_copy = Some(path),
         }
         None
     }
@@ -345,10 +346,10 @@ impl Browser {
     /// Opens the best view for a node: the partitions of a topic, otherwise its table.
     fn open_node(&mut self, node: Node) {
         if let Some(id) = ScreenId::for_node(&node) {
-            return self.show(id);
+            return self.show_main_screen(id);
         }
         let mut view = match &node {
-            Node::Topic(_, id) => return self.push(TableView::open_topic(*id, &self.ctx)),
+            Node::Topic(_, id) => return self.push_view(TableView::open_topic(*id, &self.ctx)),
             Node::Partition(_, id, _) => TableView::open_topic(*id, &self.ctx),
             Node::Object(Id::Controller(_) | Id::Voter(_)) => controllers::open(false),
             Node::Object(id) if matches!(id.kind(), Kind::Broker | Kind::Config | Kind::Acl | Kind::Quota) => {
@@ -357,12 +358,12 @@ impl Browser {
             _ => return self.show_and_select(ScreenId::Tree, &Target::Node(node)),
         };
         view.select_target(&Target::Node(node), &self.ctx);
-        self.push(view);
+        self.push_view(view);
     }
 
     /// Shows a main screen, and selects something in it.
     fn show_and_select(&mut self, id: ScreenId, target: &Target) {
-        self.show(id);
+        self.show_main_screen(id);
         let (view, ctx) = self.active_view_mut();
         view.select_target(target, ctx);
     }
@@ -384,7 +385,7 @@ impl Browser {
     }
 
     /// Closes the details, or a screen that was opened from another one. Returns whether there was anything.
-    pub(crate) fn close(&mut self) -> bool {
+    pub(crate) fn close_topmost(&mut self) -> bool {
         if self.focus == Focus::Detail {
             self.close_details();
             return true;
@@ -422,7 +423,7 @@ impl Browser {
             }
             Command::Configs => match self.selected_node().and_then(|node| effective_configs::open(&node, &self.ctx)) {
                 Some(view) => {
-                    self.push(view);
+                    self.push_view(view);
                     return None;
                 }
                 None => return Some("select a broker or a topic first".to_owned()),
@@ -436,7 +437,7 @@ impl Browser {
             _ if self.detail.is_none() => return Some("nothing is selected".to_owned()),
             Command::GoToRecord => {
                 let detail = self.detail.as_ref()?;
-                return match detail.last_set_offset.map(Target::RecordAt).or(detail.record.map(Target::Record)) {
+                return match detail.last_set_offset.map(Target::RecordAtOffset).or(detail.record.map(Target::Record)) {
                     Some(target) => self.go(target),
                     None => Some("it has no record: select something inside it".to_owned()),
                 };
@@ -504,7 +505,7 @@ impl Browser {
             filler_lines: self.filler_panels().iter().map(|view| view.content_height()).collect(),
             detail_lines: screen.max_detail_lines,
             active_panel: screen.active_panel,
-            is_dashboard: self.shows_main_screen(ScreenId::Overview),
+            is_overview: self.shows_main_screen(ScreenId::Overview),
             banner_lines: self.banner.len(),
             detail_placement: screen.panels[0].detail_placement(),
             expands_details: self.expands_details,
@@ -520,7 +521,7 @@ impl Browser {
     pub(crate) fn command_line(&self, cli_args: &[String]) -> String {
         let ctx = &self.ctx;
         let detail = self.detail.as_ref().filter(|_| self.focus == Focus::Detail);
-        let mut arguments = match detail.and_then(|detail| detail.command_line(ctx)) {
+        let mut arguments = match detail.and_then(|detail| detail.command_args(ctx)) {
             Some(arguments) => arguments,
             None if self.shows_main_screen(ScreenId::Overview) => vec!["info".to_owned()],
             None => self.active_view().command_line(ctx),
@@ -558,7 +559,7 @@ impl Browser {
     pub(crate) fn update(&mut self, size: (u16, u16)) {
         if let Some(diagnosis) = take_result(&mut self.diagnosis_task) {
             self.ctx.diagnosis = Some(Arc::new(diagnosis));
-            self.ctx.revision += 1;
+            self.ctx.results_revision += 1;
         }
         // The verdict comes first, and only the screens that show events pay for them.
         let has_filler_panels =
@@ -575,10 +576,10 @@ impl Browser {
         }
         if let Some(events) = take_result(&mut self.history_task) {
             self.ctx.events = Some(Arc::new(events));
-            self.ctx.revision += 1;
+            self.ctx.results_revision += 1;
         }
         let width = usize::from(size.0).saturating_sub(2);
-        let banner = overview::banner(self.main_screen_id(), &self.ctx).lines(Some(width));
+        let banner = overview::banner(self.main_screen_id(), &self.ctx).pane_lines(Some(width));
         self.banner = banner.iter().flat_map(|line| wrap_line(line, width)).collect();
         // Rows and details that arrive change the layout.
         for _ in 0..4 {

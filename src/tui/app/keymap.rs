@@ -256,7 +256,7 @@ pub(crate) fn command_for_key(is_typing: bool, key: Key) -> Option<Command> {
 }
 
 /// The line of the keymap for a command, outside of what is typed.
-pub(crate) fn binding(command: Command) -> Option<&'static Binding> {
+pub(crate) fn non_typing_binding(command: Command) -> Option<&'static Binding> {
     BINDINGS.iter().find(|binding| binding.command == command && binding.group != HelpGroup::Typing)
 }
 

@@ -119,7 +119,7 @@ pub(super) struct Model {
     /// Whether files are read while others are on the screen.
     pub(super) is_reloading: bool,
     /// What is found for a line at `:`.
-    pub(super) search: PromptSearch,
+    pub(super) prompt_search: PromptSearch,
     /// What was copied, escaped.
     pub(super) copied_texts: Vec<String>,
     /// The input history of `:`, oldest first.
@@ -142,7 +142,7 @@ impl Model {
             size,
             settings,
             is_reloading: false,
-            search: PromptSearch::default(),
+            prompt_search: PromptSearch::default(),
             copied_texts: Vec::new(),
             prompt_history: Vec::new(),
             type_ahead: Vec::new(),
@@ -165,7 +165,7 @@ impl Model {
             // Wait for the results of the full input, not of a prefix.
             Mode::Filter { .. } => selects && !self.has_loaded_rows(),
             // Enter and the arrows choose among the matches.
-            Mode::Prompt { .. } => selects && self.search.is_busy(),
+            Mode::Prompt { .. } => selects && self.prompt_search.is_busy(),
         };
         let is_typing = self.type_ahead.iter().any(|key| matches!(key, Key::Char(':' | '/')));
         match command {
@@ -201,7 +201,7 @@ impl Model {
 
     /// Whether something on the screen waits for a background task.
     pub(super) fn is_busy(&self) -> bool {
-        self.browser.as_ref().is_none_or(Browser::is_busy) || self.search.is_busy()
+        self.browser.as_ref().is_none_or(Browser::is_busy) || self.prompt_search.is_busy()
     }
 
     /// Does an action.
@@ -229,9 +229,10 @@ impl Model {
             }
             Action::TaskDone => None,
         };
-        let effect = effect.or_else(|| self.load_requested_copy());
+        let effect = effect.or_else(|| self.load_requested_node_copy());
         self.refresh();
-        if self.type_ahead.is_empty() || !self.has_loaded_rows() || self.is_traveling() || self.search.is_busy() {
+        if self.type_ahead.is_empty() || !self.has_loaded_rows() || self.is_traveling() || self.prompt_search.is_busy()
+        {
             return effect;
         }
         let type_ahead = std::mem::take(&mut self.type_ahead).into_iter();
@@ -239,7 +240,7 @@ impl Model {
     }
 
     fn is_traveling(&self) -> bool {
-        self.browser.as_ref().is_some_and(|browser| browser.time_travel.progress().is_some())
+        self.browser.as_ref().is_some_and(|browser| browser.time_travel.travel_percent().is_some())
     }
 
     /// Whether the pane with the focus has loaded its rows.
@@ -253,7 +254,7 @@ impl Model {
     /// Collects background results, and fits everything to the screen.
     fn refresh(&mut self) {
         if let Some(browser) = &mut self.browser {
-            self.search.update(&browser.ctx);
+            self.prompt_search.update(&browser.ctx);
             // While something is typed, what it is about stays.
             if matches!(self.mode, Mode::Panes | Mode::Help { .. })
                 && let Some(message) = browser.poll_time_travel()
@@ -265,7 +266,7 @@ impl Model {
         let last = help::max_scroll_top(self);
         match &mut self.mode {
             Mode::Help { top, .. } => *top = (*top).min(last),
-            Mode::Sort { columns, list } => list.fit(columns.len(), usize::from(self.size.1) / 2),
+            Mode::Sort { columns, list } => list.resize(columns.len(), usize::from(self.size.1) / 2),
             Mode::Panes | Mode::Filter { .. } | Mode::Prompt { .. } => {}
         }
     }
@@ -276,9 +277,9 @@ impl Model {
         (!std::mem::replace(&mut self.is_reloading, true)).then_some(Effect::Load { paths, copy })
     }
 
-    fn load_requested_copy(&mut self) -> Option<Effect> {
+    fn load_requested_node_copy(&mut self) -> Option<Effect> {
         let browser = self.browser.as_mut()?;
-        let (copy, paths) = (browser.requested_copy.take()?, browser.ctx.input.paths.clone());
+        let (copy, paths) = (browser.requested_node_copy.take()?, browser.ctx.input.paths.clone());
         self.request_load(paths, Some(copy))
     }
 
@@ -309,7 +310,7 @@ impl Model {
         match (&mut self.mode, &mut self.browser, command) {
             (.., Command::Quit) => return Some(Effect::Quit),
             (.., Command::Suspend) => return Some(Effect::Suspend),
-            (Mode::Help { top, shows_all_keys }, ..) => match line_delta(command, help::height(self.size)) {
+            (Mode::Help { top, shows_all_keys }, ..) => match line_delta(command, help::page_height(self.size)) {
                 Some(by) => *top = top.saturating_add_signed(by),
                 None if command == Command::Help && !*shows_all_keys => (*top, *shows_all_keys) = (0, true),
                 None => self.mode = Mode::Panes,
@@ -351,7 +352,7 @@ impl Model {
                 (columns, _) if columns.is_empty() => *message = Some("nothing to sort here".to_owned()),
                 (columns, current) => {
                     let mut list = ListCursor::default();
-                    list.fit(columns.len(), 0);
+                    list.resize(columns.len(), 0);
                     list.select(current);
                     self.mode = Mode::Sort { columns, list };
                 }
@@ -360,12 +361,14 @@ impl Model {
             Command::CycleFocus { forward } => browser.cycle_focus(forward),
             Command::StepInTime { size, forward } => browser.travel(Destination::Step { size, forward }),
             Command::LastHealthy => browser.travel(Destination::LastHealthy),
-            Command::EndOfLog => browser.travel(Destination::TypedMoment("end".to_owned())),
+            Command::EndOfLog => browser.travel(Destination::MomentText("end".to_owned())),
             Command::Follow => *message = Some(browser.time_travel.toggle_follow(&browser.ctx.executor).to_owned()),
             Command::Mark => *message = Some(browser.toggle_mark().to_owned()),
-            Command::Diff if !browser.active_view().commands().contains(&command) => browser.show(ScreenId::Changes),
-            Command::Back | Command::Close if browser.time_travel.cancel() => {}
-            Command::Close => return (!browser.close()).then_some(Effect::Quit),
+            Command::Diff if !browser.active_view().commands().contains(&command) => {
+                browser.show_main_screen(ScreenId::Changes)
+            }
+            Command::Back | Command::Close if browser.time_travel.cancel_travel() => {}
+            Command::Close => return (!browser.close_topmost()).then_some(Effect::Quit),
             Command::Back if in_details => browser.close_details(),
             Command::Back if browser.active_view().filter().is_some_and(|filter| !filter.text().is_empty()) => {
                 // The selected row stays selected.
@@ -376,14 +379,14 @@ impl Model {
             Command::Back => _ = browser.back(),
             Command::Reload | Command::NextNodeCopy => {
                 let (input, is_next) = (browser.ctx.input.clone(), command == Command::NextNodeCopy);
-                let index = browser.ctx.open_copy_index().map(|index| index + usize::from(is_next));
+                let index = browser.ctx.current_copy_index().map(|index| index + usize::from(is_next));
                 let copy = index.and_then(|index| input.copies.iter().cycle().nth(index));
                 if copy.is_some() || !is_next {
                     return self.request_load(input.paths.clone(), copy.map(|copy| copy.path.clone()));
                 }
                 *message = Some("there is one copy here; open a directory that has several nodes".to_owned());
             }
-            Command::ShowCommandLine => *message = Some(browser.command_line(&self.settings.cli_args)),
+            Command::ShowCommandLine => *message = Some(browser.command_line(&self.settings.read_option_args)),
             Command::CopyPath | Command::CopyValue => return self.copy_selection(command),
             Command::ToggleSecrets if !self.settings.may_reveal_secrets => {
                 *message = Some("secrets stay masked: start with --reveal to show them".to_owned());
@@ -455,7 +458,7 @@ impl Model {
             let command = footer::command_at(browser, layout.footer.width, click.x)?;
             return self.handle_command(command);
         } else if layout.tabs.contains(click) {
-            browser.show(header::tab_at(browser.main_screen_id(), layout.tabs.width, click.x)?);
+            browser.show_main_screen(header::tab_at(browser.main_screen_id(), layout.tabs.width, click.x)?);
         } else if layout.time_bar.contains(click) {
             browser.travel(Destination::Offset(time_bar::offset_at(browser, layout.time_bar, click)?));
         } else if let Some(position) = relative(layout.detail) {

@@ -16,7 +16,7 @@ pub(crate) const COMMANDS_WITH_ARGUMENT: [&str; 8] = ["cat", "cd", "diff", "find
 
 /// Where a line led.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Outcome {
+pub(crate) enum PromptOutcome {
     /// Done, with an optional status message.
     Done(Option<String>),
     /// Failed, with an escaped reason; the line stays editable.
@@ -27,48 +27,55 @@ pub(crate) enum Outcome {
 }
 
 impl Browser {
-    pub(crate) fn execute(&mut self, line: &str) -> Outcome {
+    pub(crate) fn execute_prompt_line(&mut self, line: &str) -> PromptOutcome {
         let line = line.trim();
         let (name, argument) = line.split_once(' ').map_or((line, ""), |(name, rest)| (name, unquote(rest.trim())));
         let base = self.working_directory();
         let tree = self.ctx.tree();
         let message = match (name, argument) {
-            ("q" | "q!" | "quit" | "exit", "") => return Outcome::Quit,
+            ("q" | "q!" | "quit" | "exit", "") => return PromptOutcome::Quit,
             _ if line.starts_with('@') => return self.travel_to(line.trim_start_matches('@')),
             ("pwd", "") => Some(escape(&tree.path(&base)).into_owned()),
             ("cd" | "ls" | "cat" | "find", _) => return self.run_path_command(name, argument),
-            ("open", "") => return Outcome::Failed("open needs a directory, file or archive".to_owned()),
-            ("open", path) => return Outcome::Open(path.into()),
+            ("open", "") => return PromptOutcome::Failed("open needs a directory, file or archive".to_owned()),
+            ("open", path) => return PromptOutcome::Open(path.into()),
             ("info", "") => self.go(Target::Screen(ScreenId::Overview)),
             ("audit" | "verify", "") => self.go(Target::Screen(ScreenId::Problems)),
             ("compare", "") => self.go(Target::Screen(ScreenId::Copies)),
             ("preflight", _) => self.go(Target::Screen(ScreenId::Features)),
             ("diff", "") => self.go(Target::Screen(ScreenId::Changes)),
-            ("diff", path) => return self.open_view(diff::open(diff::DiffSource::Path(path.into()))),
+            ("diff", path) => return self.open_view(diff::open(diff::DiffSource::OtherPath(path.into()))),
             ("history", text) => {
-                self.show(ScreenId::Timeline);
+                self.show_main_screen(ScreenId::Timeline);
                 self.active_view_mut().0.set_filter(text);
                 None
             }
             ("list", kind) => match Kind::from_name(kind) {
                 Some(kind) => return self.open_view(TableView::open(kind)),
-                None => return Outcome::Failed("list needs a kind and no options; / filters the table".to_owned()),
-            },
-            _ if tree_paths::has_pattern(line) => return self.run_path_command("ls", line),
-            _ => match (ScreenId::from_name(line), Kind::from_name(line), tree_paths::find(&tree, &base, line)) {
-                (Some(id), ..) => self.go(Target::Screen(id)),
-                (_, Some(kind), _) => return self.open_view(TableView::open(kind)),
-                (.., Ok(nodes)) => self.go(Target::Node(nodes[0].clone())),
-                _ if self.is_history_only_topic(line) => return self.execute(&format!("history {line}")),
-                _ if is_moment_or_range(line) => return self.travel_to(line),
-                (.., Err(reason)) => {
-                    return Outcome::Failed(
-                        escape(&reason).into_owned() + "; if it was deleted, `history NAME` shows when",
-                    );
+                None => {
+                    return PromptOutcome::Failed("list needs a kind and no options; / filters the table".to_owned());
                 }
             },
+            _ if tree_paths::has_pattern(line) => return self.run_path_command("ls", line),
+            _ => {
+                match (ScreenId::from_unique_prefix(line), Kind::from_name(line), tree_paths::find(&tree, &base, line))
+                {
+                    (Some(id), ..) => self.go(Target::Screen(id)),
+                    (_, Some(kind), _) => return self.open_view(TableView::open(kind)),
+                    (.., Ok(nodes)) => self.go(Target::Node(nodes[0].clone())),
+                    _ if self.is_history_only_topic(line) => {
+                        return self.execute_prompt_line(&format!("history {line}"));
+                    }
+                    _ if is_moment_or_range(line) => return self.travel_to(line),
+                    (.., Err(reason)) => {
+                        return PromptOutcome::Failed(
+                            escape(&reason).into_owned() + "; if it was deleted, `history NAME` shows when",
+                        );
+                    }
+                }
+            }
         };
-        Outcome::Done(message)
+        PromptOutcome::Done(message)
     }
 
     /// Whether a topic is in the history, but not in the state on the screen.
@@ -76,16 +83,16 @@ impl Browser {
         let object = format!("topic:{name}");
         let mut events = self.ctx.events.iter().flat_map(|log| &log.rows);
         self.ctx.state.image().topics().by_name(name).is_none()
-            && events.any(|event| event.object.as_ref() == Some(&object))
+            && events.any(|event| event.object_selector.as_ref() == Some(&object))
     }
 
-    fn open_view(&mut self, view: Box<dyn View>) -> Outcome {
-        self.push(view);
-        Outcome::Done(None)
+    fn open_view(&mut self, view: Box<dyn View>) -> PromptOutcome {
+        self.push_view(view);
+        PromptOutcome::Done(None)
     }
 
     /// Runs `cd`, `ls`, `cat` or `find` in the tree.
-    fn run_path_command(&mut self, command: &str, path: &str) -> Outcome {
+    fn run_path_command(&mut self, command: &str, path: &str) -> PromptOutcome {
         let path = match (command, path) {
             ("cd", "") | (_, "~") => "/",
             (_, "") => ".",
@@ -101,7 +108,7 @@ impl Browser {
         }
         let node = match tree_paths::find(&self.ctx.tree(), &base, path) {
             Ok(mut nodes) => nodes.swap_remove(0),
-            Err(reason) => return Outcome::Failed(escape(&reason).into_owned()),
+            Err(reason) => return PromptOutcome::Failed(escape(&reason).into_owned()),
         };
         let is_directory = node.is_directory();
         self.go(Target::NodeInTree(node));
@@ -114,17 +121,17 @@ impl Browser {
         if command == "cd" {
             self.cd_path = Some(self.ctx.tree().path(&self.working_directory()));
         }
-        Outcome::Done(None)
+        PromptOutcome::Done(None)
     }
 
-    fn travel_to(&mut self, moment: &str) -> Outcome {
+    fn travel_to(&mut self, moment: &str) -> PromptOutcome {
         let is_healthy = moment == "last-healthy";
-        self.travel(if is_healthy { Destination::LastHealthy } else { Destination::TypedMoment(moment.to_owned()) });
-        Outcome::Done(None)
+        self.travel(if is_healthy { Destination::LastHealthy } else { Destination::MomentText(moment.to_owned()) });
+        PromptOutcome::Done(None)
     }
 
     /// Completes a line as far as it is unambiguous. None if nothing matches.
-    pub(crate) fn complete(&self, line: &str) -> Option<Completion> {
+    pub(crate) fn complete_prompt_line(&self, line: &str) -> Option<Completion> {
         let (tree, base) = (self.ctx.tree(), self.working_directory());
         let exact = |text: String| Completion { text, candidates: None };
         let line = line.trim_start();
@@ -139,7 +146,7 @@ impl Browser {
                     .map(|completion| Completion { text: format!("list {}", completion.text), ..completion })
             }
             _ => {
-                let view = ScreenId::from_name(line).map(|id| exact(id.entry().name.to_lowercase()));
+                let view = ScreenId::from_unique_prefix(line).map(|id| exact(id.entry().name.to_lowercase()));
                 view.or_else(|| tree_paths::complete(&tree, &base, line))
                     .or_else(|| complete_keyword(COMMANDS_WITH_ARGUMENT.into_iter(), line))
             }

@@ -13,7 +13,7 @@ use crate::render::records::{record_type_label, with_record};
 use crate::source::RecordRef;
 use crate::tui::data::context::Context;
 use crate::tui::task::{Task, TaskProgress, take_result};
-use crate::tui::views::records::record_at;
+use crate::tui::views::records::record_at_or_after;
 use crate::tui::views::{ScreenId, Target};
 use crate::tui::widgets::cursor::ListCursor;
 use nucleo_matcher::pattern::{CaseMatching, Normalization, Pattern};
@@ -26,14 +26,14 @@ const MAX_RESULTS: usize = 50;
 /// The number of results on the screen.
 const MAX_VISIBLE_RESULTS: usize = 8;
 /// Topics that one core looks at before it reports.
-const CHUNK_SIZE: usize = 4096;
+const TOPICS_PER_CHUNK: usize = 4096;
 
 #[derive(Default)]
 pub(crate) struct PromptSearch {
     text: String,
     results: Vec<Target>,
     task: Option<Task<Vec<Node>>>,
-    pub(crate) list: ListCursor,
+    pub(crate) result_cursor: ListCursor,
     /// Whether one of them was selected by a key.
     pub(crate) has_user_selection: bool,
 }
@@ -52,7 +52,7 @@ impl PromptSearch {
             return;
         }
         let text = text.to_owned();
-        self.task = ctx.spawn(move |ctx, progress| find(&ctx.tree(), &text, progress));
+        self.task = ctx.spawn(move |ctx, progress| find_best_matches(&ctx.tree(), &text, progress));
     }
 
     pub(crate) fn is_busy(&self) -> bool {
@@ -61,15 +61,15 @@ impl PromptSearch {
 
     /// The selected one; the first, where none was selected by a key.
     pub(crate) fn selected(&self) -> Option<&Target> {
-        self.results.get(self.list.cursor())
+        self.results.get(self.result_cursor.cursor())
     }
 
     /// Selects another one. Returns whether there are any.
     pub(crate) fn move_selection(&mut self, by: isize) -> bool {
         match (self.results.is_empty(), self.has_user_selection) {
             (true, _) => return false,
-            (false, true) => self.list.step(by),
-            (false, false) => self.list.select(if by < 0 { usize::MAX } else { 0 }),
+            (false, true) => self.result_cursor.step(by),
+            (false, false) => self.result_cursor.select(if by < 0 { usize::MAX } else { 0 }),
         }
         self.has_user_selection = true;
         true
@@ -84,13 +84,13 @@ impl PromptSearch {
             let offset_text = self.text.strip_prefix("offset ").map(str::trim_start);
             let log = ctx.state.image().log();
             if let Ok(offset) = offset_text.unwrap_or(&self.text).parse()
-                && let Some(record) = record_at(log, Offset(offset))
+                && let Some(record) = record_at_or_after(log, Offset(offset))
             {
                 let index = if offset_text.is_some() { views } else { self.results.len().min(views + 1) };
                 self.results.insert(index, Target::Record(record));
             }
         }
-        self.list.fit(self.results.len(), MAX_VISIBLE_RESULTS);
+        self.result_cursor.resize(self.results.len(), MAX_VISIBLE_RESULTS);
     }
 
     /// The visible results as escaped name and description, and the selected index.
@@ -106,8 +106,8 @@ impl PromptSearch {
             Target::Record(record) => describe_record(*record, ctx),
             _ => Default::default(),
         };
-        let lines = self.results.iter().skip(self.list.top()).take(MAX_VISIBLE_RESULTS).map(line).collect();
-        (lines, self.has_user_selection.then(|| self.list.cursor().saturating_sub(self.list.top())))
+        let lines = self.results.iter().skip(self.result_cursor.top()).take(MAX_VISIBLE_RESULTS).map(line).collect();
+        (lines, self.has_user_selection.then(|| self.result_cursor.cursor().saturating_sub(self.result_cursor.top())))
     }
 }
 
@@ -128,7 +128,7 @@ fn describe_record(record: RecordRef, ctx: &Context) -> (String, String) {
 type Rank = (u32, Reverse<usize>);
 
 /// The best fits, the best one first. None if canceled.
-fn find(tree: &Tree<'_>, text: &str, progress: &TaskProgress) -> Option<Vec<Node>> {
+fn find_best_matches(tree: &Tree<'_>, text: &str, progress: &TaskProgress) -> Option<Vec<Node>> {
     let topics: Vec<_> = tree.state().image().topics().iter().collect();
     progress.set_total(topics.len());
     let pattern = parse_pattern(text);
@@ -137,7 +137,7 @@ fn find(tree: &Tree<'_>, text: &str, progress: &TaskProgress) -> Option<Vec<Node
         .filter(|(topic, _)| !topic.trim().is_empty())
         .and_then(|(topic, number)| Some((parse_pattern(topic.trim()), number.parse::<i32>().ok()?)));
     let found: Option<Vec<Vec<(Rank, Node)>>> = topics
-        .par_chunks(CHUNK_SIZE)
+        .par_chunks(TOPICS_PER_CHUNK)
         .map(|chunk| {
             let mut matcher = Matcher::new(Config::DEFAULT);
             let mut matches = Vec::new();
@@ -175,7 +175,7 @@ fn find(tree: &Tree<'_>, text: &str, progress: &TaskProgress) -> Option<Vec<Node
     };
     let parts = [Node::Root, Node::Image].iter().flat_map(|node| tree.children(node)).map(|child| child.node);
     for part in parts.filter(is_walked) {
-        if !find_matches(tree, part, &pattern, &mut matcher, progress, &mut matches) {
+        if !collect_subtree_matches(tree, part, &pattern, &mut matcher, progress, &mut matches) {
             return None;
         }
     }
@@ -184,7 +184,7 @@ fn find(tree: &Tree<'_>, text: &str, progress: &TaskProgress) -> Option<Vec<Node
 }
 
 /// Adds the matches at and below a node. Returns false if canceled.
-fn find_matches(
+fn collect_subtree_matches(
     tree: &Tree<'_>,
     node: Node,
     pattern: &Pattern,
@@ -196,7 +196,7 @@ fn find_matches(
     if let Some(score) = score(pattern, &path, matcher) {
         matches.push(((score, Reverse(path.len())), node.clone()));
     }
-    if matches.len() > CHUNK_SIZE {
+    if matches.len() > TOPICS_PER_CHUNK {
         keep_best(matches);
     }
     if !node.is_directory() {
@@ -206,7 +206,7 @@ fn find_matches(
         && tree
             .children(&node)
             .into_iter()
-            .all(|child| find_matches(tree, child.node, pattern, matcher, progress, matches))
+            .all(|child| collect_subtree_matches(tree, child.node, pattern, matcher, progress, matches))
 }
 
 fn parse_pattern(text: &str) -> Pattern {

@@ -1,6 +1,6 @@
 //! What keys do while something is typed: a filter, or a line at `:`.
 
-use super::prompt_commands::Outcome;
+use super::prompt_commands::PromptOutcome;
 use super::{Effect, Mode, Model};
 use crate::tui::app::keymap::Command;
 use tui_input::{Input, InputRequest};
@@ -9,13 +9,13 @@ use tui_input::{Input, InputRequest};
 const EXAMPLES: &str = "orders, broker 2, 14:00, -2h, offset 1234; 9:00.. shows what changed since; cd, ls, cat, find";
 
 /// Whether a command closes the prompt without a result.
-fn cancels(command: Command, line: &Input) -> bool {
+fn cancels_input(command: Command, line: &Input) -> bool {
     command == Command::Cancel || command == Command::Edit(InputRequest::DeletePrevChar) && line.value().is_empty()
 }
 
 impl Model {
     pub(crate) fn open_prompt(&mut self) {
-        self.search = Default::default();
+        self.prompt_search = Default::default();
         self.mode = Mode::Prompt { line: Input::default(), hint: Some(EXAMPLES.to_owned()), history_index: 0 };
     }
 
@@ -25,7 +25,7 @@ impl Model {
         };
         let (view, ctx) = browser.active_view_mut();
         match command {
-            _ if command == Command::Accept || cancels(command, line) => {
+            _ if command == Command::Accept || cancels_input(command, line) => {
                 let response = view.end_filter(command == Command::Accept);
                 (self.message, self.mode) = (browser.apply_response(response), Mode::Panes);
             }
@@ -43,35 +43,37 @@ impl Model {
             return None;
         };
         match command {
-            _ if cancels(command, line) => self.mode = Mode::Panes,
+            _ if cancels_input(command, line) => self.mode = Mode::Panes,
             Command::Accept if line.value().trim().is_empty() => self.mode = Mode::Panes,
             Command::Accept => {
                 self.prompt_history.retain(|earlier| earlier != line.value());
                 self.prompt_history.push(line.value().to_owned());
                 // A match that was selected with the arrows wins; the best match is the fallback.
-                let found = self.search.selected().cloned();
+                let found = self.prompt_search.selected().cloned();
                 let outcome = match &found {
-                    Some(target) if self.search.has_user_selection => Outcome::Done(browser.go(target.clone())),
-                    _ => browser.execute(line.value()),
+                    Some(target) if self.prompt_search.has_user_selection => {
+                        PromptOutcome::Done(browser.go(target.clone()))
+                    }
+                    _ => browser.execute_prompt_line(line.value()),
                 };
                 match (outcome, found) {
-                    (Outcome::Done(message), _) => self.message = message,
-                    (Outcome::Failed(_), Some(target)) => self.message = browser.go(target),
-                    (Outcome::Failed(reason), None) => {
+                    (PromptOutcome::Done(message), _) => self.message = message,
+                    (PromptOutcome::Failed(_), Some(target)) => self.message = browser.go(target),
+                    (PromptOutcome::Failed(reason), None) => {
                         *hint = Some(reason);
                         return None;
                     }
-                    (Outcome::Open(path), _) => {
+                    (PromptOutcome::Open(path), _) => {
                         self.mode = Mode::Panes;
                         return self.request_load(vec![path], None);
                     }
-                    (Outcome::Quit, _) => return Some(Effect::Quit),
+                    (PromptOutcome::Quit, _) => return Some(Effect::Quit),
                 }
                 self.mode = Mode::Panes;
             }
-            Command::Complete => match browser.complete(line.value()) {
+            Command::Complete => match browser.complete_prompt_line(line.value()) {
                 Some(completion) => {
-                    self.search.start(&completion.text, &browser.ctx);
+                    self.prompt_search.start(&completion.text, &browser.ctx);
                     (*line, *hint) = (Input::new(completion.text), completion.candidates);
                 }
                 None => *hint = Some("no match".to_owned()),
@@ -80,7 +82,7 @@ impl Model {
                 let older = command == Command::PreviousMatch;
                 if *history_index == 0
                     && !line.value().is_empty()
-                    && self.search.move_selection(if older { -1 } else { 1 })
+                    && self.prompt_search.move_selection(if older { -1 } else { 1 })
                 {
                     return None;
                 }
@@ -95,7 +97,7 @@ impl Model {
             Command::Edit(request) => {
                 line.handle(request);
                 (*hint, *history_index) = (None, 0);
-                self.search.start(line.value(), &browser.ctx);
+                self.prompt_search.start(line.value(), &browser.ctx);
             }
             _ => {}
         }

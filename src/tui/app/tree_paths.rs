@@ -4,7 +4,7 @@ use crate::base::text::{Thousands, escape, truncate_end};
 use crate::query::tree::{Component, GlobPattern, Node, Tree, quote, split, split_partial_path};
 
 /// How many names Tab lists.
-const MAX_CANDIDATES: usize = 20;
+const MAX_LISTED_COMPLETIONS: usize = 20;
 
 /// The most names among which a misspelled one is looked for.
 const MAX_SPELLING_CANDIDATES: usize = 1000;
@@ -28,12 +28,12 @@ fn join(tree: &Tree<'_>, from: &Node, path: &str) -> String {
 }
 
 fn describe_missing(tree: &Tree<'_>, path: &str) -> String {
-    let Some((parent, component)) = tree.first_missing_part(path).filter(|(_, component)| !is_pattern(component))
+    let Some((parent, component)) = tree.first_missing_component(path).filter(|(_, component)| !is_pattern(component))
     else {
         return format!("nothing matches {}", truncate_end(path, 60));
     };
     let (Component::Quoted(name) | Component::Unquoted(name)) = &component;
-    let nearest = tree.nearest_child(&parent, name, MAX_SPELLING_CANDIDATES);
+    let nearest = tree.most_similar_child_name(&parent, name, MAX_SPELLING_CANDIDATES);
     let nearest = nearest.map(|other| format!("; nearest: {other}")).unwrap_or_default();
     format!("no {} in {}{nearest}", truncate_end(name, 40), tree.path(&parent))
 }
@@ -58,9 +58,9 @@ pub(crate) fn complete(tree: &Tree<'_>, from: &Node, path: &str) -> Option<Compl
     let relative = !path.starts_with('/');
     let dir_path = if relative { join(tree, from, dir) } else { dir.to_owned() };
     let dir_node = tree.find(&dir_path).into_iter().next()?;
-    let found = tree.complete(&dir_node, &start, MAX_CANDIDATES);
+    let found = tree.complete(&dir_node, &start, MAX_LISTED_COMPLETIONS);
     let mut out = dir.to_owned();
-    match found.matches.as_slice() {
+    match found.first_matches.as_slice() {
         [] => return None,
         [(name, is_directory)] => {
             out.push_str(&quote(name));
@@ -69,7 +69,7 @@ pub(crate) fn complete(tree: &Tree<'_>, from: &Node, path: &str) -> Option<Compl
         // An open quote would have to be closed at once, so the common prefix stays without one.
         _ => out.push_str(&found.common_prefix),
     }
-    let mut names: Vec<String> = found.matches.iter().map(|(name, _)| escape(name).into_owned()).collect();
+    let mut names: Vec<String> = found.first_matches.iter().map(|(name, _)| escape(name).into_owned()).collect();
     if found.total > names.len() {
         names.push(format!("… {} in all", Thousands(found.total as u64)));
     }

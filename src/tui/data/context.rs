@@ -56,7 +56,8 @@ impl LoadedState {
 
     /// The state at another moment.
     pub(crate) fn from_point(point: TimelinePoint) -> Self {
-        let changed = Arc::new(Tree::new(&point.state, Secrets::Masked).changed_nodes(&point.changes.first_changes));
+        let changed =
+            Arc::new(Tree::new(&point.state, Secrets::Masked).changed_nodes(&point.last_step_changes.first_changes));
         Self {
             log_position: LogPosition::from_point(&point),
             changed_nodes: changed,
@@ -73,7 +74,7 @@ pub(crate) struct Settings {
     pub(crate) may_reveal_secrets: bool,
     pub(crate) executor: Executor,
     /// The options that a command needs to read the files as the browser does.
-    pub(crate) cli_args: Vec<String>,
+    pub(crate) read_option_args: Vec<String>,
     /// The current time, if ages are shown.
     pub(crate) now: Option<Timestamp>,
 }
@@ -98,7 +99,7 @@ pub(crate) struct Context {
     /// The point in time that diffs compare with.
     pub(crate) mark: Option<MarkedState>,
     /// Grows whenever a background result is added, so that views can catch up.
-    pub(crate) revision: usize,
+    pub(crate) results_revision: usize,
     tables: Arc<[OnceLock<Arc<OwnedTable>>; Kind::ALL.len()]>,
     derived: Arc<DerivedCache>,
     /// Held while the log is replayed for `derived`. It is shared with other moments.
@@ -120,7 +121,7 @@ impl Context {
             log_position,
             changed_nodes: changed,
             mark,
-            revision: 0,
+            results_revision: 0,
             tables: Arc::default(),
             replay_lock: Arc::default(),
         }
@@ -155,17 +156,17 @@ impl Context {
     pub(crate) fn has_timeline(&self) -> bool {
         let log = self.state.image().log();
         let may_have_events = || !log.segments().is_empty() || log.has_older_history();
-        self.events.as_ref().map_or_else(may_have_events, |events| events.range.is_some())
+        self.events.as_ref().map_or_else(may_have_events, |events| events.log_range.is_some())
     }
 
     /// The state of a node, given its annotation.
-    pub(crate) fn status(&self, annotation: &Annotation) -> Status {
+    pub(crate) fn annotation_status(&self, annotation: &Annotation) -> Status {
         let mark = annotation.status.filter(|mark| !self.is_cluster_stopped() || *mark == StatusMark::Decommissioned);
         mark.map_or(Status::Plain, Status::from)
     }
 
     /// The position of the open copy in [`Inputs::copies`].
-    pub(crate) fn open_copy_index(&self) -> Option<usize> {
+    pub(crate) fn current_copy_index(&self) -> Option<usize> {
         let path = self.state.image().log().path();
         self.input.copies.iter().position(|copy| copy.path == path)
     }
@@ -177,8 +178,8 @@ impl Context {
     /// Prefers a topic's by-name node to its by-id node.
     pub(crate) fn prefer_by_name_node(&self, node: Node) -> Node {
         match node {
-            Node::Topic(_, id) => self.tree().node(Id::Topic(id)),
-            Node::Partition(_, id, number) => self.tree().node(Id::Partition(id, number)),
+            Node::Topic(_, id) => self.tree().node_for_object(Id::Topic(id)),
+            Node::Partition(_, id, number) => self.tree().node_for_object(Id::Partition(id, number)),
             node => node,
         }
     }
@@ -193,7 +194,7 @@ impl Context {
         // A replay cannot be interrupted, so those of moments that were left meanwhile must not even start. One at a
         // time also bounds the memory.
         let _guard = self.replay_lock.lock();
-        progress.check_canceled().map(|()| self.derived.with_dependent(|_, derived| read(derived)))
+        progress.continue_unless_canceled().map(|()| self.derived.with_dependent(|_, derived| read(derived)))
     }
 
     /// The past of the nodes; see [`Context::with_derived_state`].
@@ -241,7 +242,7 @@ impl OwnedTable {
         // Warm the shared caches here, off the UI thread.
         owned.with_dependent(|_, table| {
             if let Some(object) = table.cursor().seek(0) {
-                kind.fields().for_each(|field| drop(table.value(field, object)));
+                kind.fields().for_each(|field| drop(table.comparable_value(field, object)));
             }
         });
         owned

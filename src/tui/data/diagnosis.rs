@@ -45,7 +45,7 @@ impl DiagnosisSummary {
         progress: &TaskProgress,
     ) -> Option<Self> {
         let mut options = DiagnoseOptions::default();
-        options.rules.overrides.is_past_state = !is_end_of_log;
+        options.audit_options.overrides.is_past_state = !is_end_of_log;
         let assessment = assess(input.cluster(state, is_end_of_log), &options, progress)?;
         let incomplete = IncompleteState::from_state(state).map(|incomplete| incomplete.summary.join(" "));
         let is_stopped = matches!(assessment.diagnosis.situation, Situation::Stopped { .. });
@@ -87,9 +87,10 @@ fn summarize_cause(assessment: &Assessment, (index, cause): (usize, &Cause)) -> 
         rows.extend(step_rows(assessment, &|own| own == index));
     }
     rows.extend(rule(problem.code).map(|rule| Row::new("means", rule.meaning)));
-    let objects = problem.affected.iter().flat_map(|evidence| &evidence.objects);
-    let others = objects.filter(|object| rows.iter().all(|row| row.link.as_ref() != Some(&object.path)));
-    let others = others.map(|object| Row::new(&object.name, &object.description).with_link(&object.path)).collect();
+    let objects = problem.affected.iter().flat_map(|evidence| &evidence.first_objects);
+    let others = objects.filter(|object| rows.iter().all(|row| row.link.as_ref() != Some(&object.tree_path)));
+    let others =
+        others.map(|object| Row::new(&object.name, &object.description).with_link(&object.tree_path)).collect();
     details.rows(rows);
     details.blank_line();
     details.rows(others);

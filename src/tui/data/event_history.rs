@@ -24,7 +24,7 @@ pub(crate) struct EventHistory {
     /// The brokers that have a lane.
     pub(crate) brokers: BTreeSet<i32>,
     /// The first and last record; None for a snapshot without a log.
-    pub(crate) range: Option<(LogPoint, LogPoint)>,
+    pub(crate) log_range: Option<(LogPoint, LogPoint)>,
 }
 
 /// An event, or one of its effects. Texts are raw.
@@ -41,7 +41,7 @@ pub(crate) struct EventRow {
     /// The text while it is unfolded; None for an effect.
     pub(crate) unfolded_text: Option<String>,
     /// As `kraftlens history` takes it: `broker:2`.
-    pub(crate) object: Option<String>,
+    pub(crate) object_selector: Option<String>,
     /// The kind of object that it is about.
     pub(crate) object_kind: Option<Kind>,
 }
@@ -73,7 +73,7 @@ impl EventHistory {
             brokers,
             intervals: history.intervals,
             offline_counts: history.offline_counts,
-            range: history.range,
+            log_range: history.range,
         })
     }
 
@@ -95,7 +95,7 @@ fn flatten(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow>) {
         status,
         folded_text: summary,
         unfolded_text: title,
-        object: event.selector_text(),
+        object_selector: event.selector_text(),
         object_kind,
     });
     // The details of a topic's event repeat its children.
@@ -109,7 +109,7 @@ fn flatten(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow>) {
             status,
             folded_text: summary,
             unfolded_text: None,
-            object: None,
+            object_selector: None,
             object_kind,
         });
     }

@@ -21,9 +21,9 @@ pub(crate) struct LogPosition {
     pub(crate) time: Option<Timestamp>,
     pub(crate) leader: Option<NodeId>,
     /// The first change of the last step.
-    pub(crate) first_change: Option<Arc<Difference>>,
+    pub(crate) first_step_change: Option<Arc<Difference>>,
     /// How many changes it made.
-    pub(crate) change_count: usize,
+    pub(crate) step_change_count: usize,
     /// The name of the record there.
     pub(crate) record_type_name: Option<&'static str>,
     /// Whether what the record says waits for its transaction to end.
@@ -51,8 +51,8 @@ impl LogPosition {
             is_end: point.is_end,
             time: Some(time).filter(|time| time.0 >= 0),
             leader: leader.map(|leader| leader.leader),
-            change_count: point.changes.total,
-            first_change: first.map(Arc::new),
+            step_change_count: point.last_step_changes.total,
+            first_step_change: first.map(Arc::new),
             record_type_name: record.and_then(|record| record_type_name(log, record)),
             is_in_open_transaction: point.state.open_transaction().is_some(),
         }
@@ -90,7 +90,7 @@ impl MarkedState {
 
 /// The first difference that the step to a moment made.
 fn first_difference(point: &TimelinePoint) -> Option<Difference> {
-    point.changes.first_changes.iter().find_map(|(_, change)| {
+    point.last_step_changes.first_changes.iter().find_map(|(_, change)| {
         let mut first = None;
         for_each_difference_in(change, point.state.image(), &mut |difference, is_side_effect| {
             first = first.take().or((!is_side_effect).then_some(difference));
@@ -109,6 +109,6 @@ pub(crate) fn describe_change(difference: &Difference, secrets: Secrets) -> [Str
     let rows = field_rows(Some(&difference.id), fields, secrets == Secrets::Revealed);
     let fields: Vec<String> = rows.iter().map(|row| format!("{} {}", row.label, row.text)).collect();
     let message = if fields.is_empty() { difference.action.label().to_owned() } else { fields.join(", ") };
-    [format!("{} {}", action_mark(difference.action).0, difference.describe()), message]
+    [format!("{} {}", action_mark(difference.action).0, difference.object_description()), message]
         .map(|text| escape(&text).into_owned())
 }

@@ -21,7 +21,7 @@ pub(crate) enum Destination {
         forward: bool,
     },
     /// To a moment as people write it: an offset, a time, `start`, `end`. `A..B` marks A and goes to B.
-    TypedMoment(String),
+    MomentText(String),
     Offset(Offset),
     /// To the last one without a problem.
     LastHealthy,
@@ -62,7 +62,7 @@ pub(crate) struct TimeTravel {
     pub(crate) offset_range: (Offset, Offset),
     /// What was asked for since `moment`.
     pending_moves: Vec<Destination>,
-    task: Option<Task<StateUpdate>>,
+    travel_task: Option<Task<StateUpdate>>,
     /// Whether it is on the screen: since the first move.
     pub(crate) shows_time_bar: bool,
     pub(crate) following: Option<FollowState>,
@@ -78,7 +78,7 @@ impl TimeTravel {
             offset_range: offset_range.unwrap_or((log_position.offset, log_position.offset)),
             log_position,
             pending_moves: Vec::new(),
-            task: None,
+            travel_task: None,
             following: None,
         }
     }
@@ -93,8 +93,8 @@ impl TimeTravel {
         self.following = None;
         self.pending_moves.push(to);
         let (moves, from) = (self.pending_moves.clone(), self.log_position.clone());
-        self.task = None;
-        self.task = Some(executor.spawn(move |progress| {
+        self.travel_task = None;
+        self.travel_task = Some(executor.spawn(move |progress| {
             // The task that holds the lock was canceled, and will release it soon.
             let mut timeline = timeline.lock().ok()?;
             let result = travel(&mut timeline, &from, &moves, progress).transpose()?;
@@ -103,19 +103,20 @@ impl TimeTravel {
     }
 
     /// The progress of the move, in percent.
-    pub(crate) fn progress(&self) -> Option<usize> {
-        self.task.as_ref().map(Task::percent)
+    pub(crate) fn travel_percent(&self) -> Option<usize> {
+        self.travel_task.as_ref().map(Task::percent)
     }
 
     /// Cancels the move. Returns whether there was one.
-    pub(crate) fn cancel(&mut self) -> bool {
+    pub(crate) fn cancel_travel(&mut self) -> bool {
         self.pending_moves.clear();
-        self.task.take().is_some()
+        self.travel_task.take().is_some()
     }
 
     /// Takes the result of a move, or newly written records.
     pub(crate) fn poll(&mut self, executor: &Executor) -> Option<StateUpdate> {
-        let update = take_result(self.following.as_mut().map_or(&mut self.task, |following| &mut following.task))?;
+        let update =
+            take_result(self.following.as_mut().map_or(&mut self.travel_task, |following| &mut following.task))?;
         self.pending_moves.clear();
         match &update {
             StateUpdate::Changed { loaded, replaced_log_range } => {
@@ -138,7 +139,7 @@ impl TimeTravel {
                 }
                 // Records that existed before following began are not new.
                 StateUpdate::Changed { .. } if self.log_position.offset > following.start_offset => {
-                    following.change_count += self.log_position.change_count
+                    following.change_count += self.log_position.step_change_count
                 }
                 _ => {}
             }
@@ -154,7 +155,7 @@ impl TimeTravel {
             return "no longer following";
         }
         self.shows_time_bar = true;
-        self.cancel();
+        self.cancel_travel();
         self.following = Some(FollowState {
             task: None,
             start_offset: self.log_position.offset,
@@ -215,7 +216,7 @@ fn poll_log(timeline: &mut Timeline, at_end: bool, progress: &TaskProgress) -> R
             let loaded = LoadedState { message, ..LoadedState::from_point(point) };
             Some(StateUpdate::Changed { loaded: Box::new(loaded), replaced_log_range: Some(offset_range) })
         }
-        (Some((point, None)), _) if at_end && point.changes.total == 0 => {
+        (Some((point, None)), _) if at_end && point.last_step_changes.total == 0 => {
             let log_position = LogPosition::from_point(&point);
             Some(StateUpdate::NoOpsOnly(Arc::new(point.state), log_position))
         }
@@ -273,7 +274,7 @@ fn travel(
                 }
                 message = Some("this is the last healthy state; E returns to the end of the log");
             }
-            Destination::TypedMoment(text) => {
+            Destination::MomentText(text) => {
                 last = StepSize::Record;
                 let (begin, end) = text.split_once("..").unwrap_or(("", text));
                 if !begin.is_empty() {

@@ -27,7 +27,7 @@ use std::ops::Range;
 /// Bytes per line; the first that fits is used.
 const BYTES_PER_LINE: [usize; 3] = [16, 8, 4];
 
-const GAP: usize = 2;
+const COLUMN_GAP: usize = 2;
 
 /// Larger records are not decoded, to keep the browser responsive.
 const MAX_RECORD_BYTES: u32 = 1 << 18;
@@ -57,9 +57,9 @@ struct DecodedField {
 pub(super) struct HexView {
     pub(super) record_ref: RecordRef,
     /// How many there are and where, escaped.
-    location: String,
+    location_text: String,
     /// The byte of the file, or of the decompressed records, that it begins with.
-    start: u64,
+    record_position: u64,
     /// None for those of a secret.
     bytes: Vec<Option<u8>>,
     fields: Vec<DecodedField>,
@@ -68,7 +68,7 @@ pub(super) struct HexView {
     /// The selected byte, which is one of that field.
     selected_byte: usize,
     /// The first line of bytes on the screen.
-    top: usize,
+    top_byte_line: usize,
     layout: HexLayout,
 }
 
@@ -107,9 +107,18 @@ impl HexView {
             batch.is_decompressed().then(|| format!(" of the decompressed batch at byte {}", batch.position()));
         let location = format!("{length} at byte {start}{} of {file}", inside.unwrap_or_default());
         let (list, layout) = Default::default();
-        let mut view =
-            Self { record_ref, location, start, bytes, fields, field_cursor: list, selected_byte: 0, top: 0, layout };
-        view.field_cursor.fit(view.fields.len(), 0);
+        let mut view = Self {
+            record_ref,
+            location_text: location,
+            record_position: start,
+            bytes,
+            fields,
+            field_cursor: list,
+            selected_byte: 0,
+            top_byte_line: 0,
+            layout,
+        };
+        view.field_cursor.resize(view.fields.len(), 0);
         view.field_cursor.select_at_top(first);
         view.select(first);
         Some(view)
@@ -150,20 +159,21 @@ impl HexView {
         if (1..=fields).contains(&line) && self.field_cursor.select_screen_line(line - 1) {
             self.select(self.field_cursor.cursor());
         }
-        let byte = column.checked_sub(self.position_width() + GAP).map(|x| x / 3).filter(|byte| *byte < bytes_per_line);
+        let byte =
+            column.checked_sub(self.position_width() + COLUMN_GAP).map(|x| x / 3).filter(|byte| *byte < bytes_per_line);
         if let (Some(byte), Some(row)) = (byte, line.checked_sub(fields + 2)) {
-            self.select_byte((self.top + row) * bytes_per_line + byte);
+            self.select_byte((self.top_byte_line + row) * bytes_per_line + byte);
         }
     }
 
     /// Digits of the greatest position.
     fn position_width(&self) -> usize {
-        (self.start + self.bytes.len() as u64).to_string().len()
+        (self.record_position + self.bytes.len() as u64).to_string().len()
     }
 
     /// Shares an area among fields and bytes, and brings what is selected into both.
     pub(super) fn fit(&mut self, (width, height): (usize, usize)) {
-        let fits = |count: &usize| self.position_width() + GAP + count * 3 <= width + 1;
+        let fits = |count: &usize| self.position_width() + COLUMN_GAP + count * 3 <= width + 1;
         let bytes_per_line = BYTES_PER_LINE.into_iter().find(fits).unwrap_or(1);
         let all = self.bytes.len().div_ceil(bytes_per_line);
         // Two lines are headings.
@@ -171,28 +181,31 @@ impl HexView {
         let left = room.saturating_sub(self.fields.len());
         let rows = all.min(left.max(room / 2)).max(1);
         self.layout = HexLayout { bytes_per_line, byte_lines: rows, field_lines: room.saturating_sub(rows) };
-        self.field_cursor.fit(self.fields.len(), self.layout.field_lines);
+        self.field_cursor.resize(self.fields.len(), self.layout.field_lines);
         let row = self.selected_byte / bytes_per_line;
         let lowest = row.saturating_sub(rows - 1);
-        self.top = self.top.clamp(lowest, row).min(all.saturating_sub(rows));
+        self.top_byte_line = self.top_byte_line.clamp(lowest, row).min(all.saturating_sub(rows));
     }
 
     pub(super) fn draw(&self, canvas: &mut Canvas<'_>) {
         let HexLayout { bytes_per_line, byte_lines: rows, field_lines: fields } = self.layout;
-        canvas.line(0).write(&self.location, theme::DIM);
+        canvas.line_writer(0).write(&self.location_text, theme::DIM);
         self.draw_fields(canvas);
         let span = self.fields.get(self.field_cursor.cursor()).map_or(0..0, |field| field.span.clone());
         let (length, from) =
-            (counted(span.len() as u64, "byte", "bytes"), self.start.saturating_add(span.start as u64));
-        let mut writer = canvas.line(fields + 1);
+            (counted(span.len() as u64, "byte", "bytes"), self.record_position.saturating_add(span.start as u64));
+        let mut writer = canvas.line_writer(fields + 1);
         writer.write(&format!("── {length} at {from} "), theme::DIM);
         writer.write(&"─".repeat(writer.remaining()), theme::DIM);
         let highlight = theme::selection_style(theme::Status::Plain, canvas.focus);
         let style = |is_selected: bool| if is_selected { highlight } else { theme::TEXT };
-        for (row, bytes) in self.bytes.chunks(bytes_per_line).enumerate().skip(self.top).take(rows) {
+        for (row, bytes) in self.bytes.chunks(bytes_per_line).enumerate().skip(self.top_byte_line).take(rows) {
             let indexes = row * bytes_per_line..row * bytes_per_line + bytes.len();
-            let mut writer = canvas.line(fields + 2 + row - self.top);
-            writer.write(&format!("{:>1$}  ", self.start + indexes.start as u64, self.position_width()), theme::DIM);
+            let mut writer = canvas.line_writer(fields + 2 + row - self.top_byte_line);
+            writer.write(
+                &format!("{:>1$}  ", self.record_position + indexes.start as u64, self.position_width()),
+                theme::DIM,
+            );
             for (index, byte) in indexes.clone().zip(bytes) {
                 let cursor =
                     if index == self.selected_byte { Modifier::BOLD | Modifier::UNDERLINED } else { Modifier::empty() };
@@ -218,9 +231,9 @@ impl HexView {
         let widest = shown.clone().map(|(_, field)| display_width(&field.name)).max();
         let width = widest.unwrap_or(0).min(usize::from(canvas.area.width) / 2);
         for (line, (index, field)) in (1..).zip(shown) {
-            let mut writer = canvas.line(line);
+            let mut writer = canvas.line_writer(line);
             // Keep the end of a long name.
-            writer.write_cell(&truncate_start(&field.name, width), width + GAP, theme::DIM);
+            writer.write_cell(&truncate_start(&field.name, width), width + COLUMN_GAP, theme::DIM);
             writer.write(&field.value, theme::TEXT);
             if index == self.field_cursor.cursor() {
                 canvas.highlight_line(line);

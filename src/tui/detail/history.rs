@@ -13,7 +13,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 /// The most changes that are listed: the last ones.
-const MAX_LISTED: usize = 2000;
+const MAX_LISTED_EVENTS: usize = 2000;
 
 /// Each change links to its record. None if canceled.
 pub(super) fn load(query: Selector, ctx: &Context, progress: &TaskProgress) -> Option<Page> {
@@ -25,7 +25,7 @@ pub(super) fn load(query: Selector, ctx: &Context, progress: &TaskProgress) -> O
         if event.kind == ObjectEventKind::SnapshotTaken {
             return;
         }
-        if events.len() >= MAX_LISTED {
+        if events.len() >= MAX_LISTED_EVENTS {
             events.pop_front();
             omitted += 1;
         }

@@ -40,20 +40,20 @@ pub(super) struct DetailPane {
     pub(super) record: Option<RecordRef>,
     /// What is loaded or loading; None while the pane is hidden.
     section: Option<Section>,
-    task: Option<Task<Page>>,
+    page_task: Option<Task<Page>>,
     /// Looks up in older records what the snapshot only knows as "before".
     exact_times_task: Option<Task<(Page, Option<Offset>)>>,
     /// The offset of the record that set it, if that was found there.
     pub(super) last_set_offset: Option<Offset>,
     page_view: PageView,
     hex_view: Option<HexView>,
-    had_focus: bool,
+    has_initial_selection: bool,
 }
 
 impl DetailPane {
     pub(super) fn new(selection: Selection, ctx: &Context) -> Self {
         let (path, record) = match &selection {
-            Selection::Node(node) => (ctx.tree().path(node), ctx.tree().last_set_record(node)),
+            Selection::Node(node) => (ctx.tree().path(node), ctx.tree().origin_record(node)),
             Selection::Custom(details) => (details.path.clone(), details.record),
             Selection::Record(record_ref) => match ctx.state.image().log().origin(*record_ref) {
                 Some(origin) if !origin.in_snapshot => (format!("offset {}", origin.offset), Some(*record_ref)),
@@ -66,12 +66,12 @@ impl DetailPane {
             path,
             record,
             section: None,
-            task: None,
+            page_task: None,
             exact_times_task: None,
             last_set_offset: None,
             page_view: PageView::default(),
             hex_view: None,
-            had_focus: false,
+            has_initial_selection: false,
         }
     }
 
@@ -89,7 +89,7 @@ impl DetailPane {
     }
 
     /// The equivalent command without PATH, if there is one.
-    pub(super) fn command_line(&self, ctx: &Context) -> Option<Vec<String>> {
+    pub(super) fn command_args(&self, ctx: &Context) -> Option<Vec<String>> {
         let arguments = match (self.section?, &self.selection) {
             (Section::History, _) => vec!["history".to_owned(), self.history_subject(ctx)?],
             (Section::Bytes, _) | (_, Selection::Record(_)) => {
@@ -113,7 +113,7 @@ impl DetailPane {
             (Section::History, _) => "History",
             (Section::Bytes, _) => "Bytes",
         };
-        match self.task.as_ref().map(Task::percent) {
+        match self.page_task.as_ref().map(Task::percent) {
             Some(percent @ 1..) => format!("{name} … {percent}%"),
             _ => name.to_owned(),
         }
@@ -121,11 +121,11 @@ impl DetailPane {
 
     /// Whether there is nothing to show yet.
     pub(super) fn is_loading(&self) -> bool {
-        self.task.is_some()
+        self.page_task.is_some()
     }
 
     pub(super) fn is_busy(&self) -> bool {
-        self.task.is_some() || self.exact_times_task.is_some()
+        self.page_task.is_some() || self.exact_times_task.is_some()
     }
 
     /// The first line on the screen, and how many there are.
@@ -136,11 +136,12 @@ impl DetailPane {
     /// Loads a section in the background if it is not the current one, and fits it to the pane.
     pub(super) fn update(&mut self, section: Section, focused: bool, ctx: &Context, size: (usize, usize)) {
         if self.section.replace(section) != Some(section) {
-            (self.page_view, self.hex_view, self.task, self.had_focus) = (PageView::default(), None, None, false);
+            (self.page_view, self.hex_view, self.page_task, self.has_initial_selection) =
+                (PageView::default(), None, None, false);
             self.exact_times_task = None;
             self.load(section, ctx);
         }
-        if let Some(page) = take_result(&mut self.task) {
+        if let Some(page) = take_result(&mut self.page_task) {
             self.page_view = PageView::new(page);
             if let (Selection::Node(node), Section::Summary | Section::AllFields) = (&self.selection, section)
                 && ctx.state.image().log().has_older_history()
@@ -155,8 +156,8 @@ impl DetailPane {
             (self.page_view, self.last_set_offset) = (PageView::new(page), set_at);
             self.page_view.list = list;
         }
-        self.page_view.fit(size);
-        if self.task.is_none() && focused && !std::mem::replace(&mut self.had_focus, true) {
+        self.page_view.resize(size);
+        if self.page_task.is_none() && focused && !std::mem::replace(&mut self.has_initial_selection, true) {
             self.page_view.select_first_link(size.1);
         }
         if let Some(bytes) = &mut self.hex_view {
@@ -168,10 +169,10 @@ impl DetailPane {
         let missing = match (section, self.record) {
             (Section::Summary | Section::AllFields, _) => {
                 let (selection, all) = (self.selection.clone(), section == Section::AllFields);
-                return self.task = ctx.spawn(move |ctx, _| Some(summary::describe(&selection, all, ctx)));
+                return self.page_task = ctx.spawn(move |ctx, _| Some(summary::describe(&selection, all, ctx)));
             }
             (Section::History, _) => match self.history_subject(ctx).and_then(|subject| subject.parse().ok()) {
-                Some(query) => return self.task = ctx.spawn(|ctx, progress| history::load(query, ctx, progress)),
+                Some(query) => return self.page_task = ctx.spawn(|ctx, progress| history::load(query, ctx, progress)),
                 None => "It has no history: select a single object.",
             },
             (Section::Bytes, Some(record_ref)) => {
@@ -215,7 +216,7 @@ impl DetailPane {
 
     /// A click, in columns and lines from the top left.
     pub(super) fn click(&mut self, position: (usize, usize), double: bool) -> Option<Response> {
-        self.had_focus = true;
+        self.has_initial_selection = true;
         if let Some(bytes) = &mut self.hex_view {
             bytes.click(position);
             return None;
@@ -233,7 +234,7 @@ impl DetailPane {
     pub(super) fn draw(&self, canvas: &mut Canvas<'_>) {
         match &self.hex_view {
             Some(bytes) => bytes.draw(canvas),
-            None if self.task.is_some() => canvas.line(0).write(" reading …", theme::DIM),
+            None if self.page_task.is_some() => canvas.line_writer(0).write(" reading …", theme::DIM),
             None => self.page_view.draw(canvas),
         }
     }

@@ -6,11 +6,11 @@ use crate::base::text::Thousands;
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::{DerivedState, Id, origin_fields};
 use crate::query::tree::{Node, TopicsBy, Tree};
-use crate::render::{Page, Row, Tone, details};
+use crate::render::{Page, Row, Tone, details_page};
 use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
 use crate::tui::views::Selection;
-use crate::tui::views::overview::broker_state;
+use crate::tui::views::overview::describe_broker_state;
 
 /// The most entries of a directory that are listed.
 const MAX_CHILDREN: usize = 100;
@@ -57,13 +57,13 @@ fn describe_node(node: &Node, shows_all_fields: bool, derived: &DerivedState<'_>
     let (tree, mut page) = (Tree::new(derived.state(), ctx.secrets), Page::default());
     if node.object_id().is_none() && node.is_directory() {
         let found = tree.complete(node, "", MAX_CHILDREN);
-        let children = found.matches.iter().filter_map(|(name, _)| Some((name, tree.child(node, name)?)));
+        let children = found.first_matches.iter().filter_map(|(name, _)| Some((name, tree.child(node, name)?)));
         page.rows(
             children
                 .map(|(name, child)| Row::new(name, tree.annotation(&child).text).with_link(tree.path(&child)))
                 .collect(),
         );
-        match found.total - found.matches.len() {
+        match found.total - found.first_matches.len() {
             0 if found.total == 0 => page.line("It is empty.", Tone::Dim),
             0 => {}
             more => page.line(format!("and {} more", Thousands(more as u64)), Tone::Dim),
@@ -73,7 +73,7 @@ fn describe_node(node: &Node, shows_all_fields: bool, derived: &DerivedState<'_>
     if let Some(why) = tree.offline_reason(node) {
         page.line(format!("Offline: {why}."), if ctx.is_cluster_stopped() { Tone::Dim } else { Tone::Error });
     }
-    page.append(details(&tree, node, derived, shows_all_fields));
+    page.append(details_page(&tree, node, derived, shows_all_fields));
     let related = related_object_rows(node, ctx).into_iter().filter(|(_, node)| tree.object(node).is_some());
     page.blank_line();
     page.rows(related.map(|(row, node)| row.with_link(tree.path(&ctx.prefer_by_name_node(node)))).collect());
@@ -86,7 +86,7 @@ fn related_object_rows(node: &Node, ctx: &Context) -> Vec<(Row, Node)> {
     let topic_row =
         |topic: &crate::image::Topic| (Row::new("topic", &**topic.name()), Node::Topic(TopicsBy::Id, topic.id()));
     let broker_row = |id: i32| {
-        let (_, state) = broker_state(image.cluster().brokers().get(&id)?, ctx);
+        let (_, state) = describe_broker_state(image.cluster().brokers().get(&id)?, ctx);
         Some((Row::new(format!("broker {id}"), state), Node::Object(Id::Broker(id))))
     };
     match node {

@@ -2,7 +2,7 @@
 
 use crate::base::text::{display_width, escape, truncate_start};
 use crate::tui::app::browser::Browser;
-use crate::tui::app::keymap::{Command, binding};
+use crate::tui::app::keymap::{Command, non_typing_binding};
 use crate::tui::app::{Mode, Model};
 use crate::tui::layout::Layout;
 use crate::tui::theme;
@@ -16,7 +16,7 @@ use ratatui::widgets::{Clear, Paragraph, Widget as _};
 const MAX_MESSAGE_LINES: usize = 6;
 
 /// Whether a line above the prompt is taken.
-pub(super) fn has_hint(model: &Model) -> bool {
+pub(super) fn has_prompt_hint(model: &Model) -> bool {
     matches!(model.mode, Mode::Prompt { hint: Some(_), .. })
 }
 
@@ -39,7 +39,7 @@ pub(super) fn draw(model: &Model, browser: &Browser, layout: &Layout, buffer: &m
     }
     let mut writer = LineWriter::new(buffer, layout.footer);
     let Some((sign, line)) = prompt else {
-        for (_, key, label) in hints(browser, layout.footer.width) {
+        for (_, key, label) in fitting_key_hints(browser, layout.footer.width) {
             writer.write(&format!(" {key}"), theme::ACCENT);
             writer.write(&format!(" {label} "), theme::TEXT);
         }
@@ -55,16 +55,16 @@ pub(super) fn draw(model: &Model, browser: &Browser, layout: &Layout, buffer: &m
 }
 
 /// A command, its key, and what it does.
-type Hint = (Command, String, &'static str);
+type KeyHint = (Command, String, &'static str);
 
-fn hint_width((_, key, label): &Hint) -> usize {
+fn hint_width((_, key, label): &KeyHint) -> usize {
     display_width(key) + label.len() + 3
 }
 
 /// As many of the available commands as fit, followed by the permanent ones.
-fn hints(browser: &Browser, width: u16) -> Vec<Hint> {
+fn fitting_key_hints(browser: &Browser, width: u16) -> Vec<KeyHint> {
     let hint = |command: Command| {
-        let binding = binding(command)?;
+        let binding = non_typing_binding(command)?;
         let label = match command {
             Command::Close if browser.can_close() => "close",
             Command::Open => browser.enter_key_label(),
@@ -72,7 +72,8 @@ fn hints(browser: &Browser, width: u16) -> Vec<Hint> {
         };
         Some((command, binding.keys.first()?.to_string(), label))
     };
-    let last: Vec<Hint> = [Command::OpenPrompt, Command::Help, Command::Close].into_iter().filter_map(hint).collect();
+    let last: Vec<KeyHint> =
+        [Command::OpenPrompt, Command::Help, Command::Close].into_iter().filter_map(hint).collect();
     let mut remaining = usize::from(width).saturating_sub(last.iter().map(hint_width).sum());
     let mut shown = Vec::new();
     for hint in browser.available_commands().into_iter().filter_map(hint) {
@@ -89,9 +90,9 @@ fn hints(browser: &Browser, width: u16) -> Vec<Hint> {
 /// The command whose hint is at a column.
 pub(crate) fn command_at(browser: &Browser, width: u16, column: u16) -> Option<Command> {
     let mut end = 0;
-    let is_hit = |hint: &Hint| {
+    let is_hit = |hint: &KeyHint| {
         end += hint_width(hint);
         usize::from(column) < end
     };
-    hints(browser, width).into_iter().find(is_hit).map(|(command, ..)| command)
+    fitting_key_hints(browser, width).into_iter().find(is_hit).map(|(command, ..)| command)
 }

@@ -64,7 +64,7 @@ fn status_badges(browser: &Browser) -> Vec<(String, Style)> {
     } else if parts.is_empty() {
         parts.push(("● no problem found".to_owned(), theme::GOOD));
     }
-    let progress = browser.history_progress().filter(|percent| *percent > 0);
+    let progress = browser.history_percent().filter(|percent| *percent > 0);
     parts.splice(..0, progress.map(|percent| (format!("events {percent}%"), theme::DIM)));
     parts
 }
@@ -87,7 +87,7 @@ fn title_parts(ctx: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
     }
     let node = meta.and_then(|meta| meta.node_id).map(|id| format!("node {id}"));
     let copies = ctx.input.copies.len();
-    parts.extend(match ctx.open_copy_index() {
+    parts.extend(match ctx.current_copy_index() {
         Some(0) => Some((format!("{}, newest of {copies}", node.as_deref().unwrap_or("copy")), theme::TEXT)),
         Some(index) => {
             Some((format!("{}, copy {} of {copies}", node.as_deref().unwrap_or("older"), index + 1), theme::ACCENT))

@@ -1,7 +1,7 @@
 //! The help, made from the keymap: first the keys that work here, then all of them.
 
 use crate::base::text::PadRight;
-use crate::tui::app::keymap::{BINDINGS, Command, HelpGroup, Key, binding};
+use crate::tui::app::keymap::{BINDINGS, Command, HelpGroup, Key, non_typing_binding};
 use crate::tui::app::{Mode, Model};
 use crate::tui::theme::{self, Status};
 use crate::tui::views::SCREENS;
@@ -68,7 +68,9 @@ fn lines(model: &Model) -> Vec<Line<'static>> {
     add("1 to 9", "the tabs; again: the next panel of a tab", theme::ACCENT);
     add("↑  ↓  PgUp  PgDn", "move; g and G: first and last line", theme::ACCENT);
     for (index, command) in commands.iter().enumerate() {
-        if let Some(binding) = binding(*command).filter(|_| !commands.iter().take(index).any(|seen| seen == command)) {
+        if let Some(binding) =
+            non_typing_binding(*command).filter(|_| !commands.iter().take(index).any(|seen| seen == command))
+        {
             add(&names(binding.keys), binding.help, theme::ACCENT);
         }
     }
@@ -77,14 +79,14 @@ fn lines(model: &Model) -> Vec<Line<'static>> {
 }
 
 /// Lines on a screen of a size.
-pub(crate) fn height(size: (u16, u16)) -> usize {
+pub(crate) fn page_height(size: (u16, u16)) -> usize {
     size.1.saturating_sub(2).into()
 }
 
 /// The first line when the last one is at the bottom.
 pub(crate) fn max_scroll_top(model: &Model) -> usize {
     match model.mode {
-        Mode::Help { .. } => lines(model).len().saturating_sub(height(model.size)),
+        Mode::Help { .. } => lines(model).len().saturating_sub(page_height(model.size)),
         _ => 0,
     }
 }

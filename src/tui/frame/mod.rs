@@ -83,10 +83,11 @@ fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut 
     if !layout.time_bar.is_empty() {
         time_bar::draw(browser, layout.time_bar, buffer);
     }
-    let above = Rect { height: layout.footer.y - layout.body.y - u16::from(footer::has_hint(model)), ..layout.body };
+    let above =
+        Rect { height: layout.footer.y - layout.body.y - u16::from(footer::has_prompt_hint(model)), ..layout.body };
     match &model.mode {
         Mode::Prompt { .. } => {
-            let (visible_results, selected) = model.search.visible_results(&browser.ctx);
+            let (visible_results, selected) = model.prompt_search.visible_results(&browser.ctx);
             draw_menu("Go to", visible_results, selected, above, buffer);
         }
         Mode::Sort { columns, list } => {

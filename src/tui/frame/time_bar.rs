@@ -52,7 +52,7 @@ pub(super) fn draw(browser: &Browser, area: Rect, buffer: &mut Buffer) {
     }
     let mut writer = LineWriter::new(buffer, Rect { y: area.bottom() - 1, height: 1, ..area });
     writer.skip(1);
-    if let Some(percent) = browser.time_travel.progress() {
+    if let Some(percent) = browser.time_travel.travel_percent() {
         writer.write(&format!("loading … {percent}%  Esc: cancel"), theme::TITLE);
         return;
     }
@@ -70,7 +70,7 @@ fn draw_change(browser: &Browser, writer: &mut LineWriter<'_>) {
             format!("following · {changes} since offset {}", Thousands(following.start_offset.0.unsigned_abs()));
         writer.write(&format!("{message}  "), theme::GOOD);
     }
-    let Some(first) = &log_position.first_change else {
+    let Some(first) = &log_position.first_step_change else {
         if browser.time_travel.following.is_some() {
             return;
         }
@@ -85,7 +85,7 @@ fn draw_change(browser: &Browser, writer: &mut LineWriter<'_>) {
         writer.write(&message, theme::DIM);
         return;
     };
-    let more = log_position.change_count.saturating_sub(1);
+    let more = log_position.step_change_count.saturating_sub(1);
     if more > 0 {
         let more = format!("  and {} more: D", Thousands(more as u64));
         writer.write_right(&more, theme::DIM);

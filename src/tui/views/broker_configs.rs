@@ -41,7 +41,7 @@ fn load(ctx: &Context, shows_all: bool, progress: &TaskProgress) -> Option<Listi
     let shows_all = shows_all || differing == 0;
     let mut rows = Vec::new();
     for key in keys.iter().take(if shows_all { keys.len() } else { differing }) {
-        progress.check_canceled()?;
+        progress.continue_unless_canceled()?;
         let status = if key.agreement == ConfigAgreement::Differs { Status::Warning } else { Status::Plain };
         let groups: Vec<String> = key.displayed_groups().iter().map(ToString::to_string).collect();
         let (majority, others) = groups.split_at(groups.len().min(1));
@@ -66,7 +66,7 @@ fn load(ctx: &Context, shows_all: bool, progress: &TaskProgress) -> Option<Listi
         _ => format!("{counts}; static configs of {} unknown", join_and(&unknown)),
     };
     let empty = "No broker reported its static configs. Give their files with --server-properties.";
-    Some(Listing::new(rows, empty).with_summary(summary).with_command("list config-differences"))
+    Some(Listing::new(rows, empty).with_summary(summary).with_command_line("list config-differences"))
 }
 
 /// Explains where the values of brokers come from.
@@ -126,7 +126,7 @@ impl<'w> ConfigLayerRenderer<'w> {
         let since = |since: EventTime| describe_event_time(since, self.ctx);
         Some(match setting.source {
             ConfigSource::File => format!("in {}", self.configs.properties_path(broker)?.display()),
-            ConfigSource::BrokerStatic => match self.history.static_config_change(broker, &setting.key)? {
+            ConfigSource::BrokerStatic => match self.history.last_static_config_change(broker, &setting.key)? {
                 (when, Some(before)) => {
                     format!("reported at its start, {}; it was {} before", since(when), self.display_value(&before))
                 }

@@ -23,10 +23,10 @@ pub(crate) fn open(is_brief: bool) -> Box<dyn View> {
 
 /// `10:52:40`, or `before 09:00:00` if only a snapshot shows it.
 pub(super) fn describe_event_time(since: EventTime, ctx: &Context) -> String {
-    describe_time(since, "before", ctx)
+    describe_time_with_prefix(since, "before", ctx)
 }
 
-fn describe_time(since: EventTime, inexact_prefix: &str, ctx: &Context) -> String {
+fn describe_time_with_prefix(since: EventTime, inexact_prefix: &str, ctx: &Context) -> String {
     match (since.time.0 < 0, since.is_exact) {
         (true, _) => "unknown".to_owned(),
         (false, true) => short_time(since.time, ctx.log_position.time),
@@ -43,14 +43,14 @@ fn load(is_brief: bool, ctx: &Context, progress: &TaskProgress) -> Option<Listin
     let rows = lifecycles.iter().map(|lifecycle| {
         let status = match lifecycle.state {
             ControllerState::Leader => Status::Leader,
-            ControllerState::Voter | ControllerState::Registered => Status::Good,
+            ControllerState::Voter | ControllerState::RoleUnknown => Status::Good,
             ControllerState::NotAVoter => Status::Warning,
             ControllerState::DecommissionedVoter => Status::Error,
             ControllerState::Decommissioned => Status::Decommissioned,
             ControllerState::Removed => Status::Inactive,
         };
         let before = if is_brief { "<" } else { "before" };
-        let since = lifecycle.since.map_or("-".to_owned(), |since| describe_time(since, before, ctx));
+        let since = lifecycle.since.map_or("-".to_owned(), |since| describe_time_with_prefix(since, before, ctx));
         let mut cells = vec![lifecycle.id.to_string(), lifecycle.state.name().to_owned(), since];
         if is_brief {
             cells.extend(describe_lag(lifecycle.id, ctx));
@@ -69,7 +69,7 @@ fn load(is_brief: bool, ctx: &Context, progress: &TaskProgress) -> Option<Listin
         let row = ListRow::new(status, cells).with_details(title, details, Some((&node, ctx)));
         if is_brief { row.with_target(Target::Node(node)) } else { row }
     });
-    Some(Listing::new(rows.collect(), "These files name no controller.").with_command("list controllers"))
+    Some(Listing::new(rows.collect(), "These files name no controller.").with_command_line("list controllers"))
 }
 
 /// How far a controller's copy is behind the newest, if both were found.
@@ -92,7 +92,7 @@ fn lifecycle_page(lifecycle: &ControllerLifecycle, node: &Node, ctx: &Context) -
     let field = |name| Some(object.as_ref()?.get(name).filter(|value| !value.is_empty())?.inline());
     let facts = [
         ("upgrades", lifecycle.describe_blocked_upgrades()),
-        ("next", lifecycle.next_step().map(str::to_owned)),
+        ("next", lifecycle.cleanup_advice().map(str::to_owned)),
         ("records", describe_lag(lifecycle.id, ctx)),
         ("release", lifecycle.release().map(|release| release.to_string())),
         ("endpoints", field("endpoints")),

@@ -13,7 +13,9 @@ use crate::tui::widgets::grid::Column;
 pub(super) fn open() -> Box<dyn View> {
     let mut columns = vec![Column::full_text("directory"), Column::number("node"), Column::number("offset")];
     columns.extend([Column::full_text("lag"), Column::bar(), Column::text("last record")]);
-    ListView::open("Copies", columns, &[Command::NextNodeCopy], |ctx, _, _| Some(load(ctx).with_command("compare")))
+    ListView::open("Copies", columns, &[Command::NextNodeCopy], |ctx, _, _| {
+        Some(load(ctx).with_command_line("compare"))
+    })
 }
 
 fn load(ctx: &Context) -> Listing {
@@ -28,7 +30,7 @@ fn load(ctx: &Context) -> Listing {
     let row = |(index, copy): (usize, &NodeCopy)| {
         let relative = ctx.input.paths.iter().find_map(|path| copy.path.strip_prefix(path).ok());
         let dir = relative.filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(&copy.path).to_string_lossy();
-        let is_open = ctx.open_copy_index() == Some(index);
+        let is_open = ctx.current_copy_index() == Some(index);
         let name = dir.trim_end_matches("/__cluster_metadata-0").to_owned() + if is_open { " (open)" } else { "" };
         let (records, millis) = lag(copy).unwrap_or_default();
         let count = counted(Thousands(records.unsigned_abs()), "record", "records");
@@ -54,7 +56,9 @@ fn load(ctx: &Context) -> Listing {
         let node = copy.node_id.map_or("-".to_owned(), |id| id.to_string());
         let lag_bar = bar(records.max(0) as usize, max_lag, 8);
         let row = ListRow::new(status, [&name, &node, &offset, &behind, &lag_bar, &time]);
-        row.styled(4, theme::WARNING).with_details(name, details, None).with_target(Target::NodeCopy(copy.path.clone()))
+        row.with_cell_style(4, theme::WARNING)
+            .with_details(name, details, None)
+            .with_target(Target::NodeCopy(copy.path.clone()))
     };
     let listing = Listing::new(copies.iter().enumerate().map(row).collect(), "");
     if copies.is_empty() { listing.with_summary("only this one; open a directory with several nodes") } else { listing }

@@ -24,10 +24,10 @@ const MAX_LISTED: usize = 10_000;
 /// Which two states are compared.
 pub(crate) enum DiffSource {
     /// The mark and the state on the screen; without a mark, the state before the last change.
-    Mark,
+    MarkOrLastBatch,
     Offsets(Offset, Offset),
     /// Another path, as the old side, and the state on the screen.
-    Path(PathBuf),
+    OtherPath(PathBuf),
 }
 
 pub(crate) fn open(source: DiffSource) -> Box<dyn View> {
@@ -53,7 +53,7 @@ impl DiffSource {
             point.map(|point| point.map(MarkedState::from_point)).map_err(|error| error.to_string())
         };
         let (old, new) = match (self, &ctx.mark) {
-            (Self::Path(path), _) => {
+            (Self::OtherPath(path), _) => {
                 let (_, point) =
                     Timeline::open(path, ctx.input.options.log.clone(), progress).map_err(|error| error.to_string())?;
                 let title = format!("from {} (old) to this one (new)", truncate_start(&path.to_string_lossy(), 36));
@@ -61,11 +61,11 @@ impl DiffSource {
             }
             (Self::Offsets(from, to), _) => (visit(*from)?, visit(*to)?),
             // Whichever was marked, time runs forward.
-            (Self::Mark, Some(mark)) if mark.log_position.offset > current.log_position.offset => {
+            (Self::MarkOrLastBatch, Some(mark)) if mark.log_position.offset > current.log_position.offset => {
                 (Some(current), Some(mark.clone()))
             }
-            (Self::Mark, Some(mark)) => (Some(mark.clone()), Some(current)),
-            (Self::Mark, None) => {
+            (Self::MarkOrLastBatch, Some(mark)) => (Some(mark.clone()), Some(current)),
+            (Self::MarkOrLastBatch, None) => {
                 let before = timeline()?.step(current.log_position.offset, StepSize::Batch, false, progress);
                 (visit(before.unwrap_or(current.log_position.offset))?, Some(current))
             }
@@ -111,12 +111,14 @@ impl DiffSource {
     fn command_line(&self, ctx: &Context) -> Vec<String> {
         let position = ctx.log_position.offset;
         let (from, to) = match (self, &ctx.mark) {
-            (Self::Path(path), _) => {
+            (Self::OtherPath(path), _) => {
                 let to = if ctx.log_position.is_end { Vec::new() } else { split_args(&format!("--to {position}")) };
                 return [vec!["diff".to_owned(), path.to_string_lossy().into_owned()], to].concat();
             }
             (Self::Offsets(from, to), _) => (*from, *to),
-            (Self::Mark, mark) => (mark.as_ref().map_or(position.plus(-1), |mark| mark.log_position.offset), position),
+            (Self::MarkOrLastBatch, mark) => {
+                (mark.as_ref().map_or(position.plus(-1), |mark| mark.log_position.offset), position)
+            }
         };
         split_args(&format!("diff --from {} --to {}", from.min(to), from.max(to)))
     }
@@ -130,10 +132,11 @@ fn to_row(line: &SummaryRow, reveal: bool) -> ListRow {
     };
     let mut details = Page::default();
     details.line(&line.message, tone);
-    for change in &line.changes {
+    for change in &line.sample_changes {
         let difference = &change.difference;
-        let mut rows =
-            vec![render::Row::new(difference.action.name(), difference.describe()).with_link(difference.path())];
+        let mut rows = vec![
+            render::Row::new(difference.action.name(), difference.object_description()).with_link(difference.path()),
+        ];
         rows.extend(
             change
                 .risks
@@ -144,14 +147,14 @@ fn to_row(line: &SummaryRow, reveal: bool) -> ListRow {
         details.blank_line();
         details.rows(rows);
     }
-    if line.count > line.changes.len() as u64 {
+    if line.count > line.sample_changes.len() as u64 {
         details.line(
             format!("Press a in the list for all {}.", counted(Thousands(line.count), "object", "objects")),
             Tone::Dim,
         );
     }
     let (sign, sign_tone) = action_mark(line.action);
-    let row =
-        ListRow::new(status, [&format!("{sign} {}", line.subject), &line.message]).styled(0, tone_style(sign_tone));
+    let row = ListRow::new(status, [&format!("{sign} {}", line.subject), &line.message])
+        .with_cell_style(0, tone_style(sign_tone));
     row.with_details(&line.subject, details, None)
 }

@@ -138,5 +138,5 @@ fn topic_rows(topic: &Arc<str>, ctx: &Context, progress: &TaskProgress) -> Optio
     let mut keys: BTreeSet<&str> = own.iter().flat_map(|own| own.keys()).map(|key| &**key).collect();
     let known = configs::all().iter().filter(|config| config.scope == Scope::Topic && config.is_in_latest_release());
     keys.extend(known.map(|config| config.name));
-    keys.into_iter().map(|key| progress.check_canceled().map(|()| topic_row(topic, key, ctx))).collect()
+    keys.into_iter().map(|key| progress.continue_unless_canceled().map(|()| topic_row(topic, key, ctx))).collect()
 }

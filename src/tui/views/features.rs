@@ -7,7 +7,7 @@ use crate::image::Progress as _;
 use crate::kafka::levels;
 use crate::plan::upgrade::{VariantVerdict, preflight};
 use crate::predict::upgrade::{self, BlockingNode, ClusterOverrides, KafkaVariant, Request, UpgradeType};
-use crate::query::tree::{Node, level_name};
+use crate::query::tree::{Node, metadata_version_name};
 use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
@@ -17,7 +17,7 @@ use crate::{model, render};
 pub(super) fn open() -> Box<dyn View> {
     let columns = vec![Column::full_text("feature"), Column::text("level"), Column::text("")];
     ListView::open("Features", columns, &[], |ctx, _, progress| {
-        Some(Listing::new(load(ctx, progress)?, "none").with_command("list features"))
+        Some(Listing::new(load(ctx, progress)?, "none").with_command_line("list features"))
     })
 }
 
@@ -42,9 +42,11 @@ fn load(ctx: &Context, progress: &TaskProgress) -> Option<Vec<ListRow>> {
         let (files, variants) = (&ctx.input.server_properties, [KafkaVariant::Stock, KafkaVariant::Patched]);
         let result = preflight(tree.state(), &request, &ClusterOverrides::default(), &variants, files);
         let (status, verdict) = summarize_verdicts(&result.variants);
-        let details = render::preflight(&result, false);
+        let details = render::preflight_page(&result, false);
         let title = format!("upgrade to {release}");
-        rows.push(ListRow::new(status, [&*title, &level_name(level), &verdict]).with_details(title, details, None));
+        rows.push(
+            ListRow::new(status, [&*title, &metadata_version_name(level), &verdict]).with_details(title, details, None),
+        );
         progress.advance(1).then_some(())?;
     }
     Some(rows)

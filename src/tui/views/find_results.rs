@@ -39,12 +39,13 @@ fn load(mut pending: Vec<Node>, recursive: bool, ctx: &Context, progress: &TaskP
             let summary = format!("the first {}; give a longer path", Thousands(MAX_LISTED as u64));
             return Some(Listing::new(rows, "").with_summary(summary));
         }
-        progress.check_canceled()?;
+        progress.continue_unless_canceled()?;
         if recursive && node.is_directory() {
             pending.extend(tree.children(&node).into_iter().rev().map(|child| child.node));
         }
         let note = tree.annotation(&node);
-        let row = ListRow::new(ctx.status(&note), [tree.path(&node), note.text]).styled(1, theme::DIM);
+        let row =
+            ListRow::new(ctx.annotation_status(&note), [tree.path(&node), note.text]).with_cell_style(1, theme::DIM);
         rows.push(row.with_node(node.clone()).with_target(Target::NodeInTree(node)));
     }
     Some(Listing::new(rows, "none"))

@@ -6,7 +6,7 @@ use crate::query::tree::Node;
 use crate::render::Page;
 use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
-use crate::tui::layout::Placement;
+use crate::tui::layout::DetailPlacement;
 use crate::tui::task::{Task, TaskProgress, take_result};
 use crate::tui::theme::Status;
 use crate::tui::widgets::canvas::Canvas;
@@ -33,7 +33,7 @@ impl ListRow {
     }
 
     /// Styles the cell of a column.
-    pub(super) fn styled(mut self, column: usize, style: ratatui::style::Style) -> Self {
+    pub(super) fn with_cell_style(mut self, column: usize, style: ratatui::style::Style) -> Self {
         if let Some(cell) = self.grid_row.cells.get_mut(column) {
             cell.spans.iter_mut().for_each(|span| span.style = style);
         }
@@ -47,7 +47,7 @@ impl ListRow {
     /// Adds details under a title; `node` is the object that they are about, if it exists.
     pub(super) fn with_details(self, title: impl Into<String>, page: Page, node: Option<(&Node, &Context)>) -> Self {
         let path = node.map(|(node, ctx)| ctx.tree().path(node)).unwrap_or_default();
-        let record = node.and_then(|(node, ctx)| ctx.tree().last_set_record(node));
+        let record = node.and_then(|(node, ctx)| ctx.tree().origin_record(node));
         let details = Arc::new(CustomDetails { title: title.into(), path, record, page });
         Self { selection: Some(Selection::Custom(details)), ..self }
     }
@@ -79,7 +79,7 @@ impl Listing {
     }
 
     /// `command` has no spaces inside its arguments.
-    pub(super) fn with_command(self, command: &str) -> Self {
+    pub(super) fn with_command_line(self, command: &str) -> Self {
         Self { command_line: split_args(command), ..self }
     }
 
@@ -144,7 +144,7 @@ impl ListView {
         (self.is_stale, self.requested_revision, self.task) = (true, None, None);
     }
 
-    fn row(&self, line: usize) -> Option<&ListRow> {
+    fn row_at_line(&self, line: usize) -> Option<&ListRow> {
         self.listing.rows.get(*self.matching_rows.get(line)?)
     }
 
@@ -153,14 +153,15 @@ impl ListView {
         let rows = self.listing.rows.iter().enumerate();
         self.matching_rows =
             rows.filter(|(_, row)| self.matcher.accepts_row(row.texts())).map(|(index, _)| index).collect();
-        self.list.fit(self.matching_rows.len(), 0);
-        let is_same = |line: &usize| self.row(*line).is_some_and(|row| row.grid_row.cells.first() == subject.as_ref());
+        self.list.resize(self.matching_rows.len(), 0);
+        let is_same =
+            |line: &usize| self.row_at_line(*line).is_some_and(|row| row.grid_row.cells.first() == subject.as_ref());
         let found = std::iter::once(self.list.cursor()).chain(0..self.matching_rows.len()).find(is_same);
         self.list.select(found.unwrap_or(0));
     }
 
     fn selected_first_cell(&self) -> Option<Line<'static>> {
-        self.row(self.list.cursor())?.grid_row.cells.first().cloned()
+        self.row_at_line(self.list.cursor())?.grid_row.cells.first().cloned()
     }
 }
 
@@ -186,8 +187,8 @@ impl View for ListView {
         }
     }
 
-    fn detail_placement(&self) -> Placement {
-        Placement::Below
+    fn detail_placement(&self) -> DetailPlacement {
+        DetailPlacement::Below
     }
 
     fn commands(&self) -> &'static [Command] {
@@ -195,11 +196,11 @@ impl View for ListView {
     }
 
     fn selected(&self, _: &Context) -> Option<Selection> {
-        self.row(self.list.cursor()).filter(|_| !self.is_stale)?.selection.clone()
+        self.row_at_line(self.list.cursor()).filter(|_| !self.is_stale)?.selection.clone()
     }
 
     fn handle(&mut self, command: Command, _: &Context, height: usize) -> Response {
-        match (command, self.row(self.list.cursor())) {
+        match (command, self.row_at_line(self.list.cursor())) {
             (Command::Open, Some(ListRow { target: Some(target), .. })) => return Response::Go(target.clone()),
             (Command::Open, Some(ListRow { selection: Some(_), .. })) => return Response::Go(Target::Details),
             (Command::ToggleShowAll | Command::Open, _) if self.commands().contains(&Command::ToggleShowAll) => {
@@ -215,7 +216,7 @@ impl View for ListView {
     fn update(&mut self, ctx: &Context, (width, height): (usize, usize)) {
         // A hidden panel has no width.
         self.width = if width > 0 { width } else { self.width };
-        if self.requested_revision.replace(ctx.revision) != Some(ctx.revision) {
+        if self.requested_revision.replace(ctx.results_revision) != Some(ctx.results_revision) {
             // A filter also searches the rows that are usually hidden.
             let (load, all) = (self.load.clone(), self.show_all || !self.matcher.is_empty());
             self.task = ctx.spawn(move |ctx, progress| load(ctx, all, progress));
@@ -227,13 +228,13 @@ impl View for ListView {
             self.apply_filter(subject);
         }
         if let Some(path) = self.pending_selection.take_if(|_| !self.is_stale) {
-            let is_wanted = |line: &usize| match self.row(*line).and_then(|row| row.selection.as_ref()) {
+            let is_wanted = |line: &usize| match self.row_at_line(*line).and_then(|row| row.selection.as_ref()) {
                 Some(Selection::Custom(details)) => details.path == path,
                 _ => false,
             };
             self.list.select((0..self.matching_rows.len()).find(is_wanted).unwrap_or(0));
         }
-        self.list.fit(self.matching_rows.len(), height);
+        self.list.resize(self.matching_rows.len(), height);
         let visible = self.matching_rows.iter().skip(self.list.top()).take(height);
         self.grid.widen_to_fit(visible.filter_map(|index| Some(&self.listing.rows.get(*index)?.grid_row)));
     }
@@ -241,7 +242,7 @@ impl View for ListView {
     fn draw(&self, _: &Context, canvas: &mut Canvas<'_>) {
         match (self.matching_rows.is_empty(), self.listing.rows.is_empty()) {
             (false, _) => {
-                let rows = (self.list.top()..).map_while(|line| Some(&self.row(line)?.grid_row));
+                let rows = (self.list.top()..).map_while(|line| Some(&self.row_at_line(line)?.grid_row));
                 self.grid.draw(rows, &self.list, canvas);
             }
             _ if self.is_stale => Grid::draw_empty("reading …", canvas),

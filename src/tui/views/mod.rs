@@ -20,7 +20,7 @@ mod timeline;
 mod tree;
 
 use super::data::context::Context;
-use super::layout::Placement;
+use super::layout::DetailPlacement;
 use super::widgets::canvas::Canvas;
 use super::widgets::cursor::ListCursor;
 use super::widgets::matcher::Matcher;
@@ -104,7 +104,9 @@ pub(super) static SCREENS: &[ScreenEntry] = &[
         vec![features::open()]
     }),
     screen(ScreenId::Files, "Files", "the files that were read or ignored", |_| vec![TableView::open(Kind::File)]),
-    screen(ScreenId::Changes, "Changes", "what changed since the mark", |_| vec![diff::open(diff::DiffSource::Mark)]),
+    screen(ScreenId::Changes, "Changes", "what changed since the mark", |_| {
+        vec![diff::open(diff::DiffSource::MarkOrLastBatch)]
+    }),
 ];
 
 impl ScreenId {
@@ -154,7 +156,7 @@ impl ScreenId {
     }
 
     /// Finds a screen by a unique, case-insensitive prefix.
-    pub(super) fn from_name(name: &str) -> Option<Self> {
+    pub(super) fn from_unique_prefix(name: &str) -> Option<Self> {
         let mut found = Self::entries_with_prefix(name);
         let first = found.next()?;
         (first.name.len() == name.len() || found.next().is_none()).then_some(first.id)
@@ -197,7 +199,7 @@ pub(crate) enum Target {
     /// The view in which a node is best seen.
     Node(Node),
     /// The same by its path or its notation (`broker:2`); it may not exist in this state.
-    Path(String),
+    TreePath(String),
     NodeInTree(Node),
     /// The rows that meet a condition, as `--where` takes it. The title is raw.
     Table {
@@ -206,7 +208,7 @@ pub(crate) enum Target {
         condition: String,
     },
     Record(RecordRef),
-    RecordAt(Offset),
+    RecordAtOffset(Offset),
     /// The overview of the cluster after an offset, or at a time.
     OverviewAtOffset(Offset),
     OverviewAtTime(Timestamp),
@@ -225,8 +227,8 @@ impl Target {
             (Some(condition), _) => {
                 Self::Table { kind: Kind::Partition, title: condition.to_owned(), condition: condition.to_owned() }
             }
-            (_, Some(offset)) => Self::RecordAt(Offset(offset)),
-            (None, None) => Self::Path(link.to_owned()),
+            (_, Some(offset)) => Self::RecordAtOffset(Offset(offset)),
+            (None, None) => Self::TreePath(link.to_owned()),
         }
     }
 }
@@ -285,8 +287,8 @@ pub(super) trait View {
         "open"
     }
 
-    fn detail_placement(&self) -> Placement {
-        Placement::Beside { min_width: 150, width_percent: 42 }
+    fn detail_placement(&self) -> DetailPlacement {
+        DetailPlacement::Beside { min_width: 150, width_percent: 42 }
     }
 
     /// The names of the columns that its rows can be sorted by, and the index of the current one.
@@ -376,12 +378,12 @@ mod tests {
     #[test]
     fn views_are_found_by_unique_prefix() {
         for entry in SCREENS {
-            assert_eq!(ScreenId::from_name(entry.name), Some(entry.id));
+            assert_eq!(ScreenId::from_unique_prefix(entry.name), Some(entry.id));
             assert_eq!(entry.id.entry().name, entry.name);
         }
-        assert_eq!(ScreenId::from_name("topi"), Some(ScreenId::Topics));
-        assert_eq!(ScreenId::from_name("t"), None);
-        assert_eq!(ScreenId::from_name(""), None);
-        assert_eq!(ScreenId::from_name("日本"), None);
+        assert_eq!(ScreenId::from_unique_prefix("topi"), Some(ScreenId::Topics));
+        assert_eq!(ScreenId::from_unique_prefix("t"), None);
+        assert_eq!(ScreenId::from_unique_prefix(""), None);
+        assert_eq!(ScreenId::from_unique_prefix("日本"), None);
     }
 }

@@ -7,7 +7,7 @@ use crate::base::text::{ByteSize, Quoted, Thousands, counted};
 use crate::history::{BrokerPhase, IntervalKind};
 use crate::image::{Broker, BrokerState, Topic};
 use crate::model::{Id, Kind};
-use crate::query::tree::{Node, TopicsBy, level_name};
+use crate::query::tree::{Node, TopicsBy, metadata_version_name};
 use crate::render::{Page, Tone};
 use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
@@ -25,7 +25,7 @@ const MAX_BROKER_LANES: usize = 6;
 const MAX_TOPICS: usize = 100;
 const BAR_WIDTH: usize = 10;
 
-/// The panels, in the order that `layout::layout_dashboard` knows.
+/// The panels, in the order that `layout::layout_overview` knows.
 pub(super) fn open() -> Vec<Box<dyn View>> {
     vec![
         open_brokers(),
@@ -81,7 +81,7 @@ fn list_brokers(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listi
     let image = ctx.state.image();
     let mut leaders: HashMap<i32, usize> = HashMap::default();
     for topic in image.topics().iter() {
-        progress.check_canceled()?;
+        progress.continue_unless_canceled()?;
         topic.partitions().iter().for_each(|partition| *leaders.entry(partition.leader().0).or_default() += 1);
     }
     let brokers = image.cluster().brokers();
@@ -90,12 +90,12 @@ fn list_brokers(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listi
     let row = |status, name: String, state: String, led: usize, count: usize, rack: &str| {
         let share = bar(led / count, max_leaders, BAR_WIDTH);
         let cells = [name, state, Thousands(led as u64).to_string(), share, rack.to_owned()];
-        ListRow::new(status, cells).styled(3, if status == Status::Good { theme::GOOD } else { theme::TEXT })
+        ListRow::new(status, cells).with_cell_style(3, if status == Status::Good { theme::GOOD } else { theme::TEXT })
     };
     let (mut rows, mut racks) = (Vec::new(), BTreeMap::<_, Vec<&Broker>>::new());
     for broker in brokers.values() {
         let rack = image.broker_view(broker).and_then(|b| b.registration.rack).map(|rack| rack.to_str().into_owned());
-        let (status, state) = broker_state(broker, ctx);
+        let (status, state) = describe_broker_state(broker, ctx);
         if brokers.len() > MAX_UNGROUPED_BROKERS && status < Status::Warning {
             racks.entry((rack, status, state)).or_default().push(broker);
             continue;
@@ -121,7 +121,7 @@ fn list_brokers(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listi
 }
 
 /// `down 48m`. A time that only a snapshot gives is a lower bound.
-pub(crate) fn broker_state(broker: &Broker, ctx: &Context) -> (Status, String) {
+pub(crate) fn describe_broker_state(broker: &Broker, ctx: &Context) -> (Status, String) {
     match broker.state() {
         BrokerState::Active => (Status::Good, "up".to_owned()),
         _ if ctx.is_cluster_stopped() => (Status::Inactive, "stopped".to_owned()),
@@ -164,7 +164,7 @@ fn list_topics(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listin
     let topics = ctx.state.image().topics();
     let mut ranked: Vec<(Reverse<[usize; 3]>, &Topic)> = Vec::with_capacity(topics.len());
     for topic in topics.iter() {
-        progress.check_canceled()?;
+        progress.continue_unless_canceled()?;
         let counted_partitions = topic.partitions().iter().filter(|_| !ctx.is_cluster_stopped());
         let offline = counted_partitions.clone().filter(|partition| partition.is_offline()).count();
         let lagging = counted_partitions.filter(|partition| partition.is_under_replicated()).count();
@@ -195,7 +195,7 @@ fn list_topics(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listin
 fn list_cluster_facts(ctx: &Context, _: bool, _: &TaskProgress) -> Option<Listing> {
     let image = ctx.state.image();
     let log = image.log();
-    let level = image.features().metadata_version().map_or("unknown".into(), |(level, _)| level_name(level));
+    let level = image.features().metadata_version().map_or("unknown".into(), |(level, _)| metadata_version_name(level));
     let bytes = ByteSize(log.files().iter().map(|file| file.size).sum());
     let copies = ctx.input.copies.len();
     let copies = if copies > 1 { format!("{copies}; C opens the next") } else { "only this one".to_owned() };
@@ -207,7 +207,7 @@ fn list_cluster_facts(ctx: &Context, _: bool, _: &TaskProgress) -> Option<Listin
         ("copies", copies, ScreenId::Copies),
     ];
     let row = |(label, text, view): (&str, String, _)| {
-        ListRow::new(Status::Plain, [label, &text]).styled(0, theme::DIM).with_target(Target::Screen(view))
+        ListRow::new(Status::Plain, [label, &text]).with_cell_style(0, theme::DIM).with_target(Target::Screen(view))
     };
     Some(Listing::new(facts.into_iter().chain(no_log).map(row).collect(), "").with_summary(""))
 }

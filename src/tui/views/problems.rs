@@ -17,7 +17,7 @@ pub(super) fn open(is_full_list: bool) -> Box<dyn View> {
     let columns = std::iter::once(Column::full_text("")).chain(is_full_list.then(|| Column::text(""))).collect();
     let commands: &[Command] = if is_full_list { &[Command::ToggleShowAll] } else { &[] };
     ListView::open("Problems", columns, commands, move |ctx, expands_notes, _| {
-        Some(load(ctx, is_full_list, expands_notes).with_command("audit"))
+        Some(load(ctx, is_full_list, expands_notes).with_command_line("audit"))
     })
 }
 
@@ -30,7 +30,8 @@ fn load(ctx: &Context, is_full_list: bool, expands_notes: bool) -> Listing {
     let expands_notes = expands_notes || is_full_list && (serious == 0 || serious + notes <= MAX_ROWS_WITH_NOTES);
     let shown = diagnosis.problems.iter().filter(|problem| expands_notes || problem.severity > Severity::Info);
     let rows = shown.map(|problem| {
-        let row = ListRow::new(problem.severity.into(), [&problem.message, problem.code]).styled(1, theme::DIM);
+        let row =
+            ListRow::new(problem.severity.into(), [&problem.message, problem.code]).with_cell_style(1, theme::DIM);
         row.with_details(problem.code, problem.details.clone(), None)
     });
     let hint = if expands_notes { "" } else { " (a shows them)" };

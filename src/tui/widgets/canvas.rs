@@ -15,12 +15,12 @@ pub(crate) struct Canvas<'a> {
 
 impl Canvas<'_> {
     /// A writer at the start of a line, counted from the top of the area. Below the area it writes nothing.
-    pub(crate) fn line(&mut self, line: usize) -> LineWriter<'_> {
-        let row = self.row(line);
+    pub(crate) fn line_writer(&mut self, line: usize) -> LineWriter<'_> {
+        let row = self.line_area(line);
         LineWriter::new(self.buffer, row)
     }
 
-    fn row(&self, line: usize) -> Rect {
+    fn line_area(&self, line: usize) -> Rect {
         self.area.rows().nth(line).unwrap_or_default()
     }
 
@@ -31,7 +31,7 @@ impl Canvas<'_> {
 
     /// Highlights a line as selected.
     pub(crate) fn highlight_line(&mut self, line: usize) {
-        self.buffer.set_style(self.row(line), theme::selection_style(Status::Plain, self.focus));
+        self.buffer.set_style(self.line_area(line), theme::selection_style(Status::Plain, self.focus));
     }
 }
 
@@ -40,19 +40,19 @@ pub(crate) struct LineWriter<'a> {
     buffer: &'a mut Buffer,
     pub(crate) x: u16,
     y: u16,
-    end: u16,
+    end_x: u16,
 }
 
 impl<'a> LineWriter<'a> {
     /// At the start of the first line of an area.
     pub(crate) fn new(buffer: &'a mut Buffer, area: Rect) -> Self {
         let area = area.intersection(buffer.area);
-        Self { buffer, x: area.x, y: area.y, end: if area.is_empty() { area.x } else { area.right() } }
+        Self { buffer, x: area.x, y: area.y, end_x: if area.is_empty() { area.x } else { area.right() } }
     }
 
     /// Columns that are left.
     pub(crate) fn remaining(&self) -> usize {
-        self.end.saturating_sub(self.x).into()
+        self.end_x.saturating_sub(self.x).into()
     }
 
     /// Writes what fits, with `…` where it is cut.
@@ -80,10 +80,10 @@ impl<'a> LineWriter<'a> {
     pub(crate) fn write_right(&mut self, text: &str, style: Style) {
         let text = truncate_end(text, self.remaining());
         let width = u16::try_from(display_width(&text)).unwrap_or(0);
-        let x = self.end.saturating_sub(width);
+        let x = self.end_x.saturating_sub(width);
         if width > 0 && x >= self.x {
             self.buffer.set_stringn(x, self.y, &text, width.into(), style);
-            self.end = x;
+            self.end_x = x;
         }
     }
 }

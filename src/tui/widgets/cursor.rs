@@ -99,7 +99,7 @@ impl ListCursor {
     }
 
     /// Clamps the cursor and the window to a new length and height.
-    pub(crate) fn fit(&mut self, len: usize, height: usize) {
+    pub(crate) fn resize(&mut self, len: usize, height: usize) {
         let height = self.page_height(height);
         self.len = len;
         self.select(self.cursor);
@@ -119,20 +119,20 @@ mod tests {
     #[test]
     fn window_follows_cursor() {
         let mut list = ListCursor::default();
-        list.fit(10, 4);
+        list.resize(10, 4);
         for (by, cursor, top) in [(3, 3, 0), (1, 4, 1), (-2, 2, 1), (isize::MAX, 9, 6)] {
             list.step(by);
-            list.fit(10, 4);
+            list.resize(10, 4);
             assert_eq!((list.cursor(), list.top()), (cursor, top), "{by}");
         }
         list.scroll(-3, 4);
         assert_eq!((list.cursor(), list.top()), (6, 3));
         assert!(list.select_screen_line(1));
         assert_eq!(list.cursor(), 4);
-        list.fit(2, 4);
+        list.resize(2, 4);
         assert_eq!((list.cursor(), list.top()), (1, 0));
         assert!(!list.select_screen_line(2));
-        list.fit(0, 4);
+        list.resize(0, 4);
         assert_eq!((list.cursor(), list.top()), (0, 0));
     }
 }

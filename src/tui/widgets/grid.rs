@@ -79,7 +79,7 @@ pub(crate) struct GridRow {
 pub(crate) struct Grid {
     pub(crate) columns: Vec<Column>,
     /// How many columns after the first are scrolled out.
-    scrolled_columns: usize,
+    scrolled_out_columns: usize,
     /// The column that rows are sorted by, and whether the greatest come first.
     pub(crate) sort_order: Option<(usize, bool)>,
 }
@@ -111,11 +111,11 @@ impl Grid {
     /// Scrolls horizontally.
     pub(crate) fn scroll_columns(&mut self, right: bool) {
         let last = self.columns.len().saturating_sub(2);
-        self.scrolled_columns =
-            if right { last.min(self.scrolled_columns + 1) } else { self.scrolled_columns.saturating_sub(1) };
+        self.scrolled_out_columns =
+            if right { last.min(self.scrolled_out_columns + 1) } else { self.scrolled_out_columns.saturating_sub(1) };
     }
 
-    fn title(&self, index: usize, column: &Column) -> String {
+    fn title_with_sort_arrow(&self, index: usize, column: &Column) -> String {
         let arrow = self.sort_order.filter(|(by, _)| *by == index).map_or("", |(_, down)| if down { "▼" } else { "▲" });
         format!("{}{arrow}", column.title)
     }
@@ -125,9 +125,10 @@ impl Grid {
         let mut remaining = (width + GAP).saturating_sub(SYMBOL_WIDTH + 1);
         let mut visible = Vec::new();
         for (index, column) in
-            self.columns.iter().enumerate().filter(|(index, _)| *index == 0 || *index > self.scrolled_columns)
+            self.columns.iter().enumerate().filter(|(index, _)| *index == 0 || *index > self.scrolled_out_columns)
         {
-            let (room, title) = (remaining.saturating_sub(GAP), display_width(&self.title(index, column)));
+            let (room, title) =
+                (remaining.saturating_sub(GAP), display_width(&self.title_with_sort_arrow(index, column)));
             let wanted =
                 column.width.min(if column.kind == ColumnKind::Text { MAX_TEXT_WIDTH } else { usize::MAX }).max(title);
             if wanted > room
@@ -191,8 +192,10 @@ impl Grid {
             visible.iter().map(|(index, _, width)| (width + if *index == 0 { SYMBOL_WIDTH } else { 0 }) as u16);
         let mut table = Table::new(rows, widths.map(Constraint::Length)).column_spacing(GAP as u16);
         if self.header_height() > 0 {
-            let before = Span::raw(if self.scrolled_columns > 0 { " ‹ " } else { "   " });
-            table = table.header(to_row(before, &|index, column| self.title(index, column).into()).style(theme::DIM));
+            let before = Span::raw(if self.scrolled_out_columns > 0 { " ‹ " } else { "   " });
+            table = table.header(
+                to_row(before, &|index, column| self.title_with_sort_arrow(index, column).into()).style(theme::DIM),
+            );
         }
         table.row_highlight_style(highlight).render(
             canvas.area,
@@ -204,7 +207,7 @@ impl Grid {
                 .last()
                 .is_some_and(|(index, ..)| self.columns.iter().skip(index + 1).any(|column| column.width > 0))
         {
-            canvas.line(0).write_right("›", theme::ACCENT);
+            canvas.line_writer(0).write_right("›", theme::ACCENT);
         }
     }
 
@@ -219,7 +222,7 @@ impl Grid {
     /// Says that there are no rows.
     pub(crate) fn draw_empty(message: &str, canvas: &mut Canvas<'_>) {
         for (line, text) in Self::wrap_empty_message(message, canvas.area.width.into()).iter().enumerate() {
-            canvas.line(line).write(&format!("   {text}"), theme::DIM);
+            canvas.line_writer(line).write(&format!("   {text}"), theme::DIM);
         }
     }
 }

@@ -26,18 +26,18 @@ impl PageView {
     }
 
     /// Wraps the page to a pane, and keeps the cursor inside.
-    pub(crate) fn fit(&mut self, (width, height): (usize, usize)) {
+    pub(crate) fn resize(&mut self, (width, height): (usize, usize)) {
         if width != self.width {
             self.width = width;
             // One column of margin, and two for the sign of a link.
             let width = width.saturating_sub(3);
-            self.lines = self.page.lines(Some(width));
+            self.lines = self.page.pane_lines(Some(width));
             let lines = self.lines.iter().enumerate();
             self.screen_lines = lines
                 .flat_map(|(index, line)| wrap_line(line, width).into_iter().map(move |line| (index, line)))
                 .collect();
         }
-        self.list.fit(self.screen_lines.len(), height);
+        self.list.resize(self.screen_lines.len(), height);
     }
 
     pub(crate) fn link(&self, line: usize) -> Option<&String> {
@@ -54,7 +54,7 @@ impl PageView {
     /// The whole page, escaped and not wrapped.
     pub(crate) fn text(&self) -> String {
         let text = |line: &render::StyledLine| line.spans.iter().map(|(_, text)| text.as_str()).collect::<String>();
-        self.page.lines(None).iter().map(text).collect::<Vec<_>>().join("\n")
+        self.page.pane_lines(None).iter().map(text).collect::<Vec<_>>().join("\n")
     }
 
     /// The value of the selected row, escaped, joined again if it was wrapped.

@@ -35,7 +35,7 @@ fn control_records_are_no_damage() {
     let orders = running.fields("/image/topics/byName/orders");
     assert_eq!(orders["id"], "SLv6ZqGcT4a0qgAT-nhGQQ", "{}", running.context("topic id"));
     assert_eq!(orders["partitions"], 2, "{}", running.context("partitions"));
-    assert_eq!(running.state.snapshot_tally().records(), 13, "{}", running.context("records"));
+    assert_eq!(running.state.snapshot_tally().record_count(), 13, "{}", running.context("records"));
     let controls: u64 = running.state.snapshot_tally().control().map(|c| c.1.records).sum();
     assert_eq!(controls, 4, "{}", running.context("3 control records and the footer"));
     running.assert_info_codes(&[]);
@@ -208,7 +208,7 @@ fn log_with_deleted_old_segments_is_complete() {
     case.assert_provenance(57_054_846, 12, "2026-01-01T00:00:30Z");
     let base = FileKind::Snapshot { snapshot_end: Offset(57_054_787), epoch: Epoch(12) };
     assert_eq!(case.log.snapshot().unwrap().kind, base, "{}", case.context("checkpoint"));
-    assert_eq!(case.state.log_tally().records(), 60, "{}", case.context("log records"));
+    assert_eq!(case.state.log_tally().record_count(), 60, "{}", case.context("log records"));
     let no_ops = case.state.log_tally().metadata().find(|(key, _)| *key == 20).unwrap().1;
     assert_eq!(no_ops.records, 58, "{}", case.context("NoOp records"));
     assert_eq!(case.field("/image/features/metadataVersion", "level"), 21, "{}", case.context("level"));
@@ -257,7 +257,7 @@ fn log_start_above_zero_needs_covering_snapshot() {
     b.assert_problems(Severity::Error, &[(Code::NoBaseSnapshot, 100)]);
     let hole = b.problems(Severity::Error)[0].lost.as_ref().unwrap();
     assert_eq!(hole.records, Some(50), "{}", b.context("how many are missing"));
-    assert_eq!(hole.offsets, Some((Offset(50), Offset(99))), "{}", b.context("which are missing"));
+    assert_eq!(hole.first_and_last_offset, Some((Offset(50), Offset(99))), "{}", b.context("which are missing"));
     let kafka = b.problems(Severity::Error)[0].kafka_behavior.as_deref().unwrap();
     assert!(contains_all(kafka, &["ignores", "refuses to start"]), "{}", b.context("what Kafka does"));
     b.assert_info_codes(&["state-before-unknown"]);

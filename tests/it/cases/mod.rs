@@ -67,7 +67,7 @@ impl Case {
 
     /// Kafka's text of a node.
     fn kafka_text(&self, path: &str) -> String {
-        let text = self.tree().kafka_text(&self.node(path));
+        let text = self.tree().metadata_shell_text(&self.node(path));
         text.unwrap_or_else(|| panic!("{}: {path} has a text", self.name))
     }
 

@@ -106,7 +106,7 @@ fn every_record_type_is_known() {
     let kinds: Vec<_> = case.state.log_tally().metadata().map(|(key, _)| key).collect();
     let wanted: Vec<_> = (0..=29).filter(|key| ![6, 13, 16].contains(key)).collect();
     assert_eq!(kinds, wanted, "{}", case.context("apiKeys"));
-    assert_eq!(case.state.log_tally().records(), 41, "{}", case.context("records 0 to 40"));
+    assert_eq!(case.state.log_tally().record_count(), 41, "{}", case.context("records 0 to 40"));
     case.assert_children(
         "/image/features",
         &["finalized_eligible.leader.replicas.version", "metadataVersion"],
@@ -144,7 +144,7 @@ fn idle_log_is_mostly_no_op() {
     case.assert_no_problems();
     case.assert_provenance(1602, 1, "2026-01-01T00:05:01Z");
     let log = case.state.log_tally();
-    assert_eq!((log.records(), log.batches()), (603, 603), "{}", case.context("one record a batch"));
+    assert_eq!((log.record_count(), log.batch_count()), (603, 603), "{}", case.context("one record a batch"));
     assert_eq!(tally(&case, 20).records, 600, "{}", case.context("NoOp records"));
     let bytes = case.log.segments()[0].size;
     assert_eq!(bytes, 43_487, "{}", case.context("bytes"));

@@ -110,7 +110,7 @@ fn clear_elr_record_empties_elr() {
         let min = MinIsr::new(image);
         let value = |topic: &str| {
             let topic = image.topics().by_name(topic).unwrap();
-            min.value(topic, topic.partition(0).unwrap())
+            min.for_partition(topic, topic.partition(0).unwrap())
         };
         assert_eq!(value("a"), (1, ConfigSource::Broker), "{}", case.context("a-0: its leader's own"));
         assert_eq!(value("b"), (2, ConfigSource::ClusterDefault), "{}", case.context("b-0: the default"));

@@ -163,7 +163,7 @@ fn offline_partition_gets_matching_fix() {
     assert_eq!((offline.partition_count, offline.first_partition.as_deref()), (1, Some("orders-0")));
     assert_eq!(answer.diagnosis.offline_partition_count(), 3);
     let stuck = problem("offline-partition");
-    let named: Vec<_> = stuck.affected.as_ref().unwrap().objects.iter().map(|object| &*object.name).collect();
+    let named: Vec<_> = stuck.affected.as_ref().unwrap().first_objects.iter().map(|object| &*object.name).collect();
     assert_eq!(named, ["orders-1", "orders-2"]);
     assert_eq!(stuck.fixes.len(), 2, "{:?}", stuck.fixes);
     // What loses nothing comes first.
@@ -225,7 +225,7 @@ fn configuration_files_fit_their_quorum() {
     ];
     for (name, file, right) in cases {
         let path = case(name);
-        let config = ServerProperties::read(&path.with_file_name(file)).unwrap();
+        let config = ServerProperties::read_from_disk(&path.with_file_name(file)).unwrap();
         let answer = assess_only(evidence(&[path], &[config]), &DiagnoseOptions::default());
         let mut found = codes(&answer);
         found.retain(|code| *code != "failed-elections");
@@ -302,7 +302,7 @@ fn cause_counts_its_consequences() {
     let down = first("brokers/cluster-stopped/one-broker-down");
     let counted: Vec<_> = down.consequences.iter().map(|all| (all.kind, all.partition_count)).collect();
     assert_eq!(counted, [(ConsequenceKind::Offline, 1)]);
-    assert_eq!(down.affected.unwrap().objects[0].location.offset, Some(Offset(42)));
+    assert_eq!(down.affected.unwrap().first_objects[0].location.offset, Some(Offset(42)));
     let shared = &first("brokers/same-advertised-address/one-address").consequences[0];
     assert_eq!((shared.kind, shared.partition_count), (ConsequenceKind::UnderReplicated, 3));
 }

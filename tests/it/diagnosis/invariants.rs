@@ -28,7 +28,7 @@ fn damage(node: &Path, position: usize) {
 }
 
 fn with_config(path: &Path, file: &Path) -> Assessment {
-    let config = ServerProperties::read(file).unwrap();
+    let config = ServerProperties::read_from_disk(file).unwrap();
     assess_only(evidence(&[path.to_owned()], &[config]), &DiagnoseOptions::default())
 }
 
@@ -329,7 +329,7 @@ fn zeroed_offset_checkpoint_stops_broker() {
 fn level_is_checked_against_release() {
     let with = |release: &str| {
         let mut options = DiagnoseOptions::default();
-        options.rules.overrides.release = release.parse().ok();
+        options.audit_options.overrides.active_controller_release = release.parse().ok();
         codes(&assess_only(evidence(&[case("upgrades/level-raised/a-as-reported")], &[]), &options))
     };
     assert_eq!(with("3.7"), ["unsupported-feature"]);
@@ -440,7 +440,10 @@ fn zeroed_page_is_one_problem_with_loss_from_first_batch() {
     });
     assert_eq!(codes(&answer), ["crc-mismatch"]);
     let problem = &answer.diagnosis.causes[0].problem;
-    assert_eq!(problem.lost.as_ref().and_then(|lost| lost.offsets).map(|(first, _)| first), problem.location.offset);
+    assert_eq!(
+        problem.lost.as_ref().and_then(|lost| lost.first_and_last_offset).map(|(first, _)| first),
+        problem.location.offset
+    );
 }
 
 #[test]

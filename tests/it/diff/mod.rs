@@ -92,7 +92,7 @@ fn recreated_topic_is_reported_as_recreated() {
     let (before, after) = (kafka_4_4(100), kafka_4_4(200));
     let all = differences(&before, &after, &Selection::default());
     let topics = all.iter().filter(|d| d.kind() == Kind::Topic);
-    let topics: Vec<_> = topics.map(|d| (d.topic.as_deref().unwrap(), d.action)).collect();
+    let topics: Vec<_> = topics.map(|d| (d.topic_name.as_deref().unwrap(), d.action)).collect();
     assert_eq!(
         topics,
         [
@@ -103,7 +103,7 @@ fn recreated_topic_is_reported_as_recreated() {
         ]
     );
     // Its partition 1 is gone and 0 stands elsewhere: told under the name, since the ids differ.
-    let doomed = all.iter().filter(|d| d.kind() == Kind::Partition && d.topic.as_deref() == Some("doomed"));
+    let doomed = all.iter().filter(|d| d.kind() == Kind::Partition && d.topic_name.as_deref() == Some("doomed"));
     let doomed: Vec<_> = doomed.map(|d| (d.path(), d.action)).collect();
     let path = |n: i32| format!("/image/topics/byName/doomed/{n}");
     assert_eq!(doomed, [(path(0), Action::Recreated), (path(1), Action::Removed)]);
@@ -231,7 +231,7 @@ fn routine_changes_do_not_hide_high_risks() {
         let selection = Selection::default();
         let (rows, _) =
             kraftlens::internal::diff::Comparison::new(&before, &after, &selection).summary(false, &|| true).unwrap();
-        let first: Vec<_> = rows.iter().take(2).map(|row| row.changes[0].difference.id.clone()).collect();
+        let first: Vec<_> = rows.iter().take(2).map(|row| row.sample_changes[0].difference.id.clone()).collect();
         assert_eq!(first, [last + 2, last + 1].map(|n| Id::Partition(T, n)));
         assert_eq!(rows.iter().map(|row| row.count).sum::<u64>(), last as u64 + 3);
         assert!(rows.len() < 30, "{}", rows.len());

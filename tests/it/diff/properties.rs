@@ -158,14 +158,15 @@ fn summary_has_every_high_risk() {
             let Ok(_) = comparison.run(&mut |change| {
                 if change.risk_level() == Some(RiskLevel::High) {
                     let (id, risk) = (&change.difference.id, change.risks[0].code);
-                    let mut named = rows.iter().filter(|row| row.risk == Some(risk)).flat_map(|row| &row.changes);
+                    let mut named =
+                        rows.iter().filter(|row| row.risk == Some(risk)).flat_map(|row| &row.sample_changes);
                     let is_it = |other: &kraftlens::internal::model::Id| {
                         other == id || (id.topic().is_some() && other.topic() == id.topic())
                     };
                     // The old partitions of a recreated topic share only its name.
-                    let has_name = |name: &Option<String>| name.is_some() && *name == change.difference.topic;
+                    let has_name = |name: &Option<String>| name.is_some() && *name == change.difference.topic_name;
                     let is_shown = named.any(|other| {
-                        is_it(&other.difference.id) || (id.topic().is_some() && has_name(&other.difference.topic))
+                        is_it(&other.difference.id) || (id.topic().is_some() && has_name(&other.difference.topic_name))
                     });
                     assert!(is_shown, "{path:?}: {change:?}");
                     seen.insert(risk);

@@ -42,7 +42,7 @@ fn forks(cluster: &Cluster) -> Vec<ForkKind> {
 
 /// The node ids of each history, the newest log first.
 fn histories(cluster: &Cluster) -> Vec<Vec<i32>> {
-    cluster.histories.iter().map(|history| ids(cluster, &history.nodes)).collect()
+    cluster.lineages.iter().map(|history| ids(cluster, &history.nodes)).collect()
 }
 
 /// The node id of the copy to keep.
@@ -52,19 +52,19 @@ fn best(cluster: &Cluster) -> i32 {
 
 /// Below which offset the newest history is committed, and why.
 fn committed(cluster: &Cluster) -> (i64, Option<CommitProof>) {
-    (cluster.histories[0].committed_below.0, cluster.histories[0].commit_proof)
+    (cluster.lineages[0].committed_below.0, cluster.lineages[0].commit_proof)
 }
 
 /// The last offset and epoch that each other log of the newest history shares with the newest one.
 fn last_common(cluster: &Cluster) -> Vec<(i64, i32)> {
-    let logs: Vec<_> = cluster.histories[0].nodes.iter().map(|&node| &cluster.nodes[node].log).collect();
+    let logs: Vec<_> = cluster.lineages[0].nodes.iter().map(|&node| &cluster.nodes[node].log).collect();
     let last = logs[1..].iter().map(|log| overlap(logs[0], log).last_common.unwrap());
     last.map(|(offset, epoch)| (offset.0, epoch.0)).collect()
 }
 
 /// The first and last offset that a careless start could lose.
 fn offsets_at_risk(answer: &Assessment) -> Option<(i64, i64)> {
-    let (first, last) = find(answer, "records-at-risk")?.lost.as_ref()?.offsets?;
+    let (first, last) = find(answer, "records-at-risk")?.lost.as_ref()?.first_and_last_offset?;
     Some((first.0, last.0))
 }
 
@@ -201,7 +201,7 @@ fn static_sample_is_one_history_with_duplicate_disk() {
     let cluster = assess_paths(&[samples().join("kafka-3.9.2-static")]).cluster;
     assert_eq!(histories(&cluster), [[3001, 1, 3002, 3001]]);
     assert_eq!(last_common(&cluster), [(278, 2), (278, 2), (164, 1)]);
-    assert!(!cluster.one_copy_per_node().contains(&cluster.histories[0].nodes[3]));
+    assert!(!cluster.one_copy_per_node().contains(&cluster.lineages[0].nodes[3]));
     // 279 is the only record of epoch 3, and one of two voters has it; both have all before it.
     assert_eq!(committed(&cluster).0, 279);
 }
@@ -286,8 +286,8 @@ fn damage_is_no_fork() {
     let node = |id| NodeBuilder::new(id).leader(1, 1, &[1], &[1]).noops(1, 6);
     // In the third batch from the end.
     let cluster = assess([node(1).damaged(160), node(2)]).cluster;
-    assert_eq!((cluster.histories.len(), best(&cluster)), (1, 2));
-    assert_eq!(overlap(&cluster.nodes[0].log, &cluster.nodes[1].log).common_records, 6);
+    assert_eq!((cluster.lineages.len(), best(&cluster)), (1, 2));
+    assert_eq!(overlap(&cluster.nodes[0].log, &cluster.nodes[1].log).common_record_count, 6);
 }
 
 #[test]

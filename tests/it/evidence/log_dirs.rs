@@ -394,7 +394,7 @@ fn config_supplies_node_id() {
     let with = |id: i32| {
         let file = elsewhere.path().join("server.properties");
         fs::write(&file, format!("node.id={id}\n")).unwrap();
-        let found = evidence(&[disks.0.path().to_owned()], &[ServerProperties::read(&file).unwrap()]);
+        let found = evidence(&[disks.0.path().to_owned()], &[ServerProperties::read_from_disk(&file).unwrap()]);
         codes(&assess_only(found, &DiagnoseOptions::default()))
     };
     assert_eq!([with(1), with(2)], [vec![], vec!["error server-properties"]]);
@@ -579,7 +579,7 @@ fn partition_waiting_a_minute_for_stopped_broker_is_warning() {
     let end = assess_path(&node).cluster.best_node().state().image().provenance().time;
     for (seconds, expected) in [(5, Severity::Info), (90, Severity::Warning)] {
         let mut options = DiagnoseOptions::default();
-        options.rules.now = Some(Timestamp(end.0 + seconds * 1000));
+        options.audit_options.now = Some(Timestamp(end.0 + seconds * 1000));
         let answer = assess_only(evidence(std::slice::from_ref(&node), &[]), &options);
         assert_eq!(find(&answer, "broker-down").unwrap().severity, expected, "{}", describe(&answer));
     }

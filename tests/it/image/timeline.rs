@@ -79,7 +79,8 @@ fn record_steps_visit_every_change_in_both_directions() {
     State::read_with_changes(log, &mut |_, change| total += usize::from(!matches!(change, Change::None)));
     for offset in forth {
         let stop = visit(&mut timeline, offset.0);
-        let reported = stop.changes.first_changes.iter().filter(|(_, change)| !matches!(change, Change::None));
+        let reported =
+            stop.last_step_changes.first_changes.iter().filter(|(_, change)| !matches!(change, Change::None));
         changes += reported.count();
     }
     assert_eq!(changes, total);
@@ -92,7 +93,7 @@ fn batch_step_reports_all_its_records() {
     let mut largest = 0;
     while let Some(before) = timeline.step(current, StepSize::Batch, false, &()) {
         let stop = timeline.state_at(before, StepSize::Batch, &()).unwrap().unwrap();
-        largest = largest.max(stop.changes.total);
+        largest = largest.max(stop.last_step_changes.total);
         current = before;
     }
     // The topic with its partitions came in one batch.
@@ -140,14 +141,14 @@ fn followed_log_reports_new_changes() {
         std::fs::write(&path, &bytes[..end]).unwrap();
         if let Some((stop, other)) = timeline.poll(&()).unwrap() {
             assert!(stop.offset > current && stop.is_end && other.is_none());
-            (current, reported) = (stop.offset, reported + stop.changes.total);
+            (current, reported) = (stop.offset, reported + stop.last_step_changes.total);
         }
     }
     assert_eq!(current, Offset(235));
     let mut all = 0;
     while let Some(next) = timeline.step(current, StepSize::Record, false, &()) {
         current = next;
-        all += visit(&mut timeline, current.0).changes.total;
+        all += visit(&mut timeline, current.0).last_step_changes.total;
     }
     let after = |offset: Offset| offset > begun.offset;
     assert!(reported > 0 && reported < all, "{reported} of {all}");

@@ -36,8 +36,8 @@ fn summary(state: &State) -> String {
     };
     let files: Vec<_> = log.segments().iter().map(file).collect();
     let codes: Vec<_> = state.defects().counts().collect();
-    let records = state.log_tally().records();
-    let leaders = state.image().quorum().leaders().len();
+    let records = state.log_tally().record_count();
+    let leaders = state.image().quorum().leader_history().len();
     format!("{files:?} {:?} {codes:?} {records} {leaders}", log.segments_end())
 }
 
@@ -155,7 +155,7 @@ fn truncated_log_is_reopened() {
     let offset = base(last);
     let end = total - last.len();
     let divergence = LiveUpdate::Diverged(Divergence {
-        previous_end: Offset(offset.0 + 1),
+        old_log_end_offset: Offset(offset.0 + 1),
         diverges_at: offset,
         start_after_gap: None,
     });
@@ -181,7 +181,11 @@ fn truncated_log_is_reopened() {
     std::fs::copy(sample.join(name), dir.path().join(name)).unwrap();
     append(&dir.path().join(segment_name(Offset(158))), b"");
     let diverged = |previous_end, offset, start_after_gap| {
-        Some(LiveUpdate::Diverged(Divergence { previous_end, diverges_at: offset, start_after_gap }))
+        Some(LiveUpdate::Diverged(Divergence {
+            old_log_end_offset: previous_end,
+            diverges_at: offset,
+            start_after_gap,
+        }))
     };
     let fetched = Offset(158);
     assert_eq!(poll_and_apply(&mut followed).unwrap(), diverged(offset, fetched, None));

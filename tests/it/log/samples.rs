@@ -27,7 +27,7 @@ fn batches_and_record_offsets_match_kafka() {
                 h.is_control(),
                 h.codec(),
                 h.crc,
-                h.count
+                h.record_count
             ));
             for record in batch.records() {
                 let record = record.unwrap();

@@ -131,7 +131,7 @@ fn every_view_reports_trust_mode() {
     for (flag, trust, fact) in
         [("--untrusted", TrustMode::AllReadable, "1 batch"), ("--as-kafka", TrustMode::AsKafka, "byte 432")]
     {
-        let note = &read(&path, trust).image().log().trust_note().unwrap();
+        let note = &read(&path, trust).image().log().damage_handling_note().unwrap();
         assert!(note.contains(fact), "{note}");
         for command in ["ls", "tree", "records"] {
             let ran = run(&[command, flag], &path);

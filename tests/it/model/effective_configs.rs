@@ -56,7 +56,7 @@ fn server_properties_replace_unreported_configs() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("server.properties");
     std::fs::write(&path, "min.insync.replicas=3\n").unwrap();
-    let file = ServerProperties::read(&path).unwrap();
+    let file = ServerProperties::read_from_disk(&path).unwrap();
     // Broker 1 reports 2, broker 2 nothing, and broker 4 a file without the key.
     let mut records = cluster();
     records.push(broker(4, 3, 33, "d", &[("super.users", None)]));

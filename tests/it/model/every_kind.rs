@@ -52,11 +52,11 @@ fn every_kind_appears_in_tree_and_diff() {
         assert!(!all.is_empty(), "no record makes a {kind}, or `model::ids` does not list it");
         for id in all {
             let path = id.path(id.topic_name(after.image()));
-            let node = tree.node(id.clone());
+            let node = tree.node_for_object(id.clone());
             assert_eq!(tree.path(&node), path, "the tree and `Id::path` differ");
             assert_eq!(tree.find(&path), std::slice::from_ref(&node), "{path} does not lead to its node");
             if id.is_in_kafka_tree() && !node.is_directory() {
-                assert!(tree.kafka_text(&node).is_some(), "{path} has no text in `tree/kafka.rs`");
+                assert!(tree.metadata_shell_text(&node).is_some(), "{path} has no text in `tree/kafka.rs`");
             }
         }
     }

@@ -81,7 +81,7 @@ fn unknown_topic_dir_is_announced_as_lost() {
 #[test]
 fn truncation_names_lost_objects() {
     let assessment = assess_dir(&case("segments/crc-mismatch"));
-    let details = &assessment.diagnosis.causes[0].problem.details;
+    let details = &assessment.diagnosis.causes[0].problem.labeled_facts;
     assert!(details.iter().any(|(_, objects)| objects.contains("topic:audit")), "{details:?}");
 }
 
@@ -190,7 +190,7 @@ fn records_that_only_a_snapshot_has_are_at_risk() {
 
 #[test]
 fn config_is_not_checked_against_log_that_plan_moves_away() {
-    let config = ServerProperties::read(&case("disks/two-metadata-dirs/node-1.properties")).unwrap();
+    let config = ServerProperties::read_from_disk(&case("disks/two-metadata-dirs/node-1.properties")).unwrap();
     let mut clusters = collect(&[case("disks/two-metadata-dirs/node-1")], &[config], &LogOptions::default()).clusters;
     let assessment = assess(clusters.remove(0), &DiagnoseOptions::default(), &()).unwrap();
     assert_eq!(alarms(&assessment), [(Code::TwoMetadataLogs, Severity::Error)]);

@@ -36,7 +36,7 @@ fn log_recovery_matches_kafka() {
         };
         let found = recovery.as_ref().ok().map(|log| {
             let mut found = serde_json::json!({"start": log.start.0, "end": log.end.0, "epoch": log.epoch.0});
-            if let Some((end, epoch)) = log.snapshot {
+            if let Some((end, epoch)) = log.snapshot_id {
                 found["snapshot"] = format!("{end}-{epoch}").into();
             }
             found

@@ -86,7 +86,7 @@ fn structs(out: &mut String, records: &[Arc<Record>], key_name: &str, key_option
     let mut declarations = Vec::new();
     let mut written = HashSet::new();
     for record in records {
-        let (name, key, versions) = (record.name(), record.key, &record.versions);
+        let (name, key, versions) = (record.name(), record.type_id, &record.versions);
         let generator = RecordGenerator { record };
         let doc = format!("`{name}`: {key_name} {key}, versions {versions}.");
         let mut options = format!(", {key_option} {key}");
@@ -212,7 +212,7 @@ impl RecordGenerator<'_> {
             (DefaultValue::Int(n), Type::Bool) => return (*n != 0).to_string(),
             (DefaultValue::Int(n), _) => return n.to_string(),
             (DefaultValue::Float(n), _) => return format!("{n:?}"),
-            (DefaultValue::Text(_) | DefaultValue::Id(_), _) => {
+            (DefaultValue::Text(_) | DefaultValue::Uuid(_), _) => {
                 panic!("{} has a default that no built-in record had", field.name)
             }
             (DefaultValue::Zero, Type::Bool) => "false",
@@ -247,7 +247,7 @@ impl RecordGenerator<'_> {
             (DefaultValue::Int(n), Type::Bool) => write!(doc, ", default {}", *n != 0).unwrap(),
             (DefaultValue::Int(n), _) => write!(doc, ", default {n}").unwrap(),
             (DefaultValue::Float(n), _) => write!(doc, ", default {n}").unwrap(),
-            (DefaultValue::Text(_) | DefaultValue::Id(_) | DefaultValue::Zero, _) => {}
+            (DefaultValue::Text(_) | DefaultValue::Uuid(_) | DefaultValue::Zero, _) => {}
         }
         doc.push('.');
         doc
@@ -288,7 +288,7 @@ fn dispatch(out: &mut String, records: &[Arc<Record>]) {
             out.push('\n');
         }
     };
-    each(out, &|r, v| format!("/// apiKey {}.\n{v}({}<'a>),", r.key, r.name()));
+    each(out, &|r, v| format!("/// apiKey {}.\n{v}({}<'a>),", r.type_id, r.name()));
     out.push_str(
         "}
 
@@ -303,7 +303,7 @@ fn dispatch(out: &mut String, records: &[Arc<Record>]) {
                 match (frame.api_key, frame.version) {\n",
     );
     each(out, &|r, v| {
-        format!("({}, ..={}) => read_body(frame, value, spans, Self::{v}),", r.key, r.versions.highest())
+        format!("({}, ..={}) => read_body(frame, value, spans, Self::{v}),", r.type_id, r.versions.highest())
     });
     out.push_str("_ => Err(ParseError::unknown(Schemas::builtin(), frame)),\n}\n}\n}\n");
 }

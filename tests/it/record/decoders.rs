@@ -10,7 +10,7 @@ use kraftlens::internal::record::json::{record_json, struct_json};
 use kraftlens::internal::record::schema::{Record, Schemas, Type};
 use kraftlens::internal::record::{
     ControlRecord, Field, Fields, MetadataRecord, OwnedValue, ParseError, SpanSink, control_type, decode_as_kafka,
-    encode, fields, put_frame, read_control_with_spans, read_with_spans,
+    encode_body, fields, put_frame, read_control_with_spans, read_with_spans,
 };
 use regex::Regex;
 use std::collections::BTreeSet;
@@ -200,7 +200,7 @@ fn decoders_agree_and_samples_round_trip() {
         let (api_key, version) = (i16::from(value[1]), i16::from(value[2]));
         let mut bytes = Vec::new();
         put_frame(&mut bytes, api_key, version);
-        bytes.extend(encode(Schemas::builtin().metadata(api_key).unwrap(), version, &fields).unwrap());
+        bytes.extend(encode_body(Schemas::builtin().metadata(api_key).unwrap(), version, &fields).unwrap());
         assert_eq!(bytes, value);
     }
 }
@@ -284,9 +284,9 @@ fn random_fields(rng: &mut Rng, layout: &kraftlens::internal::record::schema::St
 
 /// What stays of fields when those tagged ones are left out that equal their default.
 fn retained_fields(record: &Record, version: i16, all: &Fields) -> Fields {
-    let value = encode(record, version, all).unwrap();
+    let value = encode_body(record, version, all).unwrap();
     let mut framed = Vec::new();
-    put_frame(&mut framed, record.key, version);
+    put_frame(&mut framed, record.type_id, version);
     framed.extend(value);
     decode_with_both(&framed).unwrap()
 }
@@ -325,8 +325,8 @@ fn decoders_agree_on_control_records() {
                 let all = random_fields(&mut rng, &record.layout, version);
                 let mut all = all;
                 all.put("Version", version.into());
-                let value = encode(record, version, &all).unwrap();
-                let key = kraftlens::internal::record::control_key(record.key);
+                let value = encode_body(record, version, &all).unwrap();
+                let key = kraftlens::internal::record::control_key(record.type_id);
                 let mut found = RecordedSpans::default();
                 let typed = read_control_with_spans(&key, &value, &mut found).unwrap();
                 let dynamic = dynamic::decode_control(schemas, &key, &value).unwrap().unwrap();

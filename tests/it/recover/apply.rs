@@ -9,7 +9,7 @@ use std::process::Command;
 /// Takes the first `limit` steps, and stops as if killed. Returns how many there were.
 fn take_steps(plan: &RecoveryPlan, (id, dirs): &(i32, Vec<PathBuf>), undo: bool, limit: usize) -> usize {
     let repair = NodeRepair::open(plan, *id, dirs).unwrap();
-    let mut steps = if undo { repair.undo_steps() } else { repair.steps() };
+    let mut steps = if undo { repair.undo_steps() } else { repair.remaining_steps() };
     steps.retain(|step| *step != Step::Sync);
     steps.iter().take(limit).for_each(|step| repair.execute(step).unwrap());
     steps.len()

@@ -46,7 +46,7 @@ fn static_quorum_needs_one_voter_list_and_a_majority() {
     shorten("controller-1");
     assert_eq!(drill.refusal(&lost), Reason::Inconsistent);
     ["broker-4", "broker-5", "broker-6"].into_iter().for_each(shorten);
-    assert_eq!(drill.recover(&lost).outcome.voters, [1]);
+    assert_eq!(drill.recover(&lost).repaired_cluster.voters, [1]);
 }
 
 #[test]

@@ -7,7 +7,7 @@ use crate::support::samples;
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::model::{DerivedState, Id};
 use kraftlens::internal::query::tree::{Secrets, Tree};
-use kraftlens::internal::render::details;
+use kraftlens::internal::render::details_page;
 use serde_json::{Value, json};
 use std::path::Path;
 
@@ -26,9 +26,9 @@ fn topic_links_to_configs_partitions_and_acls() {
     ];
     let state = state(&[cluster(), acls.to_vec()].concat());
     let (tree, derived) = (Tree::new(&state, Secrets::Masked), DerivedState::new(&state));
-    let lines = |id: Id, all| details(&tree, &tree.node(id), &derived, all).lines(None);
+    let lines = |id: Id, all| details_page(&tree, &tree.node_for_object(id), &derived, all).pane_lines(None);
     let links_to = |id: Id| {
-        let path = Some(tree.path(&tree.node(id)));
+        let path = Some(tree.path(&tree.node_for_object(id)));
         lines(Id::Topic(T), false).iter().any(|line| line.link == path)
     };
     assert_eq!([ALLOW, U, everything, DENY, other].map(|id| links_to(Id::Acl(id))), [true, true, true, false, false]);

@@ -20,7 +20,7 @@ pub(crate) const WRITE_TIME: Timestamp = Timestamp(1_700_000_000_000);
 /// A batch of these records; a control batch if they are control records.
 pub(crate) fn batch(offset: Offset, epoch: Epoch, time: Timestamp, records: &[RecordBuilder]) -> BatchWriter {
     records.iter().fold(BatchWriter::new(offset, epoch, time), |batch, record| {
-        let key = record.key().unwrap();
+        let key = record.control_key().unwrap();
         let batch = if key.is_some() { batch.control() } else { batch };
         batch.record(key.as_deref(), Some(&record.to_bytes().unwrap()))
     })
@@ -40,7 +40,7 @@ pub(crate) fn snapshot(
     time: Timestamp,
     records: &[RecordBuilder],
 ) -> SnapshotWriter {
-    let encoded = records.iter().map(|record| (record.key().unwrap(), record.to_bytes().unwrap()));
+    let encoded = records.iter().map(|record| (record.control_key().unwrap(), record.to_bytes().unwrap()));
     let (control, data): (Vec<_>, Vec<_>) = encoded.partition(|(key, _)| key.is_some());
     let control: Vec<(i16, &[u8])> =
         control.iter().map(|(key, value)| (key.as_ref().unwrap()[3].into(), &value[..])).collect();

@@ -321,15 +321,15 @@ fn plain(values: &Values, batch_size: i32) -> Vec<u8> {
     loop {
         let mut next = batch(n as i64);
         let left = MAX_FILE_SIZE - out.len();
-        while next.bytes_and_count().1 < batch_size {
+        while next.records_size_and_count().1 < batch_size {
             let value = values(n);
-            if next.bytes_and_count().0 + value.len() + 100 > left {
+            if next.records_size_and_count().0 + value.len() + 100 > left {
                 break;
             }
             next = next.record(None, Some(&value));
             n += 1;
         }
-        if next.bytes_and_count().1 == 0 {
+        if next.records_size_and_count().1 == 0 {
             return out;
         }
         next.write(&mut out);
@@ -369,12 +369,12 @@ fn compressed_batches(values: &Values, expanded: usize, records: u64) -> Vec<u8>
     let mut n = 0;
     while n < records {
         let mut next = batch(n as i64);
-        while next.bytes_and_count().0 < expanded && n < records {
+        while next.records_size_and_count().0 < expanded && n < records {
             next = next.record(None, Some(&values(n)));
             n += 1;
         }
         let next = next.compressed(4, zstd);
-        if out.len() + next.bytes_and_count().0 + 61 > MAX_FILE_SIZE {
+        if out.len() + next.records_size_and_count().0 + 61 > MAX_FILE_SIZE {
             break;
         }
         next.write(&mut out);
@@ -389,7 +389,7 @@ fn bombs(codec: i16, compress: Compressor, expanded: usize) -> Vec<u8> {
     let mut n = 0;
     loop {
         let next = batch(n).record(None, None).compressed(codec, |_| compressed.clone());
-        if out.len() + next.bytes_and_count().0 + 61 > MAX_FILE_SIZE {
+        if out.len() + next.records_size_and_count().0 + 61 > MAX_FILE_SIZE {
             return out;
         }
         next.write(&mut out);

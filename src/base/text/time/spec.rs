@@ -19,11 +19,11 @@ pub(crate) enum TimeSpec {
     /// RFC 3339, or a date with an optional time of day.
     Exact(Timestamp),
     /// `-2h30m`, `+10s`.
-    Relative(i64),
+    RelativeMs(i64),
     /// `today`, `yesterday 14:00`: counted from the last midnight in the log.
-    FromLastMidnight(i64),
+    MsFromLastMidnight(i64),
     /// `14:00`.
-    TimeOfDay(i64),
+    TimeOfDayMs(i64),
 }
 
 impl std::str::FromStr for TimeSpec {
@@ -35,16 +35,16 @@ impl std::str::FromStr for TimeSpec {
             return Ok(Self::Exact(time));
         }
         if let Some(span) = text.strip_prefix(['-', '+']) {
-            let span = parse_duration(span)?;
-            return Ok(Self::Relative(if text.starts_with('-') { span.saturating_neg() } else { span }));
+            let span = parse_duration_ms(span)?;
+            return Ok(Self::RelativeMs(if text.starts_with('-') { span.saturating_neg() } else { span }));
         }
         let (day, clock) = text.split_once([' ', 'T']).unwrap_or((text, ""));
-        let time = if clock.trim().is_empty() { 0 } else { parse_time_of_day(clock.trim())? };
+        let time = if clock.trim().is_empty() { 0 } else { parse_time_of_day_ms(clock.trim())? };
         match (day, parse_time(&format!("{day}T00:00:00Z"))) {
-            ("today", _) => Ok(Self::FromLastMidnight(time)),
-            ("yesterday", _) => Ok(Self::FromLastMidnight(time.saturating_sub(DAY))),
+            ("today", _) => Ok(Self::MsFromLastMidnight(time)),
+            ("yesterday", _) => Ok(Self::MsFromLastMidnight(time.saturating_sub(DAY))),
             (_, Ok(start)) => Ok(Self::Exact(Timestamp(start.0.saturating_add(time)))),
-            _ => parse_time_of_day(text).map(Self::TimeOfDay),
+            _ => parse_time_of_day_ms(text).map(Self::TimeOfDayMs),
         }
     }
 }
@@ -55,9 +55,9 @@ impl TimeSpec {
         let midnight = |time: Timestamp| time.0.saturating_sub(time.0.rem_euclid(DAY));
         Timestamp(match self {
             Self::Exact(time) => time.0,
-            Self::Relative(span) => current.0.saturating_add(span),
-            Self::FromLastMidnight(span) => midnight(log_end).saturating_add(span),
-            Self::TimeOfDay(time) => {
+            Self::RelativeMs(span) => current.0.saturating_add(span),
+            Self::MsFromLastMidnight(span) => midnight(log_end).saturating_add(span),
+            Self::TimeOfDayMs(time) => {
                 let today = midnight(current).saturating_add(time);
                 today.saturating_sub(if today > log_end.0 { DAY } else { 0 })
             }
@@ -66,14 +66,14 @@ impl TimeSpec {
 }
 
 /// `14:00`, `14:00:05.250`: milliseconds since midnight.
-fn parse_time_of_day(text: &str) -> Result<i64, ParseTimeSpecError> {
+fn parse_time_of_day_ms(text: &str) -> Result<i64, ParseTimeSpecError> {
     let (hour, rest) = text.split_once(':').ok_or(ParseTimeSpecError)?;
     let padded = format!("1970-01-01T{hour:0>2}:{rest}{}Z", if rest.contains(':') { "" } else { ":00" });
     parse_time(&padded).map(|time| time.0).map_err(|_| ParseTimeSpecError)
 }
 
 /// `2h30m`: milliseconds.
-fn parse_duration(text: &str) -> Result<i64, ParseTimeSpecError> {
+fn parse_duration_ms(text: &str) -> Result<i64, ParseTimeSpecError> {
     let mut rest = text.trim();
     let mut total = 0i64;
     while !rest.is_empty() {

@@ -171,8 +171,8 @@ impl AuditArgs {
         (filter.only_codes, filter.ignored_codes) = (check(&self.rule)?, check(&self.ignore)?);
         filter.baseline = self.baseline.as_deref().map(read_baseline).transpose()?.unwrap_or_default();
         (rules.now, rules.baseline) = (self.now, filter.baseline.clone());
-        rules.overrides.release = self.release;
-        rules.overrides.voters = self.voters.clone().map(|Voters(ids)| (ids, VoterSource::CommandLine));
+        rules.overrides.active_controller_release = self.release;
+        rules.overrides.static_voters = self.voters.clone().map(|Voters(ids)| (ids, VoterSource::CommandLine));
         if self.write_baseline.is_some() {
             rules.max_listed_objects = Baseline::MAX_OBJECTS_PER_PROBLEM;
         }
@@ -185,7 +185,7 @@ impl AuditArgs {
         if Storage::Disk.size(path).is_some() && (!Storage::Disk.is_file(path) || read_baseline(path).is_err()) {
             return Err(usage(format!("{} exists and is not a baseline: choose another name", path.display())));
         }
-        let text = to_baseline(report.causes()).to_json()?;
+        let text = to_baseline(report.all_selected_causes()).to_json()?;
         let mut file = OutputFile::create(path, OutputOptions { replace: true, has_secrets: false })?;
         writeln!(file, "{text}").map_err(|error| file.error(error))?;
         Ok(file.commit()?)

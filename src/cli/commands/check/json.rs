@@ -137,7 +137,7 @@ impl<'a> ClusterEntry<'a> {
             best: cluster.best_node_index,
             voters: cluster.voters().ids,
             absent_voters: cluster.absent_voters(),
-            histories: &cluster.histories,
+            histories: &cluster.lineages,
             forks: &cluster.forks,
             nodes: cluster.node_indexes().map(|index| NodeEntry::new(assessment, index)).collect(),
         }
@@ -196,7 +196,7 @@ struct ProblemRow<'a> {
 }
 
 fn rows<'a>(report: &'a CheckReport<'_>) -> impl Iterator<Item = ProblemRow<'a>> {
-    report.causes().flat_map(|(cluster, cause)| {
+    report.all_selected_causes().flat_map(|(cluster, cause)| {
         cause.problems().enumerate().map(move |(index, problem)| ProblemRow {
             cluster: cluster.id(),
             nodes: cause.nodes.iter().filter_map(|&node| cluster.nodes[node].id()).collect(),

@@ -83,7 +83,7 @@ fn describe(problem: &Problem) -> String {
     if problem.affected.is_none() {
         lines.push(problem.location.to_string());
     }
-    for object in problem.affected.iter().flat_map(|evidence| &evidence.objects) {
+    for object in problem.affected.iter().flat_map(|evidence| &evidence.first_objects) {
         lines.push(format!("{}: {} ({})", object.name, object.description, object.location));
     }
     lines.join("\n")

@@ -94,11 +94,11 @@ pub(crate) fn assess_paths(
     if clusters.is_empty() && unreadable.len() == 1 {
         return Err(unreadable.remove(0).into());
     }
-    ignored.iter().for_each(|error| global.note(format!("ignored {error}")));
+    ignored.iter().for_each(|error| global.queue_note(format!("ignored {error}")));
     let dirs = clusters.iter().flat_map(|cluster| &cluster.nodes).filter(|node| node.log_dirs.len() > 1);
     let is_given = |dir: &Path| paths.iter().any(|path| dir.starts_with(path) || path.starts_with(dir));
     for dir in dirs.filter_map(|node| node.log_dirs.first()).filter(|dir| !is_given(&dir.path)) {
-        global.note(format!("the metadata of this node is in {}, which was read too", dir.path.display()));
+        global.queue_note(format!("the metadata of this node is in {}, which was read too", dir.path.display()));
     }
     let progress = TerminalProgress::new("checking", &global.interrupted);
     let clusters = clusters.into_iter().map(|cluster| assess(cluster, options, &progress));
@@ -120,7 +120,7 @@ fn collect_evidence(
     options: &DiagnoseOptions,
     global: &GlobalArgs,
 ) -> Result<Evidence, Failure> {
-    let log_options = crate::log::LogOptions { reads_all_segments: options.is_exhaustive, ..global.log_options() };
+    let log_options = crate::log::LogOptions { reads_all_segment_tails: options.is_exhaustive, ..global.log_options() };
     let path = match paths {
         _ if global.at.is_none() => return Ok(collect(paths, configs, &log_options)),
         [path] => path.clone(),
@@ -137,7 +137,7 @@ impl CheckReport<'_> {
     }
 
     /// The same for all clusters.
-    fn causes(&self) -> impl Iterator<Item = (&Cluster, &Cause)> {
+    fn all_selected_causes(&self) -> impl Iterator<Item = (&Cluster, &Cause)> {
         self.clusters
             .iter()
             .flat_map(|assessment| self.selected_causes(assessment).map(move |(_, cause)| (&assessment.cluster, cause)))
@@ -189,8 +189,8 @@ impl CheckReport<'_> {
         let CheckRequest { command, fail_on, .. } = *self.request;
         let are_different_clusters =
             command == CheckCommand::Compare && self.clusters.len() > 1 && fail_on != FailOn::Never;
-        let negative =
-            are_different_clusters || self.causes().any(|(_, cause)| fail_on.includes(cause.problem.severity));
+        let negative = are_different_clusters
+            || self.all_selected_causes().any(|(_, cause)| fail_on.includes(cause.problem.severity));
         // What a filter looks for may be in the records that cannot be read.
         let mut hidden = self.clusters.iter().flat_map(|assessment| self.hidden_causes(assessment));
         let hides_damage =
@@ -231,7 +231,7 @@ pub(crate) fn info(args: &InfoArgs, global: &GlobalArgs, console: &mut Console<'
 
 pub(crate) fn audit(args: &AuditArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let mut request = CheckRequest::new(CheckCommand::Audit, &args.check_args);
-    args.apply_to(&mut request.options.rules, &mut request.filter)?;
+    args.apply_to(&mut request.options.audit_options, &mut request.filter)?;
     let report = global.leak_on_exit(request.assess(global)?);
     args.save_baseline(&report)?;
     report.print(global, console)

@@ -51,7 +51,7 @@ fn unreadable_rows(report: &CheckReport<'_>) -> Vec<Row> {
 fn add_info_page(report: &CheckReport<'_>, global: &GlobalArgs, page: &mut Page) {
     let check_args = report.request.check_args;
     let mut lines = if check_args.verbose { usize::MAX } else { MAX_INFO_LINES };
-    if let Some((first, rest)) = global.warnings.take().split_first() {
+    if let Some((first, rest)) = global.warnings.take_new().split_first() {
         page.line(first, Tone::Error);
         page.line(rest.join(" "), None);
         lines -= 2;
@@ -151,7 +151,7 @@ fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, global: &Gl
         if verbose {
             page.add_verbose_cause(assessment, index)
         } else {
-            page.add_cause(assessment, index, list_hint(report, assessment, cause, global))
+            page.add_cause(assessment, index, list_partitions_command(report, assessment, cause, global))
         }
     }
     let is_wanted = !problems.is_empty() || !hidden.is_empty() || command == CheckCommand::Compare;
@@ -161,7 +161,7 @@ fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, global: &Gl
     if !plan.is_empty() {
         page.blank_line();
         page.optional_line(
-            assessment.plan.start_warning(&assessment.cluster).filter(|_| is_wanted),
+            assessment.plan.do_not_start_warning(&assessment.cluster).filter(|_| is_wanted),
             Some(Tone::Heading),
         );
         page.rows(plan);
@@ -206,7 +206,12 @@ fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, global: &Gl
 }
 
 /// The command that lists all partitions of a cause, if the page names only some.
-fn list_hint(report: &CheckReport<'_>, assessment: &Assessment, cause: &Cause, global: &GlobalArgs) -> Option<String> {
+fn list_partitions_command(
+    report: &CheckReport<'_>,
+    assessment: &Assessment,
+    cause: &Cause,
+    global: &GlobalArgs,
+) -> Option<String> {
     const MAX_LISTED: u64 = 3;
     let problem = &cause.problem;
     let is_many = problem.affected.as_ref().is_some_and(|evidence| evidence.count > MAX_LISTED);

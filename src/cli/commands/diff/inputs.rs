@@ -96,7 +96,7 @@ impl<'a> DiffInputs<'a> {
         let (before, after) = (DiffInput { path: first, state: before }, DiffInput { path: second, state: after? });
         gaps.extend(before.describe_past_end("--from", from.at, 0));
         gaps.extend(after.describe_past_end("--to", to.at, MAX_TIME_PAST_END_MS));
-        gaps.iter().for_each(|gap| global.note(gap.clone()));
+        gaps.iter().for_each(|gap| global.queue_note(gap.clone()));
         let by_name = args.by_name
             || (args.paths.len() == 2
                 && !is_exact

@@ -99,7 +99,7 @@ impl<'a> Change<'a> {
         let risk =
             |Risk { code, reason }: &'a Risk| ChangeRisk { level: code.level().name(), code: code.name(), reason };
         Self {
-            key: ObjectKey::new(&difference.id, difference.topic.as_deref()),
+            key: ObjectKey::new(&difference.id, difference.topic_name.as_deref()),
             path: difference.path(),
             action: difference.action.name(),
             former_path: difference.former_id.as_ref().map(|former| former.path(None)),
@@ -135,7 +135,7 @@ pub(super) fn write_csv(
     out: &mut dyn Write,
 ) -> io::Result<()> {
     let (difference, risk) = (&change.difference, change.worst_risk());
-    let key = ObjectKey::new(&difference.id, difference.topic.as_deref());
+    let key = ObjectKey::new(&difference.id, difference.topic_name.as_deref());
     let value = |value: &Option<Value>| value.clone().map(|value| if reveal { value.revealed() } else { value });
     let row = |field: Option<&FieldChange>, out: &mut dyn Write| {
         let row = CsvRow {
@@ -147,7 +147,7 @@ pub(super) fn write_csv(
             before: field.and_then(|field| value(&field.before)),
             after: field.and_then(|field| value(&field.after)),
         };
-        csv.row(&row, out)
+        csv.write_row(&row, out)
     };
     let mut fields = difference.fields.iter().filter(|field| !field.has_no_values());
     row(fields.next(), out)?;

@@ -134,7 +134,7 @@ pub(crate) fn run(args: &DiffArgs, global: &GlobalArgs, console: &mut Console<'_
     global.print_notes(console.err);
     // Damage may be why an object is absent, and is the more important thing to report.
     if !inputs.is_damaged() {
-        args.selection.check_only_can_differ(&selection, [before.image(), after.image()])?;
+        args.selection.validate_only_for_diff(&selection, [before.image(), after.image()])?;
     }
     let comparison = Comparison::new(before, after, &selection);
     let comparison = if global.untrusted { comparison.include_damage_artifacts() } else { comparison };
@@ -158,20 +158,22 @@ pub(crate) fn run(args: &DiffArgs, global: &GlobalArgs, console: &mut Console<'_
 
     let is_listed = args.format == DiffFormat::Text && totals.changes > 0;
     if let Some(caveat) = inputs.caveat().filter(|_| is_doubtful || !(is_listed || global.quiet || args.by_name)) {
-        global.note(caveat);
+        global.queue_note(caveat);
     }
     if is_doubtful && inputs.compares_by_name {
-        global.note("add --by-name if these are meant to be two clusters; if not, the cluster was replaced".to_owned());
+        global.queue_note(
+            "add --by-name if these are meant to be two clusters; if not, the cluster was replaced".to_owned(),
+        );
     }
     if inputs.is_damaged() {
-        global.note("the comparison is incomplete: an input is damaged, or partly unreadable".to_owned());
+        global.queue_note("the comparison is incomplete: an input is damaged, or partly unreadable".to_owned());
     }
     if inputs.is_masked() && !global.quiet {
-        global.note("secrets were not compared: an input is masked".to_owned());
+        global.queue_note("secrets were not compared: an input is masked".to_owned());
     }
     if totals.hidden_by_damage > 0 {
         let count = counted(Thousands(totals.hidden_by_damage), "difference", "differences");
-        global.note(format!("left out {count} that may be due to this; --untrusted shows all"));
+        global.queue_note(format!("left out {count} that may be due to this; --untrusted shows all"));
     }
     Ok(outcome)
 }

@@ -4,7 +4,7 @@ use super::inputs::DiffInputs;
 use crate::base::text::{Escaped, shell_comment};
 use crate::cli::args::global::GlobalArgs;
 use crate::diff::{Action, AssessedDifference, Comparison, Totals};
-use crate::plan::revert::{FILE_PLACEHOLDER, RevertCommand, RevertPlanner, RevertStep, RevertSteps};
+use crate::plan::revert::{RevertCommand, RevertPlanner, RevertStep, RevertSteps, TEMP_FILE_VARIABLE};
 use std::io::{self, Write};
 
 const BEFORE_DAMAGED_WARNING: &str = "\
@@ -111,7 +111,7 @@ fn write_header(inputs: &DiffInputs<'_>, commands: &[&RevertCommand], out: &mut 
 fn write_command(command: &RevertCommand, out: &mut dyn Write) -> io::Result<()> {
     if let Some(content) = &command.file_content {
         // The delimiter cannot occur in JSON or properties files.
-        write!(out, "cat > {FILE_PLACEHOLDER} <<'END'\n{content}END\n")?;
+        write!(out, "cat > {TEMP_FILE_VARIABLE} <<'END'\n{content}END\n")?;
     }
     writeln!(out, "{}{}", if command.is_destructive { "destroy " } else { "" }, command.to_shell())
 }

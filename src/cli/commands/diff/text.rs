@@ -55,12 +55,12 @@ impl<'a> ChangeTable<'a> {
         let (paint, (mark, tone)) = (console.paint, action_mark(row.action));
         let subject = format!("{mark} {}  ", PadRight(&escape(&row.subject), self.subject_width));
         let indent = self.subject_width + 4;
-        let mut start = tone.map_or_else(|| subject.clone(), |tone| paint.text(tone, &subject));
+        let mut start = tone.map_or_else(|| subject.clone(), |tone| paint.colorize(tone, &subject));
         if self.screen_width.is_some() && display_width(&subject) > indent {
             start.push_str(&format!("\n{:indent$}", ""));
         }
         let level = PadRight(row.risk_level().map_or("", RiskLevel::name), self.risk_width);
-        start.push_str(&paint.text(row.risk_level().map_or(Tone::Dim, risk_tone), level));
+        start.push_str(&paint.colorize(row.risk_level().map_or(Tone::Dim, risk_tone), level));
 
         let indent = indent + self.risk_width;
         let room = self.screen_width.map_or(usize::MAX, |width| width.saturating_sub(indent));
@@ -69,10 +69,10 @@ impl<'a> ChangeTable<'a> {
         if self.args.verbose == 0 {
             return Ok(());
         }
-        let change = &row.changes[0];
+        let change = &row.sample_changes[0];
         for Risk { code, reason } in &change.risks {
             for line in wrap_text(&escape_keeping_commands(&format!("{}: {reason}", code.name())), room) {
-                writeln!(console.out, "{:indent$}{}", "", paint.text(Tone::Dim, line))?;
+                writeln!(console.out, "{:indent$}{}", "", paint.colorize(Tone::Dim, line))?;
             }
         }
         paint.write_page(&self.details_page(change), self.screen_width, console.out)

@@ -102,7 +102,9 @@ fn candidates(before: &[String], last: &str, global: &GlobalArgs) -> Candidates 
     match path {
         Some(path) if TREE_PATH_COMMANDS.contains(&name.as_str()) && !last.starts_with('-') => {
             match global.read_state(Path::new(path)) {
-                Ok(state) => complete::tree_entries(WorkingDir::root(Tree::new(&state, global.secrets())), last, 0),
+                Ok(state) => {
+                    complete::tree_path_candidates(WorkingDir::root(Tree::new(&state, global.secrets_mode())), last, 0)
+                }
                 Err(_) => Candidates::default(),
             }
         }
@@ -110,7 +112,7 @@ fn candidates(before: &[String], last: &str, global: &GlobalArgs) -> Candidates 
             let all_codes = all_codes().map(Code::as_str);
             complete::matching_names(all_codes, last, 0)
         }
-        _ => complete::arguments(&program, before, last, 0),
+        _ => complete::argument_candidates(&program, before, last, 0),
     }
 }
 

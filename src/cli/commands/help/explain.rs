@@ -110,7 +110,7 @@ fn causes_page(messages: &[KnownMessage], is_server_log: bool) -> Page {
             rows.extend(causes.iter().map(|cause| Row::new(cause.id, cause.title)));
         }
         let ids: Vec<&str> = causes.iter().map(|cause| cause.id).collect();
-        let mut confirm = Command::local(["kraftlens", "audit", "DIR", "--rule", &ids.join(",")]);
+        let mut confirm = Command::without_cluster(["kraftlens", "audit", "DIR", "--rule", &ids.join(",")]);
         if message.codes.contains(&Code::SERVER_PROPERTIES) {
             confirm.argv.extend(["--server-properties", "FILE"].map(str::to_owned));
         }

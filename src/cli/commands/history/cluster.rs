@@ -25,7 +25,7 @@ pub(super) fn run(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let log = global.open_log_from(&args.path, BaseSnapshot::EarliestWithDeleted)?;
+    let log = global.open_log_with_base(&args.path, BaseSnapshot::EarliestWithDeleted)?;
     let mut pass = ReplayPass::new(&log, HistoryRecorder::new(&log, options));
     pass.read_all();
     let (state, recorder) = pass.finish_with_observer();
@@ -126,7 +126,7 @@ fn build_page(args: &HistoryArgs, log: &Log, history: &ClusterHistory) -> Page {
                 cause.map_or_else(String::new, |cause| format!("; began with: {}", cause.title_without_duration()));
             let earlier = if interval.began_before_log { "; began before the log" } else { "" };
             let text = format!("{} {}{cause}{earlier}", interval.title(), interval.duration());
-            days.add(interval.start.time, text, interval.severity().and_then(Tone::from_severity), &mut page);
+            days.add_line(interval.start.time, text, interval.severity().and_then(Tone::from_severity), &mut page);
         }
         return page;
     }
@@ -141,7 +141,7 @@ fn build_page(args: &HistoryArgs, log: &Log, history: &ClusterHistory) -> Page {
 fn add_event(event: &ClusterEvent, depth: usize, unfold: bool, days: &mut DayHeadings, page: &mut Page) {
     let offset = if unfold { format!(" (offset {})", event.start.offset) } else { String::new() };
     let text = format!("{}{}{offset}", "| ".repeat(depth), event.summary());
-    days.add(event.start.time, text, event.severity().and_then(Tone::from_severity), page);
+    days.add_line(event.start.time, text, event.severity().and_then(Tone::from_severity), page);
     for child in event.children.iter().filter(|_| unfold) {
         add_event(child, depth + 1, unfold, days, page);
     }

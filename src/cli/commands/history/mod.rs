@@ -7,7 +7,7 @@ pub(super) mod rows;
 use crate::base::ids::Timestamp;
 use crate::base::text::ShortUtc;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::moment::BoundsArgs;
+use crate::cli::args::moment::FromToArgs;
 use crate::cli::args::selection::SelectionArgs;
 use crate::cli::exit_status::{CommandResult, Failure, usage};
 use crate::cli::output::console::Console;
@@ -38,7 +38,7 @@ pub(crate) struct HistoryArgs {
     object: Option<Selector>,
 
     #[command(flatten)]
-    bounds: BoundsArgs,
+    bounds: FromToArgs,
 
     #[command(flatten)]
     selection: SelectionArgs,
@@ -89,7 +89,7 @@ struct DayHeadings {
 }
 
 impl DayHeadings {
-    fn add(&mut self, time: Timestamp, text: String, tone: Option<Tone>, page: &mut Page) {
+    fn add_line(&mut self, time: Timestamp, text: String, tone: Option<Tone>, page: &mut Page) {
         let clock = ShortUtc(time).to_string();
         let (day, clock) = match clock.split_once(' ').filter(|_| time.0 >= 0) {
             Some((day, clock)) => (format!("{day} (UTC)"), clock),

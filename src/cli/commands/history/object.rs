@@ -26,7 +26,7 @@ pub(super) fn run(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let log = global.open_log_from(&args.path, BaseSnapshot::EarliestWithDeleted)?;
+    let log = global.open_log_with_base(&args.path, BaseSnapshot::EarliestWithDeleted)?;
     let mut printer = EventPrinter::new(args, object, options, console);
     // Text is held back until the log has been read, so that warnings about it come first. Very long text is not.
     let is_text = args.format == RowFormat::Text;
@@ -44,7 +44,7 @@ pub(super) fn run(
         return write_error.into_inner().map_or(Ok(Outcome::default()), |error| Err(error.into()));
     };
     let is_unknown = history.event_count() == 0;
-    let hints = if is_unknown { suggest_selectors(object, state.image(), history.names()) } else { Vec::new() };
+    let hints = if is_unknown { suggest_selectors(object, state.image(), history.topic_names()) } else { Vec::new() };
     drop(history);
     write_error.into_inner().map_or(Ok(()), Err)?;
     global.warnings.warn_if_incomplete(&state);
@@ -218,7 +218,7 @@ impl<'a> EventPrinter<'a> {
             None if log.first_applied_offset().0 == 0 => return Ok(()),
             None => format!("at offset {}", log.first_applied_offset()),
         };
-        writeln!(out, "{}", self.paint.text(Tone::Dim, format!("The history begins {start}.")))
+        writeln!(out, "{}", self.paint.colorize(Tone::Dim, format!("The history begins {start}.")))
     }
 
     fn print_if_selected(&mut self, event: &ObjectEvent<'_>, out: &mut dyn Write) -> io::Result<()> {
@@ -227,9 +227,9 @@ impl<'a> EventPrinter<'a> {
             return self.write(event, out);
         }
         let mut selected = event.clone();
-        selected.fields.retain(|field| selection.selects_field(&event.subject, field));
-        let has_field = selected.fields.iter().any(|field| !field.is_volatile || selection.ignore.is_empty());
-        let is_lifecycle_event = event.kind != ObjectEventKind::Changed && selection.selects(&event.subject);
+        selected.field_changes.retain(|field| selection.selects_field(&event.subject, field));
+        let has_field = selected.field_changes.iter().any(|field| !field.is_volatile || selection.ignore.is_empty());
+        let is_lifecycle_event = event.kind != ObjectEventKind::Changed && selection.selects_object(&event.subject);
         if has_field || is_lifecycle_event { self.write(&selected, out) } else { Ok(()) }
     }
 
@@ -241,7 +241,7 @@ impl<'a> EventPrinter<'a> {
             return row_writer.write(&ChangeRow::new(event, reveal), out);
         }
         if self.args.verbose {
-            page.event(event, reveal);
+            page.add_object_event(event, reveal);
             return self.paint.write_page(&page, self.width, out);
         }
         if event.kind == ObjectEventKind::SnapshotTaken {
@@ -252,7 +252,7 @@ impl<'a> EventPrinter<'a> {
         let (Some(partition), Some(time)) = (partition, event.time) else {
             self.flush_partition_run(out)?;
             match event.time.filter(|_| event.kind != ObjectEventKind::InSnapshot) {
-                Some(time) => self.days.add(time, line(), event_tone(event), &mut page),
+                Some(time) => self.days.add_line(time, line(), event_tone(event), &mut page),
                 None => page.line(event_summary(event, reveal), event_tone(event)),
             }
             return self.paint.write_page(&page, self.width, out);
@@ -277,7 +277,8 @@ impl<'a> EventPrinter<'a> {
             run.first_lines.push((time, line(), event_tone(event)));
         }
         run.partitions.insert(partition.clone());
-        run.offline_count += u64::from(event.fields.iter().any(|f| f.name == "leader" && f.after == Some(Value::Null)));
+        run.offline_count +=
+            u64::from(event.field_changes.iter().any(|f| f.name == "leader" && f.after == Some(Value::Null)));
         Ok(())
     }
 
@@ -287,7 +288,7 @@ impl<'a> EventPrinter<'a> {
         for (time, line, tone) in run.into_lines() {
             match kind {
                 ObjectEventKind::InSnapshot => page.line(line, tone),
-                _ => self.days.add(time, line, tone, &mut page),
+                _ => self.days.add_line(time, line, tone, &mut page),
             }
         }
         self.paint.write_page(&page, self.width, out)
@@ -298,7 +299,7 @@ impl<'a> EventPrinter<'a> {
         match self.row_writer {
             Some(row_writer) => row_writer.end(&DocumentFooter::default(), out),
             None if self.has_deleted_topic && !self.args.verbose => {
-                writeln!(out, "\n{}", self.paint.text(Tone::Dim, format!("Who deleted it? {UNKNOWN_DELETER_NOTE}")))
+                writeln!(out, "\n{}", self.paint.colorize(Tone::Dim, format!("Who deleted it? {UNKNOWN_DELETER_NOTE}")))
             }
             None => Ok(()),
         }

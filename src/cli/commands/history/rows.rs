@@ -135,7 +135,7 @@ pub(crate) fn event_rows<'a>(events: &'a [ClusterEvent], next_id: &mut usize) ->
                 duration_ms: event.duration.map(|lasted| lasted.ms),
                 ongoing: event.duration.is_some_and(|lasted| lasted.is_ongoing),
                 moved: effects.leader_changes,
-                offline: effects.offline,
+                offline: effects.went_offline,
                 offline_ms: effects.offline_duration.map(|lasted| lasted.ms),
                 still_offline: effects.offline_duration.is_some_and(|lasted| lasted.is_ongoing),
                 online: effects.back_online,
@@ -259,10 +259,10 @@ impl<'a> ChangeRow<'a> {
             time: event.time.filter(|_| event.kind != ObjectEventKind::InSnapshot),
             object: event.key(),
             summary: crate::render::event_summary(event, reveal),
-            fields: changed_fields(&event.fields, reveal),
+            fields: changed_fields(&event.field_changes, reveal),
             record: event.record_type,
             note: event.note.as_deref(),
-            origin: event.origin.as_ref().map(|origin| OriginJson::new(origin, event.leader)),
+            origin: event.origin.as_ref().map(|origin| OriginJson::new(origin, event.quorum_leader)),
         }
     }
 }

@@ -6,7 +6,7 @@ use crate::cli::follow::FollowSession;
 use crate::image::{LiveUpdate, NoObserver};
 use crate::model::TopicNames;
 use crate::render::formats::records::filter::RecordFilter;
-use crate::render::formats::records::walk::{Printer, Walk};
+use crate::render::formats::records::walk::{Printer, RecordWalker};
 use crate::render::records::transactions::Transactions;
 use std::sync::Arc;
 
@@ -46,7 +46,7 @@ pub(super) fn follow(
         };
         transactions = transactions.scan_appended(batches.clone().filter_map(|index| log.batch(index)));
         let new_defects = log.defects().stored().get(defect_count..).unwrap_or_default();
-        let walk = Walk::new(TopicNames::from_image(&before), filter, &transactions, printer);
+        let walk = RecordWalker::new(TopicNames::from_image(&before), filter, &transactions, printer);
         defects.extend(walk.print_appended(&log, batches, new_defects, last)?.defects);
         printer.out.flush()?;
     }

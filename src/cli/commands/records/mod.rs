@@ -13,7 +13,7 @@ use crate::log::{BaseSnapshot, Log, LogFile, Moment, file_name};
 use crate::model::{Selector, TopicNames};
 use crate::render::formats::records::filter::{RecordFilter, parse_type};
 use crate::render::formats::records::formatter::RecordFormatter;
-use crate::render::formats::records::walk::{Printer, Walk};
+use crate::render::formats::records::walk::{Printer, RecordWalker};
 use crate::render::formats::records::{csv, dump_log, jsonl, text};
 use crate::render::records::transactions::Transactions;
 use clap::{Args, ValueEnum};
@@ -95,7 +95,7 @@ pub(crate) fn run(args: &RecordsArgs, global: &GlobalArgs, console: &mut Console
     let log = match &session {
         Some(session) => Arc::clone(session.live_state.log()),
         // An older snapshot precedes the log and has the names of topics deleted since.
-        None => global.open_log_from(&args.path, BaseSnapshot::Earliest)?,
+        None => global.open_log_with_base(&args.path, BaseSnapshot::Earliest)?,
     };
     let resolve = |when: Option<MomentSpec>| when.map(|when| when.resolve(&args.path, global)).transpose();
     let from = match args.from {
@@ -122,7 +122,8 @@ pub(crate) fn run(args: &RecordsArgs, global: &GlobalArgs, console: &mut Console
     };
     let mut printer = Printer { formatter, out: console.out };
     let mut defects = log.defects().clone();
-    let summary = Walk::new(TopicNames::default(), &filter, &transactions, &mut printer).print_files(&log, files)?;
+    let summary =
+        RecordWalker::new(TopicNames::default(), &filter, &transactions, &mut printer).print_files(&log, files)?;
     if let Some(session) = &mut session {
         defects = follow::follow(session, &filter, transactions, &mut printer)?;
     }

@@ -44,12 +44,12 @@ pub(crate) struct ApplyArgs {
 }
 
 pub(crate) fn run(args: &ApplyArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    let bytes = crate::source::Storage::Disk.head(&args.plan, u64::MAX);
+    let bytes = crate::source::Storage::Disk.head_and_size(&args.plan, u64::MAX);
     let plan = RecoveryPlan::parse(&bytes.map_err(|error| crate::Error::io(error, &args.plan))?.0)?;
     let progress = spinner("checking");
     let repair = NodeRepair::open(&plan, args.node, &args.dirs)?;
     drop(progress);
-    let steps = if args.undo { repair.undo_steps() } else { repair.steps() };
+    let steps = if args.undo { repair.undo_steps() } else { repair.remaining_steps() };
     if !steps.is_empty() {
         console.show(&apply_page(&plan, args.node, &repair, args.undo))?;
         console.out.flush()?;

@@ -4,7 +4,7 @@ use crate::base::ids::Uuid;
 use crate::base::text::shell_quote;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::server_properties::read_all_server_properties;
-use crate::cli::commands::share::check_outside_paths;
+use crate::cli::commands::share::check_outside_inputs;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage};
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::spinner;
@@ -124,13 +124,13 @@ pub(crate) fn run(args: &RecoverArgs, global: &GlobalArgs, console: &mut Console
     let evidence = global.leak_on_exit(collect(&args.paths, &configs, &global.log_options()));
     let mut backups = collect(&args.backup, &[], &global.log_options());
     backups.unreadable.append(&mut backups.ignored);
-    evidence.ignored.iter().for_each(|error| global.note(format!("ignored {error}")));
+    evidence.ignored.iter().for_each(|error| global.queue_note(format!("ignored {error}")));
     let create = |out: &PathBuf| -> Result<OutputFile, Failure> {
         let nodes = evidence.clusters.iter().chain(&backups.clusters).flat_map(|cluster| &cluster.nodes);
         let dirs = nodes.flat_map(|node| node.log_dirs.iter().map(|dir| &*dir.path).chain([node.log.path()]));
         let inputs = args.paths.iter().chain(&args.backup).chain(&args.server_properties);
         let files = inputs.filter(|path| Storage::Disk.is_file(path));
-        check_outside_paths(out, dirs.chain(files.map(PathBuf::as_path)))?;
+        check_outside_inputs(out, dirs.chain(files.map(PathBuf::as_path)))?;
         Ok(OutputFile::create(out, OutputOptions { replace: args.force, has_secrets: true })?)
     };
     let file = args.out.as_ref().map(create).transpose()?;
@@ -150,7 +150,7 @@ pub(crate) fn run(args: &RecoverArgs, global: &GlobalArgs, console: &mut Console
             console.show(&recovery_page(&recovery, alternative, &audit, saved.as_deref(), args.verbose))?;
         }
         DocumentFormat::Json => {
-            let (source, cluster, notes) = (&recovery.source, &recovery.outcome, &*recovery.notes);
+            let (source, cluster, notes) = (&recovery.source, &recovery.repaired_cluster, &*recovery.notes);
             json::print(&Document { plan_id: recovery.plan.id(), alternative, source, cluster, notes }, console.out)?;
         }
     }

@@ -59,17 +59,21 @@ pub(crate) fn run(args: &BundleArgs, global: &GlobalArgs, console: &mut Console<
     }
     let configs = read_all_server_properties(&args.server_properties)?;
     let contents = BundleContents::find(&args.paths, &configs, &global.log_options())?;
-    contents.ignored.iter().for_each(|error| global.note(format!("ignored {error}")));
+    contents.ignored_input_errors.iter().for_each(|error| global.queue_note(format!("ignored {error}")));
     if !is_stream {
         let archives = args.paths.iter().map(PathBuf::as_path).filter(|path| Storage::Disk.is_file(path));
-        super::check_outside_paths(&args.out, contents.inputs().chain(archives))?;
+        super::check_outside_inputs(&args.out, contents.inputs().chain(archives))?;
     }
     let output = OutputOptions { replace: args.force, has_secrets: global.reveal };
     let file = (!is_stream).then(|| OutputFile::create(&args.out, output)).transpose()?;
 
     let time = Timestamp(chrono::Utc::now().timestamp_millis());
-    let options =
-        BundleOptions { reveal: global.reveal, name: top_dir_name(args, &contents), time, log: global.log_options() };
+    let options = BundleOptions {
+        reveal: global.reveal,
+        top_dir_name: top_dir_name(args, &contents),
+        created_at: time,
+        log: global.log_options(),
+    };
     let progress = TerminalProgress::new("packing", &global.interrupted);
     let written = match file {
         None => write_bundle(&contents, &options, console.out, &progress),
@@ -85,12 +89,12 @@ pub(crate) fn run(args: &BundleArgs, global: &GlobalArgs, console: &mut Console<
         BundleError::Write(error) => Failure::Write(error),
     })?;
 
-    packed.warnings.iter().take(MAX_SHOWN_WARNINGS).for_each(|error| global.note(format!("not packed: {error}")));
+    packed.warnings.iter().take(MAX_SHOWN_WARNINGS).for_each(|error| global.queue_note(format!("not packed: {error}")));
     if let more @ 1.. = packed.warnings.len().saturating_sub(MAX_SHOWN_WARNINGS) {
-        global.note(format!("not packed: {} more", Thousands(more as u64)));
+        global.queue_note(format!("not packed: {} more", Thousands(more as u64)));
     }
     let out = if is_stream { &mut *console.err as &mut dyn std::io::Write } else { &mut *console.out };
-    for line in describe(args, &contents, &packed, global.reveal) {
+    for line in summary_lines(args, &contents, &packed, global.reveal) {
         writeln!(out, "{}", Escaped(&line))?;
     }
     Ok(Outcome::default())
@@ -99,19 +103,21 @@ pub(crate) fn run(args: &BundleArgs, global: &GlobalArgs, console: &mut Console<
 /// The name of the file without its extensions, so that bundles can be unpacked side by side.
 fn top_dir_name(args: &BundleArgs, contents: &BundleContents) -> String {
     let name = file_name(&args.out);
-    match (name.trim_end_matches(".gz").trim_end_matches(".tar").trim_end_matches(".tgz"), &contents.nodes[..]) {
-        (name, _) if name.starts_with(char::is_alphanumeric) && !crate::log::is_reserved_name(name) => name.to_owned(),
+    match (name.trim_end_matches(".gz").trim_end_matches(".tar").trim_end_matches(".tgz"), &contents.node_ids[..]) {
+        (name, _) if name.starts_with(char::is_alphanumeric) && !crate::log::is_discovery_marker(name) => {
+            name.to_owned()
+        }
         (_, [Some(id)]) => format!("node{id}"),
         _ => "bundle".to_owned(),
     }
 }
 
-fn describe(args: &BundleArgs, contents: &BundleContents, packed: &BundleSummary, reveal: bool) -> Vec<String> {
-    let nodes = match contents.nodes.iter().copied().collect::<Option<Vec<_>>>() {
+fn summary_lines(args: &BundleArgs, contents: &BundleContents, packed: &BundleSummary, reveal: bool) -> Vec<String> {
+    let nodes = match contents.node_ids.iter().copied().collect::<Option<Vec<_>>>() {
         Some(ids) if !ids.is_empty() && ids.iter().sorted().dedup().count() == ids.len() => {
             join_with_noun("node", &ids)
         }
-        _ => counted(contents.nodes.len().max(1), "copy of the metadata", "copies of the metadata"),
+        _ => counted(contents.node_ids.len().max(1), "copy of the metadata", "copies of the metadata"),
     };
     let partitions = counted(Thousands(packed.partitions as u64), "partition directory", "partition directories");
     let size = Storage::Disk.size(&args.out).filter(|_| args.out != Path::new(STDIN));
@@ -122,7 +128,7 @@ fn describe(args: &BundleArgs, contents: &BundleContents, packed: &BundleSummary
         "Secrets are masked; the names of topics, users and hosts are not. For a backup, add --reveal."
     };
     let mut lines = vec![format!("Packed {nodes} with {partitions}{target}."), secrets.to_owned()];
-    if contents.nodes_with_config_count < contents.nodes.len() {
+    if contents.nodes_with_config_count < contents.node_ids.len() {
         let which = if contents.nodes_with_config_count == 0 { "" } else { " for some nodes" };
         lines.push(format!("It has no server.properties{which}. For more checks, add --server-properties FILE."));
     }

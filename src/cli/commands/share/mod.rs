@@ -21,10 +21,10 @@ fn check_outside_kafka_files(out: &Path, assessed: &AssessedClusters) -> Result<
         let log_dirs = node.log_dirs.iter().map(|dir| &*dir.path);
         log_dirs.chain([node.log.dir().unwrap_or(node.log.path())]).chain(files.into_iter().flatten())
     });
-    check_outside_paths(out, inputs)
+    check_outside_inputs(out, inputs)
 }
 
-pub(super) fn check_outside_paths<'a>(out: &Path, mut inputs: impl Iterator<Item = &'a Path>) -> Result<(), Failure> {
+pub(super) fn check_outside_inputs<'a>(out: &Path, mut inputs: impl Iterator<Item = &'a Path>) -> Result<(), Failure> {
     let absolute = std::path::absolute(out)?;
     let existing = absolute.ancestors().find(|path| Storage::Disk.size(path).is_some()).unwrap_or(&absolute);
     let existing = Storage::Disk.canonical(existing);

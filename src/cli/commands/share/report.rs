@@ -3,7 +3,7 @@
 use super::check_outside_kafka_files;
 use crate::base::text::Escaped;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::moment::BoundsArgs;
+use crate::cli::args::moment::FromToArgs;
 use crate::cli::commands::check::assess_paths;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, interrupted_error, print_error};
 use crate::cli::output::console::Console;
@@ -41,7 +41,7 @@ pub(crate) struct ReportArgs {
     out: PathBuf,
 
     #[command(flatten)]
-    bounds: BoundsArgs,
+    bounds: FromToArgs,
 
     /// Add the SHA-256 of each input. Beside a masked bundle, it lets a reader guess a weak password
     #[arg(long)]
@@ -79,7 +79,7 @@ pub(crate) fn run(args: &ReportArgs, global: &GlobalArgs, console: &mut Console<
     }
     let report = Report {
         clusters,
-        collisions: describe_collisions(&assessed.clusters, &assessed.collisions),
+        id_collision_notes: describe_collisions(&assessed.clusters, &assessed.collisions),
         paths: &args.paths,
         read_errors: assessed.unreadable.iter().map(ToString::to_string).collect(),
         shows_checksums: args.checksums,
@@ -106,7 +106,7 @@ fn replay_histories(
     options: &HistoryOptions,
     global: &GlobalArgs,
 ) -> Result<Vec<(Vec<NodeIndex>, ClusterHistory)>, Failure> {
-    let mut groups: Vec<Vec<NodeIndex>> = cluster.histories.iter().map(|history| history.nodes.clone()).collect();
+    let mut groups: Vec<Vec<NodeIndex>> = cluster.lineages.iter().map(|history| history.nodes.clone()).collect();
     groups.iter_mut().for_each(|nodes| nodes.sort_by_key(|node| *node != cluster.best_node_index));
     groups.sort_by_key(|nodes| !nodes.contains(&cluster.best_node_index));
     let progress = TerminalProgress::new("reading the history", &global.interrupted);

@@ -20,7 +20,7 @@ struct KafkaCommand {
     min_args: usize,
     /// None for no limit.
     max_args: Option<usize>,
-    arguments: &'static str,
+    argument_syntax: &'static str,
     about: &'static str,
 }
 
@@ -32,7 +32,7 @@ const fn command(
     arguments: &'static str,
     about: &'static str,
 ) -> KafkaCommand {
-    KafkaCommand { name, is_prompt_only, min_args, max_args, arguments, about }
+    KafkaCommand { name, is_prompt_only, min_args, max_args, argument_syntax: arguments, about }
 }
 
 // These descriptions are ours, not copied from Kafka.
@@ -142,7 +142,7 @@ impl<'a> KafkaShell<'a> {
 
 impl Interpreter for KafkaShell<'_> {
     fn tokenize(&self, line: &str) -> Vec<String> {
-        tokens::into_texts(tokens::split_kafka(line))
+        tokens::into_texts(tokens::split_like_kafka_shell(line))
     }
 
     fn run(&mut self, tokens: &[String], lines: &[String], console: &mut Console<'_>) -> LineResult {
@@ -157,7 +157,7 @@ impl Interpreter for KafkaShell<'_> {
         let refuse = |message: String, console: &mut Console<'_>| -> Result<_, Failure> {
             Ok(console.write_kafka_text(&message).map(|()| LineStatus::Failed)?)
         };
-        let command = match parse(typed, arguments, self.is_interactive) {
+        let command = match parse_command(typed, arguments, self.is_interactive) {
             Ok(command) => command,
             Err(message) => return refuse(message, console),
         };
@@ -190,8 +190,8 @@ impl Interpreter for KafkaShell<'_> {
     }
 
     fn complete(&self, line: &str) -> Candidates {
-        let (before, from, last) = complete::split_last_token(&tokens::split_kafka(line), line);
-        match complete::target(&before) {
+        let (before, from, last) = complete::split_last_token(&tokens::split_like_kafka_shell(line), line);
+        match complete::classify_next_token(&before) {
             CompletionTarget::Command => complete::matching_names(COMMANDS.iter().map(|c| c.name), &last, from),
             CompletionTarget::TreePath => {
                 let (dir, name) = last.split_at(last.rfind('/').map_or(0, |slash| slash + 1));
@@ -215,7 +215,7 @@ fn is_option(token: &str) -> bool {
 }
 
 /// Finds the command and checks its arguments. The errors are those of `Commands.parseCommand`.
-fn parse(typed: &str, arguments: &[String], is_interactive: bool) -> Result<&'static KafkaCommand, String> {
+fn parse_command(typed: &str, arguments: &[String], is_interactive: bool) -> Result<&'static KafkaCommand, String> {
     let known = COMMANDS.iter().filter(|command| is_interactive || !command.is_prompt_only);
     let matches: Vec<_> =
         known.clone().filter(|command| !typed.is_empty() && command.name.starts_with(typed)).collect();
@@ -251,6 +251,6 @@ fn parse(typed: &str, arguments: &[String], is_interactive: bool) -> Result<&'st
 }
 
 fn print_usage(command: &KafkaCommand, console: &mut Console<'_>) -> io::Result<()> {
-    let usage = format!("{} {}", command.name, command.arguments);
+    let usage = format!("{} {}", command.name, command.argument_syntax);
     writeln!(console.out, "{}: {}\n\nusage: {}", command.name, command.about, usage.trim_end())
 }

@@ -45,7 +45,7 @@ fn is_ended_by_space(line: &str, token: &Token) -> bool {
 }
 
 /// What the word after these tokens is.
-pub(super) fn target(before: &[String]) -> CompletionTarget {
+pub(super) fn classify_next_token(before: &[String]) -> CompletionTarget {
     match before {
         [] => CompletionTarget::Command,
         [man] if man == "man" => CompletionTarget::Command,
@@ -57,7 +57,7 @@ pub(super) fn target(before: &[String]) -> CompletionTarget {
 }
 
 /// Completes a file name.
-pub(super) fn files(line: &str) -> Candidates {
+pub(super) fn file_candidates(line: &str) -> Candidates {
     let found = FilenameCompleter::new().complete_path(line, line.len());
     let (from, pairs) = found.unwrap_or_default();
     let text = |pair: Pair| (pair.display, pair.replacement);
@@ -71,7 +71,7 @@ pub(crate) fn matching_names<'n>(names: impl Iterator<Item = &'n str>, prefix: &
 }
 
 /// Completes a flag or its value.
-pub(crate) fn arguments(program: &clap::Command, before: &[String], last: &str, from: usize) -> Candidates {
+pub(crate) fn argument_candidates(program: &clap::Command, before: &[String], last: &str, from: usize) -> Candidates {
     let Some(command) = before.first().and_then(|name| program.find_subcommand(name)) else {
         return Candidates::default();
     };
@@ -89,7 +89,7 @@ pub(crate) fn arguments(program: &clap::Command, before: &[String], last: &str, 
 }
 
 /// Completes a tree path.
-pub(crate) fn tree_entries(cwd: WorkingDir<'_>, path: &str, from: usize) -> Candidates {
+pub(crate) fn tree_path_candidates(cwd: WorkingDir<'_>, path: &str, from: usize) -> Candidates {
     let (dir, name) = split_partial_path(path);
     let mut nodes = cwd.tree.find(&cwd.absolute(dir));
     let node = match (nodes.pop(), nodes.pop()) {
@@ -101,13 +101,13 @@ pub(crate) fn tree_entries(cwd: WorkingDir<'_>, path: &str, from: usize) -> Cand
 
 /// The names in the typed directory that have this prefix.
 pub(super) fn entry_candidates(matching: Completions, dir: &str, from: usize, typed: fn(&str) -> String) -> Candidates {
-    let omitted = matching.total - matching.matches.len();
+    let omitted = matching.total - matching.first_matches.len();
     let candidate = |(name, is_directory): &(String, bool)| {
         let slash = if *is_directory { "/" } else { "" };
         let end = if matching.total == 1 && !is_directory { " " } else { slash };
         (format!("{}{slash}", quote(name)), format!("{dir}{}{end}", typed(name)))
     };
-    let mut list: Vec<_> = matching.matches.iter().map(candidate).collect();
+    let mut list: Vec<_> = matching.first_matches.iter().map(candidate).collect();
     if omitted > 0 {
         let shown = format!("... and {omitted} more");
         list.push((shown, format!("{dir}{}", matching.common_prefix)));
@@ -168,7 +168,7 @@ mod tests {
             ("nothing ", ""),
         ] {
             let (before, from, last) = split_last_token(&tokens::split_keeping_quotes(line), line);
-            let found = arguments(&program, &before, &last, from);
+            let found = argument_candidates(&program, &before, &last, from);
             let found: Vec<&str> = found.list.iter().map(|(_, typed)| &**typed).collect();
             assert_eq!(found.join("|"), expected, "{line}");
         }

@@ -75,7 +75,7 @@ pub(crate) fn run(args: &ShellArgs, global: &GlobalArgs, console: &mut Console<'
         )));
     }
     let state = read_as_kafka_shell(log);
-    let mut shell = KafkaShell::new(KafkaShellTree::new(Tree::new(&state, global.secrets())), tokens.is_empty());
+    let mut shell = KafkaShell::new(KafkaShellTree::new(Tree::new(&state, global.secrets_mode())), tokens.is_empty());
     console.paint = Paint::new(false);
     if tokens.is_empty() {
         writeln!(console.out, "Loading...\nStarting...\n[ Kafka Metadata Shell ]")?;

@@ -45,7 +45,7 @@ impl<'a> NativeShell<'a> {
     }
 
     fn tree(&self) -> Tree<'a> {
-        Tree::new(self.state, self.global.secrets())
+        Tree::new(self.state, self.global.secrets_mode())
     }
 
     fn command_names(&self) -> Vec<&str> {
@@ -56,7 +56,7 @@ impl<'a> NativeShell<'a> {
 
     fn cd(&mut self, target: &[String], console: &mut Console<'_>) -> LineResult {
         let tree = self.tree();
-        let (nodes, is_missing) = WorkingDir { tree, path: &self.cwd }.resolve(target, "/", console);
+        let (nodes, is_missing) = WorkingDir { tree, path: &self.cwd }.find_or_report_missing(target, "/", console);
         let mut status = LineStatus::from_failed(is_missing);
         for node in nodes {
             let path = tree.path(&node);
@@ -133,7 +133,7 @@ impl<'a> NativeShell<'a> {
             Some(Command::Tree(command)) => {
                 let reread =
                     (!global.reads_same_state(self.global)).then(|| global.read_state(&self.path)).transpose()?;
-                let tree = Tree::new(reread.as_ref().unwrap_or(self.state), global.secrets());
+                let tree = Tree::new(reread.as_ref().unwrap_or(self.state), global.secrets_mode());
                 command.show(WorkingDir { tree, path: &self.cwd }, console)?
             }
             Some(command) => command.run(&global, console)?.is_unanswered,
@@ -183,13 +183,13 @@ impl Interpreter for NativeShell<'_> {
 
     fn complete(&self, line: &str) -> Candidates {
         let (before, from, last) = complete::split_last_token(&tokens::split_keeping_quotes(line), line);
-        match complete::target(&before) {
+        match complete::classify_next_token(&before) {
             CompletionTarget::Command => complete::matching_names(self.command_names().into_iter(), &last, from),
             CompletionTarget::TreePath => {
-                complete::tree_entries(WorkingDir { tree: self.tree(), path: &self.cwd }, &last, from)
+                complete::tree_path_candidates(WorkingDir { tree: self.tree(), path: &self.cwd }, &last, from)
             }
-            CompletionTarget::File => complete::files(line),
-            CompletionTarget::Other => complete::arguments(&self.command, &before, &last, from),
+            CompletionTarget::File => complete::file_candidates(line),
+            CompletionTarget::Other => complete::argument_candidates(&self.command, &before, &last, from),
         }
     }
 }

@@ -89,7 +89,7 @@ pub(super) fn split_keeping_quotes(line: &str) -> Vec<Token> {
 
 /// Splits as the prompt of Kafka's shell does (`DefaultParser` of JLine): quotes of both kinds and
 /// backslashes are taken away before a command sees the word.
-pub(super) fn split_kafka(line: &str) -> Vec<Token> {
+pub(super) fn split_like_kafka_shell(line: &str) -> Vec<Token> {
     let mut tokens = Vec::new();
     let mut rest = line.char_indices().peekable();
     while let Some(&(start, first)) = rest.peek() {
@@ -166,10 +166,10 @@ mod tests {
     #[test]
     fn kafka_prompt_removes_quotes_and_backslashes() {
         assert_eq!(
-            into_texts(split_kafka(r#"cat "/image/p" '/image/prov'enance prov\enance "#)),
+            into_texts(split_like_kafka_shell(r#"cat "/image/p" '/image/prov'enance prov\enance "#)),
             ["cat", "/image/p", "/image/provenance", "provenance"]
         );
-        assert_eq!(into_texts(split_kafka("''")), [""]);
+        assert_eq!(into_texts(split_like_kafka_shell("''")), [""]);
     }
 
     #[test]

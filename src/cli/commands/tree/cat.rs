@@ -1,12 +1,12 @@
 //! `cat`: the fields of tree entries.
 
-use super::entries::{EntryArgs, NodeJson, WorkingDir, node_writer, note};
+use super::entries::{EntryArgs, NodeJson, WorkingDir, begin_node_rows, listing_note};
 use crate::base::text::escape;
 use crate::cli::exit_status::Failure;
 use crate::cli::output::console::{Console, Tone};
 use crate::model::{DerivedState, Id};
 use crate::query::tree::Node;
-use crate::render::details;
+use crate::render::details_page;
 use crate::render::formats::rows::RowFormat;
 use clap::{Args, ValueEnum};
 
@@ -49,13 +49,13 @@ enum CatFormat {
 pub(super) fn show(args: &CatArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
     let tree = &cwd.tree;
     let derived = DerivedState::new(tree.state()).with_full_replay();
-    let (nodes, mut failed) = cwd.resolve(&args.entries.nodes, ".", console);
+    let (nodes, mut failed) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
     let format = if args.format == CatFormat::Json { RowFormat::Json } else { RowFormat::Jsonl };
-    let mut rows = node_writer(format, console.out)?;
+    let mut rows = begin_node_rows(format, console.out)?;
     let mut separator = "";
     for node in &nodes {
         let path = tree.path(node);
-        let kafka_text = (args.format == CatFormat::Kafka).then(|| tree.kafka_text(node));
+        let kafka_text = (args.format == CatFormat::Kafka).then(|| tree.metadata_shell_text(node));
         if let Some(Some(text)) = kafka_text {
             console.write_kafka_text(&text)?;
         } else if is_directory_without_fields(node) || (kafka_text.is_some() && node.is_directory()) {
@@ -67,15 +67,15 @@ pub(super) fn show(args: &CatArgs, cwd: WorkingDir<'_>, console: &mut Console<'_
                 writeln!(console.err, "kraftlens: {path} is not in Kafka's tree, so it has no text in Kafka's format");
             failed = true;
         } else if args.format == CatFormat::Text {
-            writeln!(console.out, "{separator}{}", console.paint.text(Tone::Heading, &path))?;
+            writeln!(console.out, "{separator}{}", console.paint.colorize(Tone::Heading, &path))?;
             separator = "\n";
             // The fields of topics and nodes say more than their note.
             let is_described = matches!(node.object_id(), Some(Id::Topic(_) | Id::Broker(_) | Id::Controller(_)));
-            if let Some((tone, note)) = note(tree, node).filter(|_| !is_described) {
+            if let Some((tone, note)) = listing_note(tree, node).filter(|_| !is_described) {
                 let reason = tree.offline_reason(node).map_or_else(String::new, |reason| format!(": {reason}"));
-                writeln!(console.out, "  {}", console.paint.text(tone, format_args!("{}{reason}", escape(&note))))?;
+                writeln!(console.out, "  {}", console.paint.colorize(tone, format_args!("{}{reason}", escape(&note))))?;
             }
-            console.show(&details(tree, node, &derived, args.verbose))?;
+            console.show(&details_page(tree, node, &derived, args.verbose))?;
         } else {
             let fields = Some(tree.fields(node, &derived));
             rows.write(&NodeJson { fields, ..NodeJson::new(tree, node, &path) }, console.out)?;

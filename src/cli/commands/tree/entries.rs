@@ -63,7 +63,7 @@ impl<'a> NodeJson<'a> {
             path,
             kind: node.object_id().map(|id| id.kind().name()),
             directory: node.is_directory(),
-            note: note(tree, node).map(|(_, note)| note),
+            note: listing_note(tree, node).map(|(_, note)| note),
             fields: None,
             children: None,
         }
@@ -71,7 +71,7 @@ impl<'a> NodeJson<'a> {
 }
 
 /// Starts the output of [`NodeJson`] rows.
-pub(super) fn node_writer(format: RowFormat, out: &mut dyn Write) -> io::Result<RowWriter> {
+pub(super) fn begin_node_rows(format: RowFormat, out: &mut dyn Write) -> io::Result<RowWriter> {
     RowWriter::begin(format, (&(), "nodes"), "path,kind,directory,note", out)
 }
 
@@ -120,7 +120,12 @@ impl<'a> WorkingDir<'a> {
 
     /// The nodes that the arguments name by path or as objects, or else those of `default`. An argument without a match
     /// is reported on stderr and sets the returned flag.
-    pub(crate) fn resolve(&self, arguments: &[String], default: &str, console: &mut Console<'_>) -> (Vec<Node>, bool) {
+    pub(crate) fn find_or_report_missing(
+        &self,
+        arguments: &[String],
+        default: &str,
+        console: &mut Console<'_>,
+    ) -> (Vec<Node>, bool) {
         let (mut found, mut is_missing) = (Vec::new(), false);
         for argument in arguments.iter().map(String::as_str).chain(arguments.is_empty().then_some(default)) {
             let path = self.absolute(argument);
@@ -144,7 +149,7 @@ impl<'a> WorkingDir<'a> {
 
 /// The note next to a name in a listing: anything that needs attention, or a description of an ignored file or a
 /// problem.
-pub(crate) fn note(tree: &Tree<'_>, node: &Node) -> Option<(Tone, String)> {
+pub(crate) fn listing_note(tree: &Tree<'_>, node: &Node) -> Option<(Tone, String)> {
     // Skip plain directories, whose notes only count their contents.
     node.object_id()?;
     let note = tree.annotation(node);

@@ -1,14 +1,14 @@
 //! `find`: the paths of nodes.
 
-use super::entries::{ListingArgs, NodeJson, WorkingDir, node_writer, walk};
+use super::entries::{ListingArgs, NodeJson, WorkingDir, begin_node_rows, walk};
 use crate::cli::exit_status::Failure;
 use crate::cli::output::console::Console;
 use crate::render::formats::rows::RowFormat;
 
 pub(super) fn show(args: &ListingArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
     let tree = &cwd.tree;
-    let (nodes, failed) = cwd.resolve(&args.entries.nodes, ".", console);
-    let mut rows = node_writer(args.format, console.out)?;
+    let (nodes, failed) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
+    let mut rows = begin_node_rows(args.format, console.out)?;
     for node in &nodes {
         walk(tree, node, &mut tree.path(node), &mut |node, path| match args.format {
             RowFormat::Text => writeln!(console.out, "{path}"),

@@ -1,6 +1,6 @@
 //! `ls`: the names in a directory of nodes.
 
-use super::entries::{ListingArgs, NodeJson, WorkingDir, node_writer, note};
+use super::entries::{ListingArgs, NodeJson, WorkingDir, begin_node_rows, listing_note};
 use crate::cli::exit_status::Failure;
 use crate::cli::output::console::Console;
 use crate::cli::output::listing::{ListingEntry, write_listing};
@@ -9,9 +9,9 @@ use crate::render::formats::rows::RowFormat;
 
 pub(super) fn show(args: &ListingArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
     let tree = &cwd.tree;
-    let (nodes, failed) = cwd.resolve(&args.entries.nodes, ".", console);
+    let (nodes, failed) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
     if args.format == RowFormat::Text {
-        let entry = |name, node: &Node| ListingEntry { name, note: note(tree, node) };
+        let entry = |name, node: &Node| ListingEntry { name, note: listing_note(tree, node) };
         let (dirs, leaves): (Vec<_>, Vec<_>) = nodes.iter().partition(|node| node.is_directory());
         let leaves: Vec<_> = leaves.into_iter().map(|node| entry(tree.name(node), node)).collect();
         let dirs = dirs.into_iter().map(|dir| {
@@ -21,7 +21,7 @@ pub(super) fn show(args: &ListingArgs, cwd: WorkingDir<'_>, console: &mut Consol
         write_listing(&leaves, dirs, |name| if name == "/" { name.into() } else { quote(name) }, console)?;
         return Ok(failed);
     }
-    let mut rows = node_writer(args.format, console.out)?;
+    let mut rows = begin_node_rows(args.format, console.out)?;
     for node in &nodes {
         let path = tree.path(node);
         if !node.is_directory() {

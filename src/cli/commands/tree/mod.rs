@@ -47,7 +47,7 @@ impl TreeCommand {
 
     pub(super) fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
         let state = global.leak_on_exit(global.read_state(&self.entry_args().path)?);
-        let is_unanswered = self.show(WorkingDir::root(Tree::new(&state, global.secrets())), console)?;
+        let is_unanswered = self.show(WorkingDir::root(Tree::new(&state, global.secrets_mode())), console)?;
         Ok(Outcome { is_unanswered, ..Outcome::new(state.defects()) })
     }
 

@@ -72,7 +72,8 @@ pub(super) fn show(args: &TreeArgs, cwd: WorkingDir<'_>, console: &mut Console<'
         }
         _ => {}
     }
-    let (nodes, failed) = cwd.resolve(&args.entries.nodes, if cwd.path == "/" { "/image" } else { "." }, console);
+    let (nodes, failed) =
+        cwd.find_or_report_missing(&args.entries.nodes, if cwd.path == "/" { "/image" } else { "." }, console);
     match args.format {
         TreeFormat::KafkaJsonl => {
             tree.for_each_kafka_line(&mut |line| writeln!(console.out, "{line}").map_err(Failure::Write))?
@@ -157,16 +158,16 @@ impl<'a> TextWriter<'a> {
     fn write_heading(&self, child: &Child, depth: usize, out: &mut String) {
         indent(depth, out);
         if self.paint.is_enabled() {
-            out.push_str(&self.paint.text(Tone::Heading, quote(&child.name)));
+            out.push_str(&self.paint.colorize(Tone::Heading, quote(&child.name)));
         } else {
             out.push_str(&quote(&child.name));
         }
         out.push(':');
         // A partition's fields already show what its note would.
         if !matches!(child.node, Node::Partition(..) | Node::TopicField(..))
-            && let Some((tone, note)) = entries::note(&self.tree, &child.node)
+            && let Some((tone, note)) = entries::listing_note(&self.tree, &child.node)
         {
-            out.push_str(&format!("  ({})", self.paint.text(tone, Escaped(&note))));
+            out.push_str(&format!("  ({})", self.paint.colorize(tone, Escaped(&note))));
         }
     }
 
@@ -205,7 +206,7 @@ impl<'a> TextWriter<'a> {
             let line_start = out.len();
             indent(depth, out);
             if self.paint.is_enabled() {
-                out.push_str(&self.paint.text(Tone::Heading, partition.id()));
+                out.push_str(&self.paint.colorize(Tone::Heading, partition.id()));
             } else {
                 out.number(partition.id());
             }
@@ -276,7 +277,7 @@ fn indent(depth: usize, out: &mut String) {
 fn write_kafka_tree(tree: &Tree<'_>, node: &Node, depth: usize, console: &mut Console<'_>) -> io::Result<()> {
     let blanks = INDENT.repeat(depth);
     if !node.is_directory() {
-        let text = tree.kafka_text(node).unwrap_or_default();
+        let text = tree.metadata_shell_text(node).unwrap_or_default();
         for line in text.split('\n') {
             console.write_kafka_text(&format!("{blanks}{line}"))?;
         }
@@ -290,7 +291,7 @@ fn write_kafka_tree(tree: &Tree<'_>, node: &Node, depth: usize, console: &mut Co
 }
 
 fn write_rows(tree: &Tree<'_>, nodes: &[Node], format: RowFormat, out: &mut dyn Write) -> io::Result<()> {
-    let mut rows = entries::node_writer(format, out)?;
+    let mut rows = entries::begin_node_rows(format, out)?;
     let derived = DerivedState::new(tree.state());
     for node in nodes {
         entries::walk(tree, node, &mut tree.path(node), &mut |node, path| {

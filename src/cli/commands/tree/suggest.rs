@@ -61,8 +61,8 @@ fn nearest_path(tree: &Tree<'_>, path: &str) -> Option<String> {
     if let Some(node) = tree.find(&below_image).first() {
         return Some(tree.path(node));
     }
-    let (parent, Component::Quoted(name) | Component::Unquoted(name)) = tree.first_missing_part(path)?;
+    let (parent, Component::Quoted(name) | Component::Unquoted(name)) = tree.first_missing_component(path)?;
     let mut found = tree.path(&parent);
-    push_component(&mut found, &tree.nearest_child(&parent, &name, usize::MAX)?);
+    push_component(&mut found, &tree.most_similar_child_name(&parent, &name, usize::MAX)?);
     Some(found)
 }

@@ -1,6 +1,6 @@
 use super::stale_broker::is_stale_broker;
 use super::stalled_reassignments::find_stalled_reassignments;
-use super::stopping_broker::stops_while_others_serve;
+use super::stopping_broker::is_shutdown_an_outage;
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("broker-down", Severity::Warning, Check::State(check), {
@@ -52,11 +52,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             format!("{state}; {}", describe_impact(placement)),
         );
     }
-    let offline = down.iter().filter_map(|(_, placement, _)| placement.first_offline);
+    let offline = down.iter().filter_map(|(_, placement, _)| placement.first_offline_waiting);
     let offline = offline.min_by_key(|PartitionName(topic, id)| (topic.name(), *id));
     let all = context.down_broker_impact;
     violations.add_consequence(ConsequenceKind::Offline, all.offline, offline.map(|name| name.to_string()));
-    violations.add_replica_shortage(all);
+    violations.add_isr_consequences(all);
     // Kafka 3.x lets a broker register again while it still leads.
     let starting = down.iter().filter(|(broker, ..)| is_starting(context, broker));
     violations.add_consequence(ConsequenceKind::LeaderDown, starting.map(|(_, own, _)| own.leaderships).sum(), None);
@@ -72,7 +72,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     };
     if is_expected || brokers.clone().all(|broker| broker.fenced && is_only_in_snapshot(broker)) {
         let is_outage =
-            down.iter().any(|(broker, own, _)| own.offline > 0 && stops_while_others_serve(context, broker));
+            down.iter().any(|(broker, own, _)| own.offline_waiting > 0 && is_shutdown_an_outage(context, broker));
         violations.set_severity(if is_outage { Severity::Warning } else { Severity::Info });
     } else if all.offline > 0 || all.under_min_isr > 0 {
         violations.set_severity(Severity::Error);
@@ -95,7 +95,7 @@ fn describe_state(context: &Context<'_>, broker: &Broker, starting: bool) -> (&'
         && context.log().origin(fenced_by).is_some_and(|origin| !origin.in_snapshot);
     match (starting, has_registered) {
         (true, _) => ("is ", format!("starting {}", context.format_since(fenced_by))),
-        (false, true) => ("", format!("has not come up since it registered {}", context.format_time(fenced_by))),
+        (false, true) => ("", format!("has not come up since it registered {}", context.format_at(fenced_by))),
         (false, false) => ("is ", format!("down {}", context.format_since(fenced_by))),
     }
 }
@@ -135,7 +135,8 @@ fn add_fixes(context: &Context<'_>, ids: &[i32], offline: Option<PartitionName<'
     let is_only_one = view.elr.len() < 2;
     let when = if is_only_one { "if a disk is lost" } else { "if all disks are lost" };
     let fix = if alive {
-        let election = context.command(AdminCommand::ElectUnclean { topic: topic.name().to_string(), partition: id });
+        let election =
+            context.admin_command(AdminCommand::ElectUnclean { topic: topic.name().to_string(), partition: id });
         Fix::new("elect another replica, which loses any records it lacks").command(election)
     } else if partition.replica_count() > 1 {
         Fix::new(format!(
@@ -197,7 +198,7 @@ fn is_restarting(
 
 /// Describes the effect of the broker's absence on partitions.
 fn describe_impact(placement: &BrokerPlacement<'_>) -> String {
-    let offline = placement.first_offline.map(|name| match placement.offline {
+    let offline = placement.first_offline_waiting.map(|name| match placement.offline_waiting {
         1 => format!("{name} is offline"),
         many => format!("{} partitions are offline, the first is {name}", Thousands(many)),
     });

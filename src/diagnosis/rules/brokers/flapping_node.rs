@@ -24,7 +24,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let controllers = context.image().cluster().controllers();
     for (node, flapping) in context.activity().flapping_nodes() {
         let (id, record) = match node.role {
-            NodeRole::Broker => (Id::Broker(node.id), context.registration(node.id)),
+            NodeRole::Broker => (Id::Broker(node.id), context.broker_registration(node.id)),
             NodeRole::Controller => (Id::Controller(node.id), controllers.get(&node.id).map(|c| c.registration)),
         };
         violations.add(id.clone(), record, describe(node, &flapping));

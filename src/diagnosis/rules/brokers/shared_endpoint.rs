@@ -34,7 +34,7 @@ impl AddressOwners {
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
-    violations.add_replica_shortage(context.shared_address_impact);
+    violations.add_isr_consequences(context.shared_address_impact);
     if context.shared_address_impact.under_replicated > 0 {
         violations.set_severity(Severity::Error);
     }
@@ -43,7 +43,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut owners = AddressOwners::default();
     let mut sharing = BTreeSet::new();
     for broker in brokers {
-        let addresses = image.records().addresses(broker.registration).into_iter();
+        let addresses = image.records().listener_addresses(broker.registration).into_iter();
         let node = (broker.id, broker.registration);
         if let Some((address, (other, since))) = owners.claim(node, addresses) {
             let since = context.format_since(since);
@@ -77,7 +77,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     // In a static quorum, only registrations contain addresses. Those of former voters do not matter.
     let voters = image.quorum().voter_ids();
     for controller in image.cluster().controllers().values().filter(|node| voters.contains(&NodeId(node.id))) {
-        let addresses = image.records().addresses(controller.registration).into_iter();
+        let addresses = image.records().listener_addresses(controller.registration).into_iter();
         let node = (controller.id, controller.registration);
         if let Some((address, (other, since))) = owners.claim(node, addresses) {
             let since = context.format_since(since);
@@ -104,7 +104,7 @@ fn add_broker_fixes(context: &Context<'_>, ids: &[i32], violations: &mut Violati
                 "move the replicas of broker {} with kafka-reassign-partitions.sh, then unregister it",
                 join_and(&down)
             );
-            let unregister = context.command(AdminCommand::UnregisterBroker(NodeId(*first)));
+            let unregister = context.admin_command(AdminCommand::UnregisterBroker(NodeId(*first)));
             violations.add_fix(Fix::new(gone).when("if it is gone").command(unregister));
             violations.add_fix_when("if all are in use", separate);
         }

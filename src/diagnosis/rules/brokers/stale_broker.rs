@@ -29,7 +29,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     // Otherwise broker-down counts these partitions.
     if !is_any_down {
-        violations.add_replica_shortage(context.down_broker_impact);
+        violations.add_isr_consequences(context.down_broker_impact);
         if context.down_broker_impact.under_min_isr > 0 && !with_replicas.is_empty() {
             violations.set_severity(Severity::Error);
         }

@@ -29,7 +29,7 @@ pub(super) fn describe_leaderships(placement: &BrokerPlacement<'_>) -> String {
 
 /// Whether a broker began its controlled shutdown a while ago, and others still serve clients. Partitions that wait for
 /// it are then an outage. For a few seconds that is how every cluster looks that is being shut down.
-pub(super) fn stops_while_others_serve(context: &Context<'_>, broker: &Broker) -> bool {
+pub(super) fn is_shutdown_an_outage(context: &Context<'_>, broker: &Broker) -> bool {
     const MIN_OUTAGE_MS: i64 = 60_000;
     broker.in_controlled_shutdown
         && context.uptime_ms_since(broker.shutdown_record) >= MIN_OUTAGE_MS
@@ -45,9 +45,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     if !context.has_fenced_broker() {
         violations.add_consequence(ConsequenceKind::Offline, context.down_broker_impact.offline, None);
-        violations.add_replica_shortage(context.down_broker_impact);
+        violations.add_isr_consequences(context.down_broker_impact);
         if context.down_broker_impact.offline > 0
-            && context.registered_brokers().any(|broker| stops_while_others_serve(context, broker))
+            && context.registered_brokers().any(|broker| is_shutdown_an_outage(context, broker))
         {
             violations.set_severity(Severity::Warning);
         }

@@ -30,6 +30,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     if !context.has_fenced_broker() {
         violations.add_consequence(ConsequenceKind::Offline, context.down_broker_impact.offline, None);
-        violations.add_replica_shortage(context.down_broker_impact);
+        violations.add_isr_consequences(context.down_broker_impact);
     }
 }

@@ -46,16 +46,16 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
         if id >= 0 && context.brokers.state(id) == BrokerState::Unregistered {
             violations.add(Id::Broker(id), None, describe(placement));
             led += placement.leaderships;
-            if placement.offline > 0 {
+            if placement.offline_waiting > 0 {
                 ids.push(id);
-                offline += placement.offline;
-                first = first.or(placement.first_offline);
+                offline += placement.offline_waiting;
+                first = first.or(placement.first_offline_waiting);
             }
         }
     }
     violations.add_consequence(ConsequenceKind::LeaderDown, led, None);
     if !context.has_fenced_broker() {
-        violations.add_replica_shortage(context.down_broker_impact);
+        violations.add_isr_consequences(context.down_broker_impact);
     }
     let Some(first) = first else { return violations.add_general_advice() };
     violations.add_consequence(ConsequenceKind::Offline, offline, Some(first.to_string()));

@@ -1,5 +1,5 @@
 use crate::diagnosis::rules::framework::*;
-use crate::model::availability::MIN_ISR;
+use crate::model::availability::MIN_ISR_KEY;
 
 pub(crate) const RULE: Rule = rule!("elr-min-isr", Severity::Error, Check::State(check), {
     title: "Settings of min.insync.replicas that conflict with eligible leader replicas",
@@ -20,24 +20,24 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     let mut default = None;
     for (resource, configs) in image.configs().iter().filter(|(r, _)| r.kind == ConfigResourceType::BROKER.0) {
-        let Some(&record) = configs.get(MIN_ISR) else { continue };
+        let Some(&record) = configs.get(MIN_ISR_KEY) else { continue };
         let value = image.config_value(record).unwrap_or_default();
-        let value = context.redact(ConfigResourceType::BROKER, MIN_ISR, &value, record).to_owned();
+        let value = context.redact(ConfigResourceType::BROKER, MIN_ISR_KEY, &value, record).to_owned();
         if resource.name.is_empty() {
             default = Some(value);
             continue;
         }
         let default = default.as_deref().unwrap_or("not set");
         let detail = format!("{value}, but the cluster default is {default}");
-        violations.add(Id::Config(resource.clone(), MIN_ISR.into()), record, detail);
+        violations.add(Id::Config(resource.clone(), MIN_ISR_KEY.into()), record, detail);
     }
     if default.is_none() {
         let resource = ConfigResource { kind: ConfigResourceType::BROKER.0, name: "".into() };
         let detail = "not set, so every node uses its own value";
         let record = image.features().record(ELR_VERSION);
-        violations.add(Id::Config(resource, MIN_ISR.into()), record, detail);
-        let set = AdminCommand::AlterConfigs(ConfigChange::set("brokers", None, MIN_ISR, "2"));
-        violations.add_fix(Fix::new("set a default for the cluster, such as 2").command(context.command(set)));
+        violations.add(Id::Config(resource, MIN_ISR_KEY.into()), record, detail);
+        let set = AdminCommand::AlterConfigs(ConfigChange::set("brokers", None, MIN_ISR_KEY, "2"));
+        violations.add_fix(Fix::new("set a default for the cluster, such as 2").command(context.admin_command(set)));
     }
     let is_per_broker = |id: &Id| matches!(id, Id::Config(resource, _) if !resource.name.is_empty());
     violations.add_fix_per_object(None, |id| delete_config(id).filter(|_| is_per_broker(id)));

@@ -16,7 +16,7 @@ pub(crate) const RULE: Rule = rule!("refused-topic-config", Severity::Error, Che
 });
 
 /// How many topics get a command of their own.
-const MAX_COMMANDS: usize = 5;
+const MAX_TOPICS_WITH_FIX: usize = 5;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
@@ -45,7 +45,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                     controller listener in listeners";
         violations.add_fix(detail);
     }
-    for (topic, keys) in topics.iter().take(MAX_COMMANDS) {
+    for (topic, keys) in topics.iter().take(MAX_TOPICS_WITH_FIX) {
         let change = ConfigChange {
             entity: vec![("topics", Some((*topic).to_owned()))],
             delete: keys.iter().map(|key| (*key).to_owned()).collect(),
@@ -53,9 +53,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             ..ConfigChange::default()
         };
         let action = format!("delete {} of topic {topic}", join_and(keys));
-        violations.add_fix(Fix::new(action).command(context.command(AdminCommand::AlterConfigs(change))));
+        violations.add_fix(Fix::new(action).command(context.admin_command(AdminCommand::AlterConfigs(change))));
     }
-    if let more @ 1.. = topics.len().saturating_sub(MAX_COMMANDS) {
+    if let more @ 1.. = topics.len().saturating_sub(MAX_TOPICS_WITH_FIX) {
         violations.add_fix(format!("the same for {more} more topics"));
     }
 }

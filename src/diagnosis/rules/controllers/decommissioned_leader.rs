@@ -13,7 +13,7 @@ pub(crate) const RULE: Rule = rule!("decommissioned-leader", Severity::Error, Ch
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut led: BTreeMap<i32, Vec<&EpochLeader>> = BTreeMap::new();
-    for leader in context.image().quorum().leaders() {
+    for leader in context.image().quorum().leader_history() {
         led.entry(leader.leader.0).or_default().push(leader);
     }
     let log = context.log();

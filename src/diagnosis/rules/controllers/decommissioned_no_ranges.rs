@@ -14,7 +14,7 @@ pub(crate) const RULE: Rule = rule!("decommissioned-no-ranges", Severity::Warnin
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let controllers = &context.cluster_features().controllers;
     for (id, decommission) in context.decommissions.current() {
-        if let Some(node) = controllers.get(&id).filter(|node| node.ranges.is_empty()) {
+        if let Some(node) = controllers.get(&id).filter(|node| node.supported_ranges.is_empty()) {
             violations.add(Id::Controller(id), node.registration, context.describe_decommission(decommission));
         }
     }

@@ -13,7 +13,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (id, decommission) in
         context.decommissions.iter().filter(|(_, period)| period.last_record != period.first_record)
     {
-        let again = context.format_time(decommission.last_record);
+        let again = context.format_at(decommission.last_record);
         let detail = format!("{}, and again {again}", context.describe_decommission(decommission));
         violations.add(Id::Controller(id), decommission.last_record, detail);
     }

@@ -11,7 +11,7 @@ pub(crate) const RULE: Rule = rule!("decommissioned-while-leading", Severity::Er
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let leaders = context.image().quorum().leaders().iter();
+    let leaders = context.image().quorum().leader_history().iter();
     let leaders: BTreeMap<_, _> = leaders.map(|l| (l.epoch, l.leader.0)).collect();
     for (id, decommission) in context.decommissions.iter() {
         let epoch = context.log().origin(decommission.first_record).map(|o| o.epoch);

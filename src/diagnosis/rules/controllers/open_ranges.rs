@@ -16,7 +16,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         if node.decommissioned || !node.has_unbounded_ranges() {
             continue;
         }
-        let open = node.ranges.iter().filter(|(_, range)| range.1 == i16::MAX);
+        let open = node.supported_ranges.iter().filter(|(_, range)| range.1 == i16::MAX);
         let open = open.map(|(name, (min, max))| format!("{name} {min} to {max}")).join(", ");
         violations.add(Id::Controller(node.id), node.registration, open);
     }

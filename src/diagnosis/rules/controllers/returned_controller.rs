@@ -20,7 +20,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let detail = format!(
             "{}, cleared {} by its registration",
             context.describe_decommission(decommission),
-            context.format_time(end)
+            context.format_at(end)
         );
         violations.add(Id::Controller(id), end, detail);
     }

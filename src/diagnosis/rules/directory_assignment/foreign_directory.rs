@@ -16,7 +16,8 @@ pub(crate) const RULE: Rule = rule!("foreign-directory", Severity::Error, CHECK,
 const CHECK: Check = Check::Partitions {
     is_violated: |partition| partition.has_dir_status(DirectoryStatus::OnOtherBroker),
     describe: |partition| {
-        let on = partition.context.brokers.describe_ids(partition.replicas_in_dir(DirectoryStatus::OnOtherBroker));
+        let on =
+            partition.context.brokers.describe_ids(partition.replicas_with_dir_status(DirectoryStatus::OnOtherBroker));
         (partition.state.last_record(), format!("on broker {on}, in another broker's directory"))
     },
     categories: &[],

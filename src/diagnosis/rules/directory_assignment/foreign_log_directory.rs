@@ -12,7 +12,7 @@ pub(crate) const RULE: Rule = rule!("foreign-log-directory", Severity::Error, Ch
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
-    let Some((node, Some(directory))) = context.identity else {
+    let Some((node, Some(directory))) = context.node_and_directory_id else {
         return;
     };
     for broker in image.cluster().brokers().values().filter(|broker| broker.id != node.0) {

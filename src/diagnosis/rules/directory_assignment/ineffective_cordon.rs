@@ -17,7 +17,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let level = context.image().features().metadata_version();
     let Some((level, _)) = level.filter(|(level, _)| *level < CORDONED_DIRECTORIES) else { return };
     for broker in context.registered_brokers() {
-        if let Some((Some(value), record)) = context.broker_config_value(broker.id, CORDON_KEY)
+        if let Some((Some(value), record)) = context.redacted_broker_config(broker.id, CORDON_KEY)
             && !value.is_empty()
         {
             let detail = format!("{CORDON_KEY}={value}, at metadata.version {}", MetadataVersionText(level));

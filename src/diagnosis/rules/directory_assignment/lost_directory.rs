@@ -16,7 +16,7 @@ pub(crate) const RULE: Rule = rule!("lost-directory", Severity::Error, CHECK, {
 const CHECK: Check = Check::Partitions {
     is_violated: |partition| partition.has_dir_status(DirectoryStatus::Lost),
     describe: |partition| {
-        let on = partition.context.brokers.describe_ids(partition.replicas_in_dir(DirectoryStatus::Lost));
+        let on = partition.context.brokers.describe_ids(partition.replicas_with_dir_status(DirectoryStatus::Lost));
         (partition.state.last_record(), format!("lost on broker {on}"))
     },
     categories: &[(ConsequenceKind::Offline, |partition| partition.state.is_offline())],

@@ -18,8 +18,8 @@ pub(crate) const RULE: Rule = rule!("removed-directory", Severity::Error, CHECK,
 const CHECK: Check = Check::Partitions {
     is_violated: |partition| partition.has_dir_status(DirectoryStatus::Removed),
     describe: |partition| {
-        let on = partition.context.brokers.describe_ids(partition.replicas_in_dir(DirectoryStatus::Removed));
-        let detail = match partition.replicas_in_dir(DirectoryStatus::Removed).count() {
+        let on = partition.context.brokers.describe_ids(partition.replicas_with_dir_status(DirectoryStatus::Removed));
+        let detail = match partition.replicas_with_dir_status(DirectoryStatus::Removed).count() {
             1 => format!("on broker {on}, which has no such directory"),
             _ => format!("on brokers {on}, which have no such directories"),
         };

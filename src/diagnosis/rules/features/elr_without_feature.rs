@@ -38,6 +38,6 @@ fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     let upgrade = AdminCommand::UpdateFeatures(UpgradeType::Upgrade, vec![(ELR_VERSION.to_owned(), 1)]);
     violations.add_fix("bring the partitions back into their ISR before a controller restarts");
     violations.add_fix(
-        Fix::new("turn the feature on again").when("if that is not possible").command(context.command(upgrade)),
+        Fix::new("turn the feature on again").when("if that is not possible").command(context.admin_command(upgrade)),
     );
 }

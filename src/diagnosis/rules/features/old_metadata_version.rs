@@ -12,14 +12,18 @@ pub(crate) const RULE: Rule = rule!("old-metadata-version", Severity::Warning, C
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let level = context.image().features().metadata_version();
     if let Some((level, record)) = level.filter(|(level, _)| *level < levels::MIN_LEVEL_FOR_4X) {
-        if context.overrides.release.is_some_and(|release| level < levels::lowest_supported_level(release)) {
+        if context
+            .overrides
+            .active_controller_release
+            .is_some_and(|release| level < levels::lowest_supported_level(release))
+        {
             violations.set_severity(Severity::Error);
         }
         let version = MetadataVersionText(level);
         violations.set_summary_if_one(format!("no node of Kafka 4.x starts on metadata.version {version}"));
         let detail = format!("{version} {}", context.format_since(record));
         violations.add(Id::Feature(METADATA_VERSION.into()), record, detail);
-        let upgrade = context.command(AdminCommand::UpgradeMetadata { release: "3.9".to_owned() });
+        let upgrade = context.admin_command(AdminCommand::UpgradeMetadataVersion { release: "3.9".to_owned() });
         violations
             .add_fix(Fix::new("raise it while all nodes run Kafka 3.9, before you upgrade to 4.x").command(upgrade));
     }

@@ -17,18 +17,18 @@ pub(crate) const RULE: Rule = rule!("unsupported-feature", Severity::Warning, Ch
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let nodes = context.cluster_features();
     if let (Some(release), Some((level, record))) =
-        (context.overrides.release, context.image().features().metadata_version())
+        (context.overrides.active_controller_release, context.image().features().metadata_version())
         && let Some(needed) = levels::first_production_release(level).filter(|needed| *needed > release)
     {
         let version = MetadataVersionText(level);
         violations.set_summary_if_one(format!("Kafka {release} does not start on metadata.version {version}"));
-        violations.add(Id::Feature(METADATA_VERSION.into()), record, format!("raised {}", context.format_time(record)));
+        violations.add(Id::Feature(METADATA_VERSION.into()), record, format!("raised {}", context.format_at(record)));
         violations.set_severity(Severity::Error);
         return violations.add_fix(format!("start the nodes with Kafka {needed} or later"));
     }
     let brokers = nodes.brokers.values().map(|m| (Id::Broker(m.id), m));
     let controllers = nodes.controllers.values();
-    let controllers = controllers.filter(|m| nodes.checks_controllers() && !m.decommissioned);
+    let controllers = controllers.filter(|m| nodes.checks_controller_ranges() && !m.decommissioned);
     let controllers = controllers.map(|m| (Id::Controller(m.id), m));
     for (id, node) in brokers.chain(controllers) {
         // kraft.version is decided by the voters, not by registrations.
@@ -53,7 +53,7 @@ fn describe_mismatch(node: &RegisteredNode, name: &str, level: i16) -> Option<St
     // A registration that omits a feature of its release was not written by Kafka and proves nothing.
     let release = levels::first_production_release(node.range(METADATA_VERSION).1);
     let knows = release.and_then(|release| features::supported_range(name, release));
-    if !node.ranges.contains_key(name) && knows.is_some() {
+    if !node.supported_ranges.contains_key(name) && knows.is_some() {
         return None;
     }
     let level = match name {

@@ -221,7 +221,7 @@ impl<'a> Acls<'a> {
                     patterns.push(more);
                 }
             }
-            patterns.retain(|resource_pattern| index.patterns.contains_key(resource_pattern));
+            patterns.retain(|resource_pattern| index.pattern_ids.contains_key(resource_pattern));
             for acl in group {
                 found.extend(index.find_covering(acl, &patterns).map(|by| RedundantAcl { acl, covered_by: by }));
             }
@@ -239,8 +239,8 @@ fn resource_pattern<'a>(acl: &Acl<'a>) -> ResourcePattern<'a> {
 
 /// ACLs indexed by all their fields, with strings interned.
 struct AclIndex<'a, 'l> {
-    patterns: HashMap<ResourcePattern<'a>, u32>,
-    strings: HashMap<Text<'a>, u32>,
+    pattern_ids: HashMap<ResourcePattern<'a>, u32>,
+    string_ids: HashMap<Text<'a>, u32>,
     acls: HashMap<(u32, u32, u32, i8, i8), &'l Acl<'a>>,
 }
 
@@ -253,11 +253,11 @@ fn intern<K: std::hash::Hash + Eq>(numbers: &mut HashMap<K, u32>, key: K) -> u32
 impl<'a, 'l> AclIndex<'a, 'l> {
     fn new(all: &'l [Acl<'a>]) -> Self {
         let mut index =
-            Self { patterns: HashMap::new(), strings: HashMap::new(), acls: HashMap::with_capacity(all.len()) };
+            Self { pattern_ids: HashMap::new(), string_ids: HashMap::new(), acls: HashMap::with_capacity(all.len()) };
         for acl in all {
-            let resource_pattern = intern(&mut index.patterns, resource_pattern(acl));
-            let principal = intern(&mut index.strings, acl.principal);
-            let host = intern(&mut index.strings, acl.host);
+            let resource_pattern = intern(&mut index.pattern_ids, resource_pattern(acl));
+            let principal = intern(&mut index.string_ids, acl.principal);
+            let host = intern(&mut index.string_ids, acl.host);
             let key = (resource_pattern, principal, host, acl.operation.0, acl.permission.0);
             index.acls.entry(key).or_insert(acl);
         }
@@ -270,11 +270,11 @@ impl<'a, 'l> AclIndex<'a, 'l> {
             let any = Text::new(any);
             let any = (any != own).then_some(any);
             let both = [Some(own), any].into_iter().flatten();
-            both.filter_map(|text| self.strings.get(&text).copied())
+            both.filter_map(|text| self.string_ids.get(&text).copied())
         };
         for permission in [Permission::DENY, Permission::ALLOW] {
             for &operation in covering_operations(acl, permission) {
-                for &resource_pattern in patterns.iter().filter_map(|pattern| self.patterns.get(pattern)) {
+                for &resource_pattern in patterns.iter().filter_map(|pattern| self.pattern_ids.get(pattern)) {
                     for principal in own_or_wildcard(acl.principal, WILDCARD_PRINCIPAL) {
                         for host in own_or_wildcard(acl.host, WILDCARD) {
                             let key = (resource_pattern, principal, host, operation.0, permission.0);

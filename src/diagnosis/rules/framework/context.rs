@@ -41,9 +41,9 @@ pub struct Context<'a> {
     /// Which topics allow unclean leader election.
     pub unclean_elections: UncleanElectionPolicy<'a>,
     /// The problem that reports missing or unreadable records. Objects absent from the state may be in those records.
-    pub missing_records: Option<&'a Defect>,
+    pub missing_records_defect: Option<&'a Defect>,
     /// The node id and directory id from meta.properties.
-    pub identity: Option<(NodeId, Option<Uuid>)>,
+    pub node_and_directory_id: Option<(NodeId, Option<Uuid>)>,
     /// The status of brokers and their log directories.
     pub brokers: BrokerIndex,
     /// Whether eligible leader replicas are enabled.
@@ -84,8 +84,8 @@ impl<'a> Context<'a> {
             configs,
             min_isr: MinIsr::from_configs(configs),
             unclean_elections: UncleanElectionPolicy::new(configs),
-            missing_records: state.image().log().find_missing_records(),
-            identity: identity.and_then(|identity| Some((identity.node_id?, identity.directory_id))),
+            missing_records_defect: state.image().log().find_record_loss_defect(),
+            node_and_directory_id: identity.and_then(|identity| Some((identity.node_id?, identity.directory_id))),
             brokers: BrokerIndex::from_image(state.image()),
             elr_enabled: state.image().features().level(ELR_VERSION) > 0,
             placements: BrokerPlacements::default(),
@@ -119,13 +119,13 @@ impl<'a> Context<'a> {
     }
 
     /// Formats a record's time as `at 2026-01-01 00:00:00 UTC`.
-    pub(crate) fn format_time(&self, record: RecordRef) -> String {
+    pub(crate) fn format_at(&self, record: RecordRef) -> String {
         let time = self.log().origin(record).as_ref().map(EventTime::from);
         time.map_or_else(|| "at an unknown time".to_owned(), |time| time.to_string())
     }
 
     /// A broker's value for a key, trimmed and safe to display, with the record that set it.
-    pub(crate) fn broker_config_value(&self, broker: i32, key: &str) -> Option<(Option<String>, Option<RecordRef>)> {
+    pub(crate) fn redacted_broker_config(&self, broker: i32, key: &str) -> Option<(Option<String>, Option<RecordRef>)> {
         let setting = self.configs.broker_settings(broker, key).into_iter().next()?;
         let is_hidden = |value: &str| self.has_bad_crc(setting.record) || is_secret_static_config(&setting.key, value);
         let value = setting.value.as_deref().map(|value| if is_hidden(value) { REDACTED } else { value.trim() });
@@ -144,7 +144,7 @@ impl<'a> Context<'a> {
 
     /// Describes when a decommission began: "decommissioned at 2026-01-01 00:00:00 UTC by 3001, the leader of epoch 2".
     pub(crate) fn describe_decommission(&self, decommission: &Decommission) -> String {
-        let text = format!("decommissioned {}", self.format_time(decommission.first_record));
+        let text = format!("decommissioned {}", self.format_at(decommission.first_record));
         let Some(origin) = self.log().origin(decommission.first_record).filter(|origin| !origin.in_snapshot) else {
             return text;
         };
@@ -170,14 +170,19 @@ impl<'a> Context<'a> {
     }
 
     /// The command line of an admin tool, with the addresses of this cluster.
-    pub(crate) fn command(&self, command: AdminCommand) -> Command {
+    pub(crate) fn admin_command(&self, command: AdminCommand) -> Command {
         command.command(&admin_endpoints(self.image()))
     }
 
     /// Our own command that shows the history of an object in this log.
     pub(crate) fn history_command(&self, object: &Id) -> Command {
         let path = self.log().dir().unwrap_or(self.log().path()).to_string_lossy();
-        Command::local(["kraftlens", "history", &path, &object.selector_text(object.topic_name(self.image()))])
+        Command::without_cluster([
+            "kraftlens",
+            "history",
+            &path,
+            &object.selector_text(object.topic_name(self.image())),
+        ])
     }
 
     /// Whether any broker is fenced. If so, the rule that reports it also counts the partitions in
@@ -186,7 +191,7 @@ impl<'a> Context<'a> {
         self.image().cluster().brokers().values().any(|broker| broker.fenced)
     }
 
-    pub(crate) fn registration(&self, broker: i32) -> Option<RecordRef> {
+    pub(crate) fn broker_registration(&self, broker: i32) -> Option<RecordRef> {
         self.image().cluster().brokers().get(&broker).map(|broker| broker.registration)
     }
 

@@ -19,7 +19,7 @@ pub(crate) struct Decommission {
 }
 
 /// How many of the most recent periods are kept per controller.
-const MAX_PERIODS: usize = 16;
+const MAX_KEPT_PER_CONTROLLER: usize = 16;
 
 /// The decommission periods of each controller, in log order.
 #[derive(Clone, Debug, Default)]
@@ -50,7 +50,7 @@ impl DecommissionHistory {
             (Some(open), false) => open.ended_by = Some(record),
             (None, true) => {
                 let periods = self.by_controller.entry(id).or_default();
-                if periods.len() == MAX_PERIODS {
+                if periods.len() == MAX_KEPT_PER_CONTROLLER {
                     periods.pop_front();
                 }
                 periods.push_back(Decommission {

@@ -142,7 +142,7 @@ impl<'a> PartitionContext<'a> {
     }
 
     /// The brokers whose replica is in such a directory.
-    pub(crate) fn replicas_in_dir(&self, directory: DirectoryStatus) -> impl Iterator<Item = i32> {
+    pub(crate) fn replicas_with_dir_status(&self, directory: DirectoryStatus) -> impl Iterator<Item = i32> {
         let replicas = self.context.brokers.dir_statuses(&self.view);
         replicas.filter_map(move |(broker, status)| (status == directory).then_some(broker))
     }
@@ -167,7 +167,7 @@ impl<'a> PartitionContext<'a> {
     pub(crate) fn leader_candidates(&self) -> LeaderCandidates {
         use DirectoryStatus::{Lost, OnOtherBroker, Removed};
         let gone = [Lost, Removed, OnOtherBroker].into_iter().filter(|status| self.has_dir_status(*status));
-        let without_disk: BTreeSet<i32> = gone.flat_map(|status| self.replicas_in_dir(status)).collect();
+        let without_disk: BTreeSet<i32> = gone.flat_map(|status| self.replicas_with_dir_status(status)).collect();
         let active = |id| self.context.brokers.state(id) == BrokerState::Active && !without_disk.contains(&id);
         LeaderCandidates::new(&self.view, self.context.elr_enabled, active)
     }

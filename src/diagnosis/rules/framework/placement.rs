@@ -30,9 +30,9 @@ pub struct BrokerPlacement<'a> {
     /// The first partition that references it.
     pub first_partition: Option<PartitionName<'a>>,
     /// Offline partitions that are waiting for it.
-    pub offline: u64,
+    pub offline_waiting: u64,
     /// The first of them.
-    pub first_offline: Option<PartitionName<'a>>,
+    pub first_offline_waiting: Option<PartitionName<'a>>,
     /// Online partitions on which it is out of sync.
     pub out_of_sync: u64,
     /// Partitions that had an unclean election while it was down. It truncates them when it starts.
@@ -49,11 +49,11 @@ impl<'a> BrokerPlacement<'a> {
         self.leaderships += next.leaderships;
         self.in_elr += next.in_elr;
         self.reassigning += next.reassigning;
-        self.offline += next.offline;
+        self.offline_waiting += next.offline_waiting;
         self.out_of_sync += next.out_of_sync;
         self.pending_truncations += next.pending_truncations;
         self.first_partition = self.first_partition.or(next.first_partition);
-        self.first_offline = self.first_offline.or(next.first_offline);
+        self.first_offline_waiting = self.first_offline_waiting.or(next.first_offline_waiting);
         self.first_pending_truncation = self.first_pending_truncation.or(next.first_pending_truncation);
     }
 

@@ -128,7 +128,7 @@ impl<'a> Violations<'a> {
         &mut self,
         describe: impl FnOnce() -> ((String, String), Option<RecordRef>, String),
     ) -> bool {
-        let room = self.affected.objects.len() < self.max_listed;
+        let room = self.affected.first_objects.len() < self.max_listed;
         if room || self.baseline.is_some() || self.affected.count < Self::MAX_NAMED_OBJECTS as u64 {
             let ((name, path), record, description) = describe();
             if self.baseline.is_some_and(|baseline| baseline.objects.contains(&path)) {
@@ -137,7 +137,7 @@ impl<'a> Violations<'a> {
             }
             if room {
                 let location = record.map(|record| record_location(self.image.log(), record)).unwrap_or_default();
-                self.affected.objects.push(AffectedObject { name, path, description, location });
+                self.affected.first_objects.push(AffectedObject { name, tree_path: path, description, location });
             }
         }
         self.affected.count += 1;
@@ -169,8 +169,8 @@ impl<'a> Violations<'a> {
     pub(crate) fn merge(&mut self, next: Self) {
         self.baselined += next.baselined;
         self.affected.count += next.affected.count;
-        let room = self.max_listed - self.affected.objects.len();
-        self.affected.objects.extend(next.affected.objects.into_iter().take(room));
+        let room = self.max_listed - self.affected.first_objects.len();
+        self.affected.first_objects.extend(next.affected.first_objects.into_iter().take(room));
         let room = Self::MAX_NAMED_OBJECTS - self.first_ids.len();
         self.first_ids.extend(next.first_ids.into_iter().take(room));
         for consequence in next.consequences {
@@ -237,7 +237,7 @@ impl<'a> Violations<'a> {
     }
 
     /// Records what brokers that are down or unreachable do to partitions that still have a leader.
-    pub(crate) fn add_replica_shortage(&mut self, impact: PartitionImpact) {
+    pub(crate) fn add_isr_consequences(&mut self, impact: PartitionImpact) {
         self.add_consequence(ConsequenceKind::UnderMinIsr, impact.under_min_isr, None);
         self.add_consequence(ConsequenceKind::UnderReplicated, impact.under_replicated, None);
     }
@@ -283,7 +283,7 @@ impl<'a> Violations<'a> {
         if self.fixes.is_empty() {
             self.add_general_advice();
         }
-        let location = self.affected.objects.first().map(|first| first.location.clone()).unwrap_or_default();
+        let location = self.affected.first_objects.first().map(|first| first.location.clone()).unwrap_or_default();
         let mut problem =
             Problem::new(self.rule.code(), location, summary).severity(self.severity).affected(self.affected);
         problem.kafka_behavior = self.kafka_behavior.map(str::to_owned);

@@ -17,7 +17,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         };
         let name = transaction.name.as_deref().unwrap_or("without a name");
         let records = counted(transaction.record_count, "record", "records");
-        let mut detail = format!("{records}, begun {}", context.format_time(transaction.begin_record));
+        let mut detail = format!("{records}, begun {}", context.format_at(transaction.begin_record));
         if let Some(reason) = reason {
             detail.push_str(&format!("; {reason}"));
         }

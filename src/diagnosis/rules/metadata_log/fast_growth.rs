@@ -22,7 +22,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     };
     let segment = context.log().segments().last();
-    let Some(segment) = segment.filter(|_| activity.active_ms() >= MIN_LOG_SPAN_MS) else {
+    let Some(segment) = segment.filter(|_| activity.total_uptime_ms() >= MIN_LOG_SPAN_MS) else {
         return;
     };
     let largest = activity.tallies_by_type.iter().max_by_key(|(_, tally)| tally.bytes);
@@ -34,7 +34,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let share = tally.bytes as f64 * 100.0 / activity.bytes().max(1) as f64;
         format!("; {share:.0} % are {}", name.unwrap_or("other records"))
     });
-    let detail =
-        format!("{:#} a day, based on {} of log{largest}", ByteSize(per_day), HumanDuration(activity.active_ms()));
+    let detail = format!(
+        "{:#} a day, based on {} of log{largest}",
+        ByteSize(per_day),
+        HumanDuration(activity.total_uptime_ms())
+    );
     violations.add_file(&segment.path, None, detail);
 }

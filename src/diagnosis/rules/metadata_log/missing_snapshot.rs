@@ -21,7 +21,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let Some(segment) = log.segments().last().filter(|_| log.dir().is_some()) else {
         return;
     };
-    let limit = |key| context.broker_config_value(-1, key)?.0?.parse::<u64>().ok();
+    let limit = |key| context.redacted_broker_config(-1, key)?.0?.parse::<u64>().ok();
     let snapshots = context.activity().snapshots.iter();
     let since = snapshots.map(|s| s.end).max().unwrap_or(Offset(0));
     let after = log.batches().filter(|batch| {
@@ -32,7 +32,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     // Find the longest time that one process ran. A restart resets the snapshot interval, and a pause stops it.
     let activity = context.activity();
     let pauses: BTreeSet<Offset> = activity.controller_gaps.iter().map(|gap| gap.after).collect();
-    let own = activity.registrations.iter().filter(|node| context.identity.is_none_or(|(id, _)| id.0 == node.id));
+    let own = activity
+        .registrations
+        .iter()
+        .filter(|node| context.node_and_directory_id.is_none_or(|(id, _)| id.0 == node.id));
     let restarts: BTreeSet<Offset> = own.flat_map(|node| &node.registrations).map(|restart| restart.offset).collect();
     let (mut longest_run, mut current_run, mut before) = (0i64, 0i64, None);
     for batch in after {

@@ -13,14 +13,14 @@ const CHECK: Check = Check::Log { should_keep: |change| irregular_id_step(change
 
 /// How many ids a broker gets at once.
 // Kafka: ProducerIdsBlock.PRODUCER_ID_BLOCK_SIZE.
-const BLOCK_SIZE: i64 = 1000;
+const PRODUCER_ID_BLOCK_SIZE: i64 = 1000;
 
 /// The next id before and after a step that is not a multiple of the block size.
 fn irregular_id_step(change: &Change) -> Option<(i64, i64)> {
     let Change::ProducerIds { before: Some((before, _)), after: (after, _) } = *change else { return None };
     let step = after.saturating_sub(before);
     // An id that does not increase is already reported by the replay.
-    (step > 0 && step % BLOCK_SIZE != 0).then_some((before, after))
+    (step > 0 && step % PRODUCER_ID_BLOCK_SIZE != 0).then_some((before, after))
 }
 
 fn check(_: &Context<'_>, kept: &CollectedChanges, violations: &mut Violations<'_>) {

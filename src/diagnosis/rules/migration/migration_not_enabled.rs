@@ -39,7 +39,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     };
     for broker in image.cluster().brokers().values() {
         if is_zk_broker(context, broker) {
-            let registered = context.format_time(broker.registration);
+            let registered = context.format_at(broker.registration);
             let detail = format!("registered in ZooKeeper mode {registered}; {state}; {topics}");
             violations.add(Id::Broker(broker.id), broker.registration, detail);
         }

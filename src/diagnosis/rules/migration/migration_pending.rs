@@ -35,7 +35,7 @@ pub(crate) fn report_migration_state(context: &Context<'_>, violations: &mut Vio
         let name = copy.name.as_deref().unwrap_or("without a name");
         detail.push_str(&format!(
             "; the copy from ZooKeeper (transaction {name}) began {} and has not ended",
-            context.format_time(copy.begin_record)
+            context.format_at(copy.begin_record)
         ));
     }
     const ENABLE_MIGRATION: &str = "set zookeeper.metadata.migration.enable=true and zookeeper.connect on";

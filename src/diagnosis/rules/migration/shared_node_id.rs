@@ -23,7 +23,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             violations.add(Id::Broker(broker.id), broker.registration, detail);
         }
     }
-    if context.missing_records.is_none() && has_no_migrated_data(context) {
+    if context.missing_records_defect.is_none() && has_no_migrated_data(context) {
         violations.add_fix(
             "nothing was copied yet: stop the controllers and format them with unused ids. Do not renumber the broker, \
              and do not give it the controller role",

@@ -17,14 +17,14 @@ const CHECK: Check =
 fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violations<'_>) {
     let image = context.image();
     let in_log = |record| context.log().origin(record).is_some_and(|origin| !origin.in_snapshot);
-    if context.missing_records.is_some() {
+    if context.missing_records_defect.is_some() {
         return;
     }
     if let Some(&(record, Change::ZkMigration { after: (state, _), .. })) = kept.changes.first()
         && in_log(record)
         && ZkMigrationState(state) == ZkMigrationState::POST_MIGRATION
     {
-        let detail = format!("finished {}, without the earlier steps", context.format_time(record));
+        let detail = format!("finished {}, without the earlier steps", context.format_at(record));
         violations.set_summary_if_one("the migration from ZooKeeper skipped some of its steps");
         violations.add(Id::ZkMigration, record, detail);
         let fix = "keep ZooKeeper until you have compared its topics with those here: this cluster lacks what was not \

@@ -22,13 +22,13 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let finished = match state {
         Some((ZkMigrationState::PRE_MIGRATION | ZkMigrationState::MIGRATION, _)) => return,
         Some((ZkMigrationState::POST_MIGRATION, record)) => {
-            format!(", the migration was finished {}", context.format_time(record))
+            format!(", the migration was finished {}", context.format_at(record))
         }
         _ => String::new(),
     };
     let mut left = Vec::new();
     for broker in context.registered_brokers().filter(|broker| is_zk_broker(context, broker)) {
-        let registered = context.format_time(broker.registration);
+        let registered = context.format_at(broker.registration);
         let held = match context.placement(broker.id).replicas {
             0 => String::new(),
             1 => "; it holds a replica".to_owned(),

@@ -13,10 +13,11 @@ pub(crate) const RULE: Rule = rule!("invalid-partition", Severity::Error, CHECK,
 
 const CHECK: Check = Check::Partitions {
     is_violated: |partition| {
-        !is_in_steady_state(partition) && find_faults(partition).iter().any(|(is_broken, _)| *is_broken)
+        !is_in_steady_state(partition) && evaluate_fault_checks(partition).iter().any(|(is_broken, _)| *is_broken)
     },
     describe: |partition| {
-        let faults = find_faults(partition).into_iter().filter_map(|(is_present, text)| is_present.then_some(text));
+        let faults =
+            evaluate_fault_checks(partition).into_iter().filter_map(|(is_present, text)| is_present.then_some(text));
         (partition.state.last_record(), faults.collect::<Vec<_>>().join("; "))
     },
     categories: &[],
@@ -27,7 +28,7 @@ const CHECK: Check = Check::Partitions {
 #[inline(always)]
 fn is_in_steady_state(PartitionContext { state: partition, view, .. }: &PartitionContext<'_>) -> bool {
     (partition.has_preferred_leader() && !partition.is_offline())
-        && !(partition.is_reassigning() || partition.has_elr())
+        && !(partition.is_reassigning() || partition.has_elr_or_last_known())
         && view.isr.len() == view.replicas.len()
         && view.isr.iter().zip(view.replicas).all(|(in_sync, id)| in_sync == id && id >= 0)
         && !has_duplicates(view.replicas)
@@ -35,7 +36,7 @@ fn is_in_steady_state(PartitionContext { state: partition, view, .. }: &Partitio
 
 /// Checks the replica lists. Returns each possible fault with whether it is present.
 #[inline(always)]
-fn find_faults(partition: &PartitionContext<'_>) -> [(bool, &'static str); 12] {
+fn evaluate_fault_checks(partition: &PartitionContext<'_>) -> [(bool, &'static str); 12] {
     let view = &partition.view;
     let leader = partition.state.leader().0;
     let (replicas, isr) = (view.replicas, view.isr);

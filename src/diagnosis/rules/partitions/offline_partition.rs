@@ -20,7 +20,7 @@ named! {
         /// An active controller elects a complete replica.
         CleanElection = "elected without loss",
         /// A complete replica is up, but Kafka does not consider it.
-        ElectableFromElr = "can be elected without loss",
+        ManualElectionFromElr = "can be elected without loss",
         /// An active controller elects one that lacks records.
         UncleanElection = "elected with loss",
         /// No replica is known to be complete.
@@ -34,7 +34,7 @@ impl ElectionPrediction {
         if !leader_candidates.electable.is_empty() {
             Self::CleanElection
         } else if partition.unclean_candidate_in_elr().is_some() {
-            Self::ElectableFromElr
+            Self::ManualElectionFromElr
         } else if partition.will_elect_unclean(&leader_candidates.unclean) {
             Self::UncleanElection
         } else {
@@ -71,10 +71,10 @@ fn fix_for(prediction: ElectionPrediction, partition: &PartitionContext<'_>) -> 
         partition.leader_candidates();
     let name = partition.name();
     let (topic, id) = (partition.topic.name().to_string(), partition.state.id());
-    let election = partition.context.command(AdminCommand::ElectUnclean { topic, partition: id });
+    let election = partition.context.admin_command(AdminCommand::ElectUnclean { topic, partition: id });
     let leader = match prediction {
         ElectionPrediction::CleanElection => ready.first().copied(),
-        ElectionPrediction::ElectableFromElr => partition.unclean_candidate_in_elr(),
+        ElectionPrediction::ManualElectionFromElr => partition.unclean_candidate_in_elr(),
         ElectionPrediction::UncleanElection | ElectionPrediction::NoCompleteReplica => {
             last_known.filter(|id| unclean.contains(id)).or_else(|| unclean.first().copied())
         }
@@ -84,7 +84,7 @@ fn fix_for(prediction: ElectionPrediction, partition: &PartitionContext<'_>) -> 
         ElectionPrediction::CleanElection => {
             Fix::new(format!("check that a controller is active: it elects {leader} for {name} without loss"))
         }
-        ElectionPrediction::ElectableFromElr => {
+        ElectionPrediction::ManualElectionFromElr => {
             Fix::new(format!("elect {leader} for {name}, which loses no committed record")).command(election)
         }
         ElectionPrediction::UncleanElection => {

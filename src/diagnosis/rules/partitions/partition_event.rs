@@ -3,7 +3,7 @@
 use crate::diagnosis::rules::framework::*;
 
 /// How many events a rule keeps. A log may have millions.
-pub(super) const MAX_EVENTS: usize = 10_000;
+pub(super) const MAX_KEPT_EVENTS: usize = 10_000;
 
 /// A change to an existing partition.
 pub(super) struct PartitionEvent<'a> {
@@ -33,7 +33,7 @@ pub(super) fn report_partition_events(
             && let Some(detail) = describe(&event)
         {
             let id = Id::Partition(event.topic, event.after.id());
-            violations.add_lazy(|| (id, Some(*record), format!("{detail} {}", context.format_time(*record))));
+            violations.add_lazy(|| (id, Some(*record), format!("{detail} {}", context.format_at(*record))));
         }
     }
     violations.add_unlisted(kept.omitted);

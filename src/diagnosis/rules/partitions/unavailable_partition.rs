@@ -20,7 +20,7 @@ const CHECK: Check = Check::Partitions {
         let dead = || match partition.context.brokers.state(leader) {
             BrokerState::Fenced => true,
             // Its registration may be among the records that are missing.
-            BrokerState::Unregistered => partition.context.missing_records.is_none(),
+            BrokerState::Unregistered => partition.context.missing_records_defect.is_none(),
             _ => false,
         };
         leader >= 0 && dead()

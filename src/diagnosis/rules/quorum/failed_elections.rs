@@ -49,7 +49,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     });
     let detail = format!("epoch {} without a leader, and the log ends in epoch {last}", file.leader_epoch);
     violations.add(Id::SideFile(SideFile::QuorumState), None, detail);
-    let own = context.identity.map(|(node, _)| node);
+    let own = context.node_and_directory_id.map(|(node, _)| node);
     let voters = context.image().quorum().voter_ids();
     let others: Vec<String> = voters.iter().filter(|id| Some(**id) != own).map(ToString::to_string).collect();
     let others =

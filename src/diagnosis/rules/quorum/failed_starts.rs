@@ -30,7 +30,7 @@ pub(super) fn failed_start_elections<'a>(context: &'a Context<'_>) -> &'a [Leade
     let failed_start_elections = activity.elections.rsplit(|start| !has_failed(start)).next().unwrap_or_default();
     let is_broker = || {
         image.cluster().brokers().contains_key(&voter.0)
-            || context.identity.is_some_and(|(own, _)| own == voter) && has_broker_files(context.log())
+            || context.node_and_directory_id.is_some_and(|(own, _)| own == voter) && has_broker_files(context.log())
     };
     if activity.trailing_failed_elections().len() >= MIN_FAILED_STARTS {
         // The very first start gets as far as writing the bootstrap records.

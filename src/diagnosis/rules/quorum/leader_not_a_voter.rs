@@ -11,7 +11,7 @@ pub(crate) const RULE: Rule = rule!("leader-not-a-voter", Severity::Warning, Che
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for led in context.image().quorum().leaders() {
+    for led in context.image().quorum().leader_history() {
         if led.voters.is_empty() || led.voters.contains(&led.leader) {
             continue;
         }

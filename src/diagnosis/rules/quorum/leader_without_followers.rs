@@ -28,7 +28,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let (quorum, elections) = (context.image().quorum(), elections_without_followers(context));
     let (Some(first), Some(last)) = (elections.first(), elections.last()) else { return };
     let (leader, since) = (last.leader, Utc(first.time));
-    let won: Vec<_> = quorum.leaders().iter().filter(|won| won.epoch >= first.epoch && won.leader == leader).collect();
+    let won: Vec<_> =
+        quorum.leader_history().iter().filter(|won| won.epoch >= first.epoch && won.leader == leader).collect();
     violations.set_summary_if_one(format!(
         "nothing has been committed since {since}: node {leader} is elected, but no voter follows it"
     ));

@@ -14,23 +14,30 @@ pub(crate) const RULE: Rule = rule!("no-registrations", Severity::Warning, Check
 });
 
 /// Nodes normally register seconds after an election. Allow 5 minutes, in milliseconds.
-const GRACE_PERIOD_MS: i64 = 300_000;
+const REGISTRATION_GRACE_MS: i64 = 300_000;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let cluster = context.image().cluster();
     let level = context.metadata_version();
     let has_beginning = context.log().segments().first().is_some_and(|_| context.log().snapshot().is_none());
-    if level < levels::CONTROLLER_REGISTRATION || !has_beginning || context.missing_records.is_some() {
+    if level < levels::CONTROLLER_REGISTRATION || !has_beginning || context.missing_records_defect.is_some() {
         return;
     }
     let activity = context.activity();
-    if !cluster.brokers().is_empty() || !cluster.controllers().is_empty() || activity.active_ms() < GRACE_PERIOD_MS {
+    if !cluster.brokers().is_empty()
+        || !cluster.controllers().is_empty()
+        || activity.total_uptime_ms() < REGISTRATION_GRACE_MS
+    {
         return;
     }
-    if let Some(leader) =
-        context.image().quorum().leaders().last().filter(|_| failed_starts::failed_start_elections(context).is_empty())
+    if let Some(leader) = context
+        .image()
+        .quorum()
+        .leader_history()
+        .last()
+        .filter(|_| failed_starts::failed_start_elections(context).is_empty())
     {
-        let duration = HumanDuration(activity.active_ms());
+        let duration = HumanDuration(activity.total_uptime_ms());
         violations.set_summary_if_one(format!("no controller and no broker has registered in {duration}"));
         let detail = format!("leads as node {}, for {duration}", leader.leader);
         violations.add(Id::EpochLeader(leader.epoch), leader.record, detail);

@@ -21,7 +21,7 @@ fn deleted_auth_record(change: &Change) -> Option<RecordRef> {
 
 fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violations<'_>) {
     let image = context.image();
-    if image.features().metadata_version().is_none() || context.missing_records.is_some() {
+    if image.features().metadata_version().is_none() || context.missing_records_defect.is_some() {
         return;
     }
     let Some(bootstrap) = context.log().open_bootstrap().map(|log| State::read(Arc::new(log))) else { return };

@@ -14,7 +14,7 @@ pub(crate) const RULE: Rule = rule!("unmatched-acl-host", Severity::Warning, Che
 
 /// The first level at which ACLs may use CIDR ranges.
 // Kafka: MetadataVersion.isCidrAclSupported.
-const CIDR_LEVEL: i16 = 32;
+const MIN_LEVEL_FOR_CIDR: i16 = 32;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let level = context.metadata_version();
@@ -38,7 +38,7 @@ fn mismatch_reason(host: &str, level: i16) -> Option<String> {
             Err(_) => return Some("that is not a CIDR range".to_owned()),
         };
         return match bits.parse::<u8>() {
-            Ok(bits) if bits <= max_bits => (level < CIDR_LEVEL)
+            Ok(bits) if bits <= max_bits => (level < MIN_LEVEL_FOR_CIDR)
                 .then(|| format!("metadata.version {} does not support CIDR ranges", MetadataVersionText(level))),
             _ => Some("that is not a CIDR range".to_owned()),
         };

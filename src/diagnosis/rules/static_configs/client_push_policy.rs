@@ -14,7 +14,7 @@ pub(super) const PUSH_SIZE_KEY: &str = "client.configs.max.bytes";
 
 /// The policy of each broker whose config is known; `None` if the feature is off.
 pub(super) fn client_push_policies(context: &Context<'_>) -> Vec<(i32, Option<String>)> {
-    let policy = |id: i32| match context.broker_config_value(id, PUSH_POLICY_KEY) {
+    let policy = |id: i32| match context.redacted_broker_config(id, PUSH_POLICY_KEY) {
         Some((class, _)) => Some((id, class.filter(|class| !class.is_empty()))),
         None => (context.static_configs.knows_static_configs(id) || context.server_properties.is_some())
             .then_some((id, None)),
@@ -35,7 +35,7 @@ pub(super) fn report_outliers(
     let Some((common, count)) = counts.into_iter().max_by_key(|(_, count)| *count) else { return };
     for (broker, value) in values.iter().filter(|(_, value)| value.as_deref() != Some(common)) {
         let detail = format!("{}; {} {common}", value.as_deref().unwrap_or("not set"), format_others_have(count));
-        violations.add(Id::Broker(*broker), context.registration(*broker), detail);
+        violations.add(Id::Broker(*broker), context.broker_registration(*broker), detail);
     }
 }
 

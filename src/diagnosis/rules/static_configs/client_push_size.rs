@@ -13,7 +13,7 @@ pub(crate) const RULE: Rule = rule!("client-push-size", Severity::Warning, Check
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let with_policy = client_push_policies(context).into_iter().filter(|(_, policy)| policy.is_some());
     let size =
-        |broker| Some((broker, Some(format!("{} bytes", context.broker_config_value(broker, PUSH_SIZE_KEY)?.0?))));
+        |broker| Some((broker, Some(format!("{} bytes", context.redacted_broker_config(broker, PUSH_SIZE_KEY)?.0?))));
     let sizes: Vec<_> = with_policy.filter_map(|(broker, _)| size(broker)).collect();
     report_outliers(context, violations, &sizes);
 }

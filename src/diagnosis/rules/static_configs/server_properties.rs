@@ -1,6 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 use crate::diagnosis::rules::migration::migration_pending::is_zk_broker;
-use crate::kafka::secrets::is_unknown_value;
+use crate::kafka::secrets::is_placeholder_value;
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use std::path::Path;
 
@@ -27,18 +27,20 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     };
     // These checks take the text of a value at its word, so they need to know it.
-    let knows = |keys: &[&str]| !keys.iter().any(|key| is_unknown_value(file.get(key)));
+    let knows = |keys: &[&str]| !keys.iter().any(|key| is_placeholder_value(file.get(key)));
     let knows_dirs = knows(&["metadata.log.dir", "log.dirs", "log.dir"]);
     let knows_listeners = knows(&["listeners", "advertised.listeners"]);
     let all = [
         check_node_id(context, file).or_else(|| check_meta_properties(context, file)),
-        check_roles(context, file).or_else(|| check_missing_role(context, file)).filter(|_| knows(&["process.roles"])),
+        check_controller_role(context, file)
+            .or_else(|| check_missing_role(context, file))
+            .filter(|_| knows(&["process.roles"])),
         check_metadata_dir(context, file).filter(|_| knows_dirs),
         check_log_dir_count(context, file).filter(|_| knows_dirs),
         check_static_voters(context, file).or_else(|| check_required_keys(file)),
         check_voter_listener(context, file).filter(|_| knows_listeners),
-        check_quorum_addresses(context, file),
-        check_voter_addresses(context, file)
+        check_address_owners(context, file),
+        check_voter_hosts_in_file(context, file)
             .filter(|_| knows_listeners && knows(&["controller.quorum.bootstrap.servers", STATIC_VOTERS_KEY])),
         check_scram_login(context, file),
         check_super_users(context, file)
@@ -76,7 +78,7 @@ fn check_node_id(context: &Context<'_>, file: &ServerProperties) -> Option<Misco
 }
 
 // Kafka: KafkaConfig.validateValues.
-fn check_roles(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
+fn check_controller_role(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     let voters = file.static_voters().ok().filter(|voters| !voters.is_empty())?;
     let node = unambiguous_node_id(context, file)?;
     let is_controller = get_list(file, "process.roles")?.contains(&"controller");
@@ -104,7 +106,7 @@ fn check_roles(context: &Context<'_>, file: &ServerProperties) -> Option<Misconf
 /// A static quorum gets its voters only from the config files.
 fn check_static_voters(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     let image = context.image();
-    let last = image.quorum().leaders().last().filter(|last| !last.voters.is_empty())?;
+    let last = image.quorum().leader_history().last().filter(|last| !last.voters.is_empty())?;
     if image.quorum().voters().is_some()
         || image.kraft_version_level() != Some(0)
         || file.get(STATIC_VOTERS_KEY).is_some_and(|voters| !voters.trim().is_empty())
@@ -113,7 +115,7 @@ fn check_static_voters(context: &Context<'_>, file: &ServerProperties) -> Option
     }
     let address = |id: &NodeId| {
         let controller = image.cluster().controllers().get(&id.0)?;
-        let (host, port) = image.records().addresses(controller.registration).into_iter().next()?;
+        let (host, port) = image.records().listener_addresses(controller.registration).into_iter().next()?;
         Some(format!("{id}@{host}:{port}"))
     };
     let voters = last.voters.iter().map(|id| address(id).unwrap_or_else(|| format!("{id}@HOST:PORT")));
@@ -127,7 +129,7 @@ fn check_static_voters(context: &Context<'_>, file: &ServerProperties) -> Option
 }
 
 /// Voters of a dynamic quorum look for each other at the addresses in the log.
-fn check_voter_addresses(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
+fn check_voter_hosts_in_file(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     // A single voter needs nobody else, and brokers may bootstrap through any name.
     let voters = context.image().quorum().voters().filter(|set| set.voters.len() > 1)?;
     if get_list(file, "process.roles").is_some_and(|roles| !roles.contains(&"controller")) {
@@ -192,7 +194,7 @@ fn check_super_users(context: &Context<'_>, file: &ServerProperties) -> Option<M
     };
     let principal = format!("User:{user}");
     let mut super_users = file.get("super.users").unwrap_or_default().split(';');
-    (!is_unknown_value(Some(user)) && !super_users.any(|user| user.trim() == principal)).then(|| Misconfiguration {
+    (!is_placeholder_value(Some(user)) && !super_users.any(|user| user.trim() == principal)).then(|| Misconfiguration {
         detail: format!(
             "{principal} is not in super.users, so the controllers refuse each other's votes: ACLs are loaded only \
              once there is a leader"
@@ -297,13 +299,15 @@ fn check_voter_listener(context: &Context<'_>, file: &ServerProperties) -> Optio
 }
 
 /// An address of the quorum at which a broker is registered, or a different controller.
-fn check_quorum_addresses(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
+fn check_address_owners(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     let (cluster, records) = (context.image().cluster(), context.image().records());
     let brokers = cluster.brokers().values().map(|node| (node.registration, "broker", node.id));
     let controllers = cluster.controllers().values().map(|node| (node.registration, "controller", node.id));
     let mut owners = Vec::new();
     for (registration, role, id) in brokers.chain(controllers) {
-        owners.extend(records.addresses(registration).iter().map(|(host, port)| (format!("{host}:{port}"), role, id)));
+        owners.extend(
+            records.listener_addresses(registration).iter().map(|(host, port)| (format!("{host}:{port}"), role, id)),
+        );
     }
     [STATIC_VOTERS_KEY, "controller.quorum.bootstrap.servers"].into_iter().find_map(|key| {
         get_list(file, key)?.into_iter().find_map(|entry| {

@@ -24,7 +24,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 .iter()
                 .map(|(level, group)| format!("{} on brokers up to {}", group.value, MetadataVersionText(*level)));
             let (broker, detail) = (newest.brokers[0], values.collect::<Vec<_>>().join(", "));
-            violations.add(Id::StaticConfig(broker, key), context.registration(broker), detail);
+            violations.add(Id::StaticConfig(broker, key), context.broker_registration(broker), detail);
         }
     }
 }

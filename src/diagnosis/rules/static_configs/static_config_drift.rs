@@ -63,7 +63,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         for (common, others) in releases.values().filter_map(|groups| groups.split_first()) {
             for (broker, value) in others.iter().flat_map(|group| group.brokers.iter().map(|id| (*id, &group.value))) {
                 let detail = format!("{value}; {} {}", format_others_have(common.brokers.len()), common.value);
-                violations.add(Id::StaticConfig(broker, Arc::clone(&key)), context.registration(broker), detail);
+                violations.add(Id::StaticConfig(broker, Arc::clone(&key)), context.broker_registration(broker), detail);
             }
         }
     }

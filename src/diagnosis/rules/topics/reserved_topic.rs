@@ -13,10 +13,10 @@ pub(crate) const RULE: Rule = rule!("reserved-topic", Severity::Warning, Check::
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for topic in context.image().topics().all_with_name("__cluster_metadata") {
-        let detail = format!("id {}, created {}", topic.id(), context.format_time(topic.record()));
+        let detail = format!("id {}, created {}", topic.id(), context.format_at(topic.record()));
         violations.add(Id::Topic(topic.id()), topic.record(), detail);
     }
-    let delete = context.command(AdminCommand::DeleteTopic("__cluster_metadata".to_owned()));
+    let delete = context.admin_command(AdminCommand::DeleteTopic("__cluster_metadata".to_owned()));
     violations.add_fix(
         Fix::new("find out who creates the topic, and delete it; that leaves the directory alone").command(delete),
     );

@@ -12,7 +12,7 @@ pub(crate) const RULE: Rule = rule!("removed-controller", Severity::Warning, Che
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let Some((node, _)) = context.identity else { return };
+    let Some((node, _)) = context.node_and_directory_id else { return };
     let image = context.image();
     let quorum = image.quorum();
     // A node that is also a broker stays in use without a vote.
@@ -24,15 +24,15 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let sets = quorum.voter_history().iter();
         sets.map(|set| (set.record, set.voters.iter().any(|voter| voter.id == node))).collect()
     } else {
-        quorum.leaders().iter().map(|epoch| (epoch.record, epoch.voters.contains(&node))).collect()
+        quorum.leader_history().iter().map(|epoch| (epoch.record, epoch.voters.contains(&node))).collect()
     };
     let removed = sets.iter().rposition(|(_, votes)| *votes).and_then(|last| sets.get(last + 1));
     let Some((record, _)) = removed else { return };
-    let removed = format!("removed {}", context.format_time(*record));
+    let removed = format!("removed {}", context.format_at(*record));
     violations.set_summary_and_hide_detail(format!("controller {node} is no longer a voter: it was {removed}"));
     violations.add(Id::Voter(node.0), *record, removed);
     let (if_started, rejoin) = if is_dynamic {
-        let add = Fix::new("start it, then run this on it").command(context.command(AdminCommand::AddController));
+        let add = Fix::new("start it, then run this on it").command(context.admin_command(AdminCommand::AddController));
         ("if it starts, it only follows the leader, and registers again", add)
     } else {
         let edit = Fix::new("stop all controllers, and give every node the same controller.quorum.voters");

@@ -19,7 +19,7 @@ pub(crate) const RULE: Rule = rule!("replaced-voter-directory", Severity::Error,
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
-    let (Some((node, directory)), Some(set)) = (context.identity, image.quorum().voters()) else {
+    let (Some((node, directory)), Some(set)) = (context.node_and_directory_id, image.quorum().voters()) else {
         return;
     };
     let voter = set.voters.iter().find(|voter| voter.id == node);
@@ -47,9 +47,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             "node {node} does not have the disk that voter {node} registered, so it has no vote"
         ));
         violations.add_fix_when(Fix::WHEN_NO_LEADER, "start the other voters first");
-        let remove = context.command(AdminCommand::RemoveController { id: node, directory_id: voter.directory_id });
+        let remove =
+            context.admin_command(AdminCommand::RemoveController { id: node, directory_id: voter.directory_id });
         violations.add_fix(Fix::new("remove the old voter").when(Fix::WHEN_QUORUM_HAS_LEADER).command(remove));
-        let add = context.command(AdminCommand::AddController);
+        let add = context.admin_command(AdminCommand::AddController);
         violations.add_fix(
             Fix::new("then run this on the node, to add it again").when(Fix::WHEN_QUORUM_HAS_LEADER).command(add),
         );

@@ -23,7 +23,7 @@ fn subtract_voters<'a>(one: &'a VoterSet, other: &VoterSet) -> Vec<&'a Voter> {
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     // Intermediate voter sets may be in the missing records.
-    if context.missing_records.is_some() {
+    if context.missing_records_defect.is_some() {
         return;
     }
     for pair in context.image().quorum().voter_history().windows(2) {
@@ -32,7 +32,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         if gone.len() <= 1 && new.len() <= 1 {
             continue;
         }
-        let time = context.format_time(after.record);
+        let time = context.format_at(after.record);
         for (voters, detail) in [(gone, "removed"), (new, "added")] {
             for voter in voters {
                 let detail = format!("{detail} {time}, with directory {}", voter.directory_id);

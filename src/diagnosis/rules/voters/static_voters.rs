@@ -23,7 +23,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
     let quorum = context.image().quorum();
-    let (voters, record): (Vec<i32>, _) = match (quorum.voters(), quorum.leaders().last()) {
+    let (voters, record): (Vec<i32>, _) = match (quorum.voters(), quorum.leader_history().last()) {
         (Some(set), _) => (set.voters.iter().map(|v| v.id.0).collect(), set.record),
         (None, Some(last)) => (last.voters.iter().map(|id| id.0).collect(), last.record),
         (None, None) => return,
@@ -53,7 +53,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     let is_registered = |id: &i32| nodes.controllers.contains_key(id);
     for id in in_list.difference(&voters) {
-        let detail = if nodes.checks_controllers() && !is_registered(id) {
+        let detail = if nodes.checks_controller_ranges() && !is_registered(id) {
             "listed, but neither a voter nor registered: it blocks upgrades"
         } else {
             "listed, but not a voter"

@@ -197,7 +197,7 @@ fn load_file<T>(
     path: &Path,
     parse: impl FnOnce(Arc<Path>, &[u8]) -> ParseResult<T>,
 ) -> Option<Result<T, SideFileError>> {
-    let parsed = match storage.head(path, MAX_FILE_SIZE.saturating_add(1)) {
+    let parsed = match storage.head_and_size(path, MAX_FILE_SIZE.saturating_add(1)) {
         Err(e) if e.kind() == std::io::ErrorKind::NotFound => return None,
         Err(e) => match PermissionDenied::from_io_error(&e, path) {
             Some(denied) => return Some(Err(SideFileError::Denied(denied))),
@@ -239,7 +239,7 @@ fn validate_bootstrap(_: Arc<Path>, bytes: &[u8]) -> ParseResult<()> {
     let (mut rest, mut has_metadata_version) = (bytes, false);
     while let Ok(header) = BatchHeader::parse(rest) {
         let Some((batch, after)) = rest.split_at_checked(header.length as usize) else { break };
-        if batch.is_empty() || header.count <= 0 {
+        if batch.is_empty() || header.record_count <= 0 {
             return Err("a batch has no records".into());
         }
         // A compressed batch cannot be searched, and gets the benefit of the doubt.
@@ -314,7 +314,7 @@ fn parse_meta_properties(path: Arc<Path>, bytes: &[u8]) -> ParseResult<MetaPrope
 }
 
 /// Whitespace as defined by Java regexes.
-fn is_space(c: char) -> bool {
+fn is_java_whitespace(c: char) -> bool {
     matches!(c, ' ' | '\t' | '\n' | '\x0b' | '\x0c' | '\r')
 }
 
@@ -390,7 +390,7 @@ fn parse_leader_epochs(path: Arc<Path>, bytes: &[u8]) -> ParseResult<LeaderEpoch
     let (mut entries, mut found): (Vec<(Epoch, Offset)>, u64) = (Vec::new(), 0);
     for line in lines {
         // Like Java's split: leading whitespace yields an empty first field.
-        let parts = line.trim_end_matches(is_space).split(is_space).enumerate();
+        let parts = line.trim_end_matches(is_java_whitespace).split(is_java_whitespace).enumerate();
         let mut fields = parts.filter(|(n, field)| *n == 0 || !field.is_empty()).map(|(_, field)| field);
         let (Some(epoch), Some(offset), None) = (fields.next(), fields.next(), fields.next()) else {
             return Err(format!("entry {} is not an epoch and an offset", found.saturating_add(1)));
@@ -432,8 +432,8 @@ fn parse_partition_metadata(path: Arc<Path>, bytes: &[u8]) -> ParseResult<Partit
     let mut lines = text.lines();
     let mut field = |name: &str| {
         let line = lines.next().and_then(|line| line.split_once(':'));
-        let value = line.and_then(|(_, rest)| rest.strip_prefix(is_space));
-        let value = value.map(|rest| rest.trim_start_matches(is_space));
+        let value = line.and_then(|(_, rest)| rest.strip_prefix(is_java_whitespace));
+        let value = value.map(|rest| rest.trim_start_matches(is_java_whitespace));
         value.ok_or_else(|| format!("the {name} line is missing or malformed"))
     };
     let version = parse_number(field("version")?, "version")?;

@@ -10,7 +10,7 @@ pub struct FilterError {
     /// What is wrong.
     pub message: String,
     /// The full filter text.
-    pub text: String,
+    pub filter_text: String,
     /// The byte range of the error; empty at the end of the input.
     pub span: Range<usize>,
     /// A suggested fix.
@@ -20,7 +20,7 @@ pub struct FilterError {
 impl FilterError {
     /// The text is added when the error leaves the parser.
     pub(super) fn new(span: &Range<usize>, message: impl Into<String>) -> Self {
-        Self { message: message.into(), text: String::new(), span: span.clone(), hint: None }
+        Self { message: message.into(), filter_text: String::new(), span: span.clone(), hint: None }
     }
 
     pub(super) fn with_hint(self, hint: impl Into<String>) -> Self {
@@ -29,10 +29,10 @@ impl FilterError {
 
     /// Returns the filter, escaped for a terminal, and a line of carets aligned under the error.
     pub fn underline(&self) -> (String, String) {
-        let part = |range: Range<usize>| escape(self.text.get(range).unwrap_or_default());
+        let part = |range: Range<usize>| escape(self.filter_text.get(range).unwrap_or_default());
         let before = display_width(&part(0..self.span.start));
         let caret_count = display_width(&part(self.span.clone())).max(1);
         let carets = format!("{:before$}{}", "", "^".repeat(caret_count));
-        (escape(&self.text).into_owned(), carets)
+        (escape(&self.filter_text).into_owned(), carets)
     }
 }

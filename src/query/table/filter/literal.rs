@@ -3,7 +3,7 @@
 use super::error::FilterError;
 use crate::base::ids::{Timestamp, Uuid};
 use crate::base::text::parse_time;
-use crate::model::{Field, FieldType, Value, directory_name};
+use crate::model::{Field, FieldType, Value, reserved_directory_name};
 use std::ops::Range;
 
 /// The type that a field has in filters.
@@ -59,8 +59,11 @@ pub(super) fn parse_literal(word: &str, kind: FieldType) -> Option<Value> {
         },
         FieldType::Time => word.parse().ok().map(Timestamp).or_else(|| parse_time(word).ok()).map(Value::Time),
         FieldType::Uuid => {
-            let reserved =
-                || [Uuid::ZERO, Uuid::UNASSIGNED, Uuid::LOST].into_iter().find(|id| directory_name(*id) == Some(word));
+            let reserved = || {
+                [Uuid::ZERO, Uuid::UNASSIGNED, Uuid::LOST]
+                    .into_iter()
+                    .find(|id| reserved_directory_name(*id) == Some(word))
+            };
             word.parse().ok().or_else(reserved).map(Value::Uuid)
         }
         _ => None,

@@ -222,7 +222,7 @@ impl Predicate {
 
     fn eval<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> bool {
         match self {
-            Self::IsTrue(field) => table.value(field, object) == Value::Bool(true),
+            Self::IsTrue(field) => table.comparable_value(field, object) == Value::Bool(true),
             Self::Compare(left, comparison, right) => {
                 match (left.read_int_without_decoding(object), right.read_int_without_decoding(object)) {
                     // Fast path: most filters on large tables compare integers.
@@ -241,17 +241,17 @@ impl Predicate {
                     return has;
                 }
                 let value = operand.value(table, object);
-                match (table.value(field, object), &value) {
+                match (table.comparable_value(field, object), &value) {
                     (Value::List(list), value) => list.iter().any(|v| equal(v, value)),
                     (Value::Text(text), Value::Text(part)) => text.contains(part.as_str()),
                     _ => false,
                 }
             }
-            Self::Matches(field, matcher) => match table.value(field, object) {
+            Self::Matches(field, matcher) => match table.comparable_value(field, object) {
                 Value::List(list) => list.iter().any(|value| matcher.matches(value)),
                 value => matcher.matches(&value),
             },
-            Self::Search(fields, part) => fields.iter().any(|field| match table.value(field, object) {
+            Self::Search(fields, part) => fields.iter().any(|field| match table.comparable_value(field, object) {
                 Value::Text(text) => part.occurs_in(&text),
                 value => part.occurs_in(&value.format(ValueFormat::Cell)),
             }),
@@ -279,8 +279,8 @@ impl Operand {
 
     fn value<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> Value {
         match self {
-            Self::Field(field) => table.value(field, object),
-            Self::Length(field) => match table.value(field, object) {
+            Self::Field(field) => table.comparable_value(field, object),
+            Self::Length(field) => match table.comparable_value(field, object) {
                 Value::List(list) => list.len().into(),
                 _ => Value::Null,
             },

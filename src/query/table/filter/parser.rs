@@ -18,7 +18,7 @@ type Result<T> = std::result::Result<T, FilterError>;
 
 pub(super) fn parse(text: &str, kind: Kind) -> Result<Expression> {
     let parsed = tokenize(text).and_then(|tokens| Parser { kind, tokens, position: 0, depth: 0 }.parse_all());
-    parsed.map_err(|error| FilterError { text: text.to_owned(), ..error })
+    parsed.map_err(|error| FilterError { filter_text: text.to_owned(), ..error })
 }
 
 struct Parser {
@@ -64,23 +64,23 @@ impl Parser {
         token
     }
 
-    fn is_word(&self, ahead: usize, word: &str) -> bool {
+    fn peek_is_word(&self, ahead: usize, word: &str) -> bool {
         let kind = self.tokens.get(self.position + ahead).map(|token| &token.kind);
         matches!(kind, Some(TokenKind::Word(found)) if found.eq_ignore_ascii_case(word))
     }
 
-    fn is_symbol(&self, symbol: &'static str) -> bool {
+    fn peek_is_symbol(&self, symbol: &'static str) -> bool {
         self.peek().kind == TokenKind::Symbol(symbol)
     }
 
     fn eat_word(&mut self, word: &str) -> bool {
-        let found = self.is_word(0, word);
+        let found = self.peek_is_word(0, word);
         self.position += usize::from(found);
         found
     }
 
     fn eat_symbol(&mut self, symbol: &'static str) -> bool {
-        let found = self.is_symbol(symbol);
+        let found = self.peek_is_symbol(symbol);
         self.position += usize::from(found);
         found
     }
@@ -90,7 +90,7 @@ impl Parser {
         match self.next() {
             Token { kind: TokenKind::Symbol(")"), span } => Ok(span.end),
             Token { kind: TokenKind::End, .. } => Err(FilterError::new(open, "unclosed parenthesis")),
-            token => Err(expected(&token.span, "a closing parenthesis")),
+            token => Err(expected_here_error(&token.span, "a closing parenthesis")),
         }
     }
 
@@ -141,8 +141,8 @@ impl Parser {
 
     fn parse_predicate(&mut self) -> Result<Expression> {
         let left = self.parse_term()?;
-        let is_negated =
-            (self.is_word(1, "in") || self.is_word(1, "contains")) && self.eat_word("not") || self.is_symbol("!~");
+        let is_negated = (self.peek_is_word(1, "in") || self.peek_is_word(1, "contains")) && self.eat_word("not")
+            || self.peek_is_symbol("!~");
         let operator = self.peek().kind.clone();
         let predicate = Expression::Predicate(match operator {
             TokenKind::Symbol("~" | "!~" | "=~") => self.parse_match(&left)?,
@@ -167,9 +167,9 @@ impl Parser {
         }
         let field = self.expect_field(left)?;
         let is_flag = field.value_type == FieldType::Bool;
-        let is_joined = is_flag && (self.is_word(0, "and") || self.is_word(0, "or"));
+        let is_joined = is_flag && (self.peek_is_word(0, "and") || self.peek_is_word(0, "or"));
         if matches!(self.peek().kind, TokenKind::Word(_) | TokenKind::Quoted(_)) && !is_joined {
-            return Err(expected(&self.peek().span, "an operator").with_hint(
+            return Err(expected_here_error(&self.peek().span, "an operator").with_hint(
                 "= != < <= > >= ~ !~ =~ in, not in, contains, is null; join conditions with `and` or `or`; quote \
                  values with spaces",
             ));
@@ -186,7 +186,7 @@ impl Parser {
     fn parse_term(&mut self) -> Result<Term> {
         let Token { kind, mut span } = self.next();
         let kind = match kind {
-            TokenKind::Word(word) if word.eq_ignore_ascii_case("len") && self.is_symbol("(") => {
+            TokenKind::Word(word) if word.eq_ignore_ascii_case("len") && self.peek_is_symbol("(") => {
                 let (open, name) = (self.next().span, self.next());
                 let TokenKind::Word(word) = name.kind else {
                     return Err(FilterError::new(&name.span, "len() needs a list field"));
@@ -197,7 +197,7 @@ impl Parser {
             }
             TokenKind::Word(word) => self.field_or_word(word),
             TokenKind::Quoted(value) => TermKind::Quoted(value),
-            TokenKind::End => return Err(expected(&span, "a field or value")),
+            TokenKind::End => return Err(expected_here_error(&span, "a field or value")),
             TokenKind::Symbol(symbol) => {
                 return Err(FilterError::new(&span, format!("a field or value was expected here, not {symbol}")));
             }
@@ -223,7 +223,7 @@ impl Parser {
     }
 
     fn not_a_field(&self, term: &Term) -> FilterError {
-        let TermKind::Word(word) = &term.kind else { return expected(&term.span, "a field") };
+        let TermKind::Word(word) = &term.kind else { return expected_here_error(&term.span, "a field") };
         let all = || format!("they have {}", self.kind.fields().map(|field| field.name).format(", "));
         FilterError::new(&term.span, format!("{} have no field {word}", self.kind.plural()))
             .with_hint(self.suggest_field(word).unwrap_or_else(all))
@@ -236,8 +236,8 @@ impl Parser {
     /// A list field, and the type of its elements.
     fn expect_list(&self, term: &Term) -> Result<(&'static Field, FieldType)> {
         let field = self.expect_field(term)?;
-        field.value_type.element().map(|element| (field, element)).ok_or_else(|| {
-            let lists = self.kind.fields().filter(|field| field.value_type.element().is_some());
+        field.value_type.element_type().map(|element| (field, element)).ok_or_else(|| {
+            let lists = self.kind.fields().filter(|field| field.value_type.element_type().is_some());
             let hint = match lists.map(|field| field.name).join(", ").as_str() {
                 "" => format!("{} have no list fields", self.kind.plural()),
                 names => format!("the list fields are {names}"),
@@ -248,12 +248,12 @@ impl Parser {
 
     fn parse_match(&mut self, left: &Term) -> Result<Predicate> {
         let (field, operator) = (self.expect_field(left)?, self.next());
-        if !matches!(field.value_type.element().unwrap_or(filter_type(field)), FieldType::Text | FieldType::Uuid) {
+        if !matches!(field.value_type.element_type().unwrap_or(filter_type(field)), FieldType::Text | FieldType::Uuid) {
             return Err(wrong_type(field, &operator.span, ", but patterns match only text"));
         }
         let Token { kind, span } = self.next();
         let (TokenKind::Word(pattern) | TokenKind::Quoted(pattern)) = kind else {
-            return Err(expected(&span, "a pattern"));
+            return Err(expected_here_error(&span, "a pattern"));
         };
         let matcher = if operator.kind == TokenKind::Symbol("=~") {
             Matcher::Regex(compile_regex(&pattern, &span)?)
@@ -268,7 +268,7 @@ impl Parser {
     fn parse_comparison(&mut self, left: &Term, comparison: Comparison) -> Result<Predicate> {
         let operator = self.next();
         let check_order = |value_type: FieldType| {
-            let is_ordered = value_type != FieldType::Bool && value_type.element().is_none();
+            let is_ordered = value_type != FieldType::Bool && value_type.element_type().is_none();
             if is_ordered || matches!(comparison, Comparison::Equal | Comparison::NotEqual) {
                 return Ok(());
             }
@@ -278,8 +278,8 @@ impl Parser {
         left.value_type().map_or(Ok(()), check_order)?;
         // A list of values: replicas = (1, 2, 3).
         if let TermKind::Field(field) = left.kind
-            && let Some(element) = field.value_type.element()
-            && self.is_symbol("(")
+            && let Some(element) = field.value_type.element_type()
+            && self.peek_is_symbol("(")
         {
             let list = Operand::Literal(Value::List(self.parse_values(element)?));
             return Ok(Predicate::Compare(Operand::Field(field), comparison, list));
@@ -288,7 +288,7 @@ impl Parser {
         // A word on the left that is no literal of the right side's type is probably a misspelled field.
         let fits = |value_type: &FieldType| !matches!(&left.kind, TermKind::Word(word) if parse_literal(word, *value_type).is_none());
         let value_type = left.value_type().or(right.value_type().filter(fits)).ok_or_else(|| self.not_a_field(left))?;
-        let (b, a) = (self.operand(&right, value_type)?, self.operand(left, value_type)?);
+        let (b, a) = (self.type_check_term(&right, value_type)?, self.type_check_term(left, value_type)?);
         check_order(value_type)?;
         let a = a.normalized_for(&b, &left.span)?;
         let b = b.normalized_for(&a, &right.span)?;
@@ -296,7 +296,7 @@ impl Parser {
     }
 
     /// Checks that a term has type `wanted`, or parses it as a literal of that type.
-    fn operand(&self, term: &Term, wanted: FieldType) -> Result<Operand> {
+    fn type_check_term(&self, term: &Term, wanted: FieldType) -> Result<Operand> {
         let fits = term.value_type().is_some_and(|own| own == wanted || own.is_numeric() && wanted.is_numeric());
         let mismatch = format!(", but the other side is {}", describe_type(wanted));
         match &term.kind {
@@ -318,7 +318,7 @@ impl Parser {
                 FieldType::Size => Some("write sizes as 1467392, 10K, 1.4M or 2GiB; units are powers of 1024"),
                 FieldType::Bool => Some("use true, false, yes or no"),
                 FieldType::Uuid => Some("ids have 22 base64url characters; LOST, MIGRATING and UNASSIGNED are ids too"),
-                _ => wanted.element().map(|_| "write a list as (1, 2, 3); `contains` searches one"),
+                _ => wanted.element_type().map(|_| "write a list as (1, 2, 3); `contains` searches one"),
             };
             let hint = hint.map(str::to_owned).or_else(|| self.suggest_field(word));
             FilterError { hint, ..FilterError::new(span, format!("{word} is not {}", describe_type(wanted))) }
@@ -328,7 +328,7 @@ impl Parser {
     /// Parses `(value, ...)`.
     fn parse_values(&mut self, wanted: FieldType) -> Result<Vec<Value>> {
         let (open, mut values) = (self.next().span, Vec::new());
-        while !self.is_symbol(")") {
+        while !self.peek_is_symbol(")") {
             let Token { kind, span } = self.next();
             values.push(match kind {
                 TokenKind::Word(word) if is_null(&word, wanted) => Value::Null,
@@ -347,17 +347,17 @@ impl Parser {
     }
 
     fn parse_in(&mut self, left: &Term) -> Result<Predicate> {
-        if !self.is_symbol("(") {
+        if !self.peek_is_symbol("(") {
             let list = self.parse_term()?;
             let (field, element) = self.expect_list(&list)?;
-            return Ok(Predicate::Contains(field, self.operand(left, element)?));
+            return Ok(Predicate::Contains(field, self.type_check_term(left, element)?));
         }
         let value_type = left.value_type().ok_or_else(|| self.not_a_field(left))?;
-        if value_type.element().is_some() {
+        if value_type.element_type().is_some() {
             return Err(FilterError::new(&left.span, format!("this is {}", describe_type(value_type)))
                 .with_hint("`contains` searches a list; `=` compares two lists"));
         }
-        let (span, operand) = (self.peek().span.clone(), self.operand(left, value_type)?);
+        let (span, operand) = (self.peek().span.clone(), self.type_check_term(left, value_type)?);
         let values = self.parse_values(value_type)?.into_iter().map(|value| operand.normalize(value, &span));
         let values = values.collect::<Result<_>>()?;
         Ok(Predicate::OneOf(operand, values))
@@ -365,19 +365,18 @@ impl Parser {
 
     fn parse_contains(&mut self, left: &Term) -> Result<Predicate> {
         let field = self.expect_field(left)?;
-        let element = field.value_type.element().or(left.value_type().filter(|own| *own == FieldType::Text));
+        let element = field.value_type.element_type().or(left.value_type().filter(|own| *own == FieldType::Text));
         let element = element.ok_or_else(|| wrong_type(field, &left.span, ", neither list nor text"))?;
         let right = self.parse_right_term(Some(element))?;
-        Ok(Predicate::Contains(field, self.operand(&right, element)?))
+        Ok(Predicate::Contains(field, self.type_check_term(&right, element)?))
     }
 
     fn parse_is_null(&mut self, left: &Term) -> Result<Predicate> {
         let field = self.expect_field(left)?;
         let comparison = if self.eat_word("not") { Comparison::NotEqual } else { Comparison::Equal };
         if !["null", "none", "-"].iter().any(|null| self.eat_word(null)) {
-            return Err(
-                expected(&self.peek().span, "null").with_hint("`is null`, `is not null`; values are compared with =")
-            );
+            return Err(expected_here_error(&self.peek().span, "null")
+                .with_hint("`is null`, `is not null`; values are compared with ="));
         }
         Ok(Predicate::Compare(Operand::Field(field), comparison, Operand::Literal(Value::Null)))
     }
@@ -412,7 +411,7 @@ fn compile_regex(pattern: &str, span: &Range<usize>) -> Result<regex::Regex> {
     })
 }
 
-fn expected(span: &Range<usize>, what: &str) -> FilterError {
+fn expected_here_error(span: &Range<usize>, what: &str) -> FilterError {
     FilterError::new(span, format!("{what} was expected here"))
 }
 

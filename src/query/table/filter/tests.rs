@@ -19,7 +19,7 @@ fn selected(state: &State, kind: Kind, field: &str, filter: &str) -> Vec<String>
     let table = Table::new(state, kind, false);
     let field = kind.field(field).unwrap();
     let rows = select(&table, table.rows(), &[Filter::parse(filter, kind).unwrap()], &|_| true).unwrap();
-    rows.iter().map(|row| table.value(field, table.cursor().seek(*row).unwrap()).inline()).collect()
+    rows.iter().map(|row| table.comparable_value(field, table.cursor().seek(*row).unwrap()).inline()).collect()
 }
 
 #[test]

@@ -23,17 +23,17 @@ pub(crate) struct DumpLogFormatter {
     /// Whether output goes to a terminal, so that control characters must be escaped.
     is_terminal: bool,
     /// Whether kafka-dump-log would have died by now.
-    has_kafka_failed: AtomicBool,
+    has_reported_fatal: AtomicBool,
 }
 
 impl DumpLogFormatter {
     pub(crate) fn new(reveal: bool, is_terminal: bool) -> Self {
-        Self { reveal, is_terminal, has_kafka_failed: AtomicBool::new(false) }
+        Self { reveal, is_terminal, has_reported_fatal: AtomicBool::new(false) }
     }
 
     /// Reports an error that is fatal to kafka-dump-log. The first one notes that the tool ends there.
     fn report_fatal(&self, message: impl fmt::Display, out: &mut String) {
-        let end = if self.has_kafka_failed.swap(true, Ordering::Relaxed) { "" } else { "; kafka-dump-log ends here" };
+        let end = if self.has_reported_fatal.swap(true, Ordering::Relaxed) { "" } else { "; kafka-dump-log ends here" };
         out.push_str(&format!("{NOTE_PREFIX}{message}{end}\n"));
     }
 
@@ -153,7 +153,7 @@ impl RecordFormatter for DumpLogFormatter {
             (None, FileKind::Snapshot { snapshot_end: end, epoch }) => {
                 out.push_str(&format!("Snapshot end offset: {end}, epoch: {epoch}\n"));
             }
-            (None, FileKind::Bootstrap | FileKind::UnnamedSnapshot { .. }) => {
+            (None, FileKind::Bootstrap | FileKind::SnapshotWithoutId { .. }) => {
                 self.report_fatal("a snapshot whose name has no end offset", out);
             }
         }
@@ -171,7 +171,7 @@ impl RecordFormatter for DumpLogFormatter {
                  isControl: {} deleteHorizonMs: ",
                 header.base_offset,
                 header.last_offset(),
-                header.count,
+                header.record_count,
                 header.base_sequence,
                 header.last_sequence(),
                 header.producer_id,

@@ -45,8 +45,8 @@ fn normalize_type_name(name: &str) -> String {
 
 fn known_types(schemas: &Schemas) -> impl Iterator<Item = (&str, RecordType)> {
     let metadata = schemas.supplied().iter().chain(schemas.all_builtin_metadata());
-    let control = schemas.all_control().iter().map(|r| (r.kafka_name(), r.key));
-    metadata.map(|r| (r.kafka_name(), RecordType::Metadata(r.key))).chain(
+    let control = schemas.all_control().iter().map(|r| (r.upper_snake_name(), r.type_id));
+    metadata.map(|r| (r.upper_snake_name(), RecordType::Metadata(r.type_id))).chain(
         control.chain(CONTROL_TYPE_NAMES.into_iter().zip(0..)).map(|(name, kind)| (name, RecordType::Control(kind))),
     )
 }

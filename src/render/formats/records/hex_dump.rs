@@ -18,7 +18,7 @@ pub(super) fn write_batch_header(batch: &Batch<'_>, paint: Paint, out: &mut Stri
 pub(super) fn write_record(context: &RecordContext<'_, '_>, reveal: bool, paint: Paint, out: &mut String) {
     if context.batch.is_decompressed() {
         let text = "    positions are relative to the decompressed batch";
-        out.add(&paint.text(Tone::Dim, text)).add("\n");
+        out.add(&paint.colorize(Tone::Dim, text)).add("\n");
     }
     let fields = record_fields(context.batch, context.record, reveal);
     fields.iter().for_each(|field| write_line(field, paint, out));
@@ -41,6 +41,6 @@ fn write_line(field: &ByteField<'_>, paint: Paint, out: &mut String) {
     out.add(text.trim_end()).add("\n");
     for chunk in chunks {
         let text = format!("    {:14}  {chunk}", "");
-        out.add(&paint.text(Tone::Dim, text)).add("\n");
+        out.add(&paint.colorize(Tone::Dim, text)).add("\n");
     }
 }

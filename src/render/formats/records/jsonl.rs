@@ -20,29 +20,32 @@ use std::fmt::Display;
 pub(crate) struct JsonlFormatter {
     reveal: bool,
     /// The current file's path, as a JSON string.
-    file_json: String,
+    file_path_json: String,
 }
 
 impl JsonlFormatter {
     pub(crate) fn new(reveal: bool) -> Self {
-        Self { reveal, file_json: String::new() }
+        Self { reveal, file_path_json: String::new() }
     }
 }
 
 impl RecordFormatter for JsonlFormatter {
     fn clone_for_thread(&self) -> Box<dyn RecordFormatter> {
-        Box::new(Self { file_json: self.file_json.clone(), ..*self })
+        Box::new(Self { file_path_json: self.file_path_json.clone(), ..*self })
     }
 
     fn begin_file(&mut self, file: &LogFile, _: &mut String) {
-        self.file_json.clear();
-        add_string(&mut self.file_json, &file.path.to_string_lossy());
+        self.file_path_json.clear();
+        add_string(&mut self.file_path_json, &file.path.to_string_lossy());
     }
 
     fn begin_batch(&mut self, batch: &Batch<'_>, out: &mut String) {
         let header = &batch.header;
         let is_crc_wrong = !batch.has_valid_crc();
-        out.add("{\"kind\":\"batch\",\"file\":").add(&self.file_json).add(",\"position\":").number(batch.position().0);
+        out.add("{\"kind\":\"batch\",\"file\":")
+            .add(&self.file_path_json)
+            .add(",\"position\":")
+            .number(batch.position().0);
         out.add(",\"baseOffset\":").number(header.base_offset.0).add(",\"lastOffset\":").number(header.last_offset().0);
         out.add(",\"epoch\":").number(header.epoch.0).add(",\"time\":");
         add_time(out, header.max_timestamp);
@@ -55,7 +58,7 @@ impl RecordFormatter for JsonlFormatter {
             batch.in_snapshot(),
             header.magic,
             header.length,
-            header.count,
+            header.record_count,
             header.codec(),
             header.is_control(),
             header.is_transactional(),
@@ -76,7 +79,7 @@ impl RecordFormatter for JsonlFormatter {
     }
 
     fn write_record(&self, context: &RecordContext<'_, '_>, cache: &mut LineCache, out: &mut String) {
-        RecordJson { context, reveal: self.reveal }.write(&self.file_json, cache, out);
+        RecordJson { context, reveal: self.reveal }.write(&self.file_path_json, cache, out);
         out.push_str("}\n");
     }
 
@@ -85,7 +88,7 @@ impl RecordFormatter for JsonlFormatter {
         out.push_str(&format!(
             "{{\"kind\":\"fault\",\"file\":{},\"position\":{position},\"batchPosition\":{},\"index\":{},\
              \"length\":{},\"fault\":",
-            self.file_json,
+            self.file_path_json,
             batch.position(),
             fault.index,
             or_null(fault.length),
@@ -158,12 +161,12 @@ impl RecordJson<'_, '_, '_> {
             // A snapshot has the partitions of a topic in a row, and their names differ only in the last digits.
             Some(MetadataRecord::Partition(partition)) if partition.partition_id >= 0 => {
                 let topic = cache.partition_object_prefix_json.get_or_write(Some(partition.topic_id), |out| {
-                    self.write_object(out);
+                    self.write_object_selector(out);
                     out.truncate(out.rfind('-').unwrap_or_default());
                 });
                 out.add(topic).add("-").number(partition.partition_id).push('"');
             }
-            _ => self.write_object(out),
+            _ => self.write_object_selector(out),
         }
         if let Some(transaction) = transaction {
             out.push_str(",\"transaction\":{\"name\":");
@@ -189,7 +192,7 @@ impl RecordJson<'_, '_, '_> {
         }
         match content {
             RecordContent::Data(content) => self.write_data(out, content, hidden),
-            RecordContent::SuppliedSchema(record) => self.write_supplied(out, record, hidden),
+            RecordContent::SuppliedSchema(record) => self.write_with_given_schema(out, record, hidden),
             RecordContent::Control(Ok(parsed)) => self.write_control(out, parsed, value),
             RecordContent::Control(Err(fault)) => {
                 add_string(out.add(",\"fault\":"), &fault.to_string());
@@ -198,7 +201,7 @@ impl RecordJson<'_, '_, '_> {
         }
     }
 
-    fn write_object(&self, out: &mut String) {
+    fn write_object_selector(&self, out: &mut String) {
         let object = self.context.subject().selector_text();
         if !object.is_empty() {
             add_string(out.add(",\"object\":"), &object);
@@ -219,7 +222,7 @@ impl RecordJson<'_, '_, '_> {
         let (name, code, number) = match content {
             RecordContent::Data(_) | RecordContent::SuppliedSchema(_) => {
                 let schema = key.and_then(|key| batch.log.schemas().metadata(key));
-                (schema.map(|schema| schema.kafka_name()), ",\"apiKey\":", key)
+                (schema.map(|schema| schema.upper_snake_name()), ",\"apiKey\":", key)
             }
             RecordContent::Control(read) => {
                 let kind = crate::record::control_type(record.key.unwrap_or_default());
@@ -265,9 +268,9 @@ impl RecordJson<'_, '_, '_> {
         for (key, value) in headers {
             out.add(separator).push_str("{\"key\":");
             separator = ",";
-            UNREDACTED.write_value(Value::Text(Text::new(key)), out);
+            UNREDACTED_WRITER.write_value(Value::Text(Text::new(key)), out);
             out.push_str(",\"value\":");
-            UNREDACTED.write_value(value.map_or(Value::Null, Value::Bytes), out);
+            UNREDACTED_WRITER.write_value(value.map_or(Value::Null, Value::Bytes), out);
             out.push('}');
         }
         out.push(']');
@@ -307,7 +310,7 @@ impl RecordJson<'_, '_, '_> {
     }
 
     /// Writes a record decoded with a user-supplied or assumed schema.
-    fn write_supplied(&self, out: &mut String, record: &DecodedRecord<'_>, hidden: bool) {
+    fn write_with_given_schema(&self, out: &mut String, record: &DecodedRecord<'_>, hidden: bool) {
         let Some(decoded) = record.dynamic() else {
             return;
         };
@@ -370,7 +373,7 @@ impl RecordJson<'_, '_, '_> {
 }
 
 /// Exact JSON without redaction.
-const UNREDACTED: JsonWriter = JsonWriter { is_lossless: true, redact: None };
+const UNREDACTED_WRITER: JsonWriter = JsonWriter { is_lossless: true, redact: None };
 
 /// Writes the absent fields: omitted tagged fields with their defaults, and fields not in this version.
 fn write_absent_fields(layout: &schema::Struct, version: i16, tags: u32, out: &mut String) {
@@ -380,7 +383,7 @@ fn write_absent_fields(layout: &schema::Struct, version: i16, tags: u32, out: &m
         out.add(separator).add(&field.json_name).add("\":");
         separator = ",\"";
         // Schema defaults are not secret.
-        UNREDACTED.write_value(dynamic::default_value(field), out);
+        UNREDACTED_WRITER.write_value(dynamic::default_value(field), out);
     }
     out.push_str(if separator == ",\"" { "}" } else { "" });
     let mut separator = ",\"notInVersion\":[\"";
@@ -411,7 +414,7 @@ fn add_number(out: &mut String, key: &str, number: Option<i16>) {
 
 /// Appends bytes in base64, or the redaction placeholder.
 fn add_bytes(out: &mut String, bytes: &[u8], hidden: bool) {
-    if hidden { add_redacted(out) } else { UNREDACTED.write_value(Value::Bytes(bytes), out) }
+    if hidden { add_redacted(out) } else { UNREDACTED_WRITER.write_value(Value::Bytes(bytes), out) }
 }
 
 fn add_redacted(out: &mut String) {

@@ -46,11 +46,11 @@ impl TextFormatter {
         let times =
             if begin == end { Rfc3339(begin).to_string() } else { format!("{} to {}", Rfc3339(begin), Rfc3339(end)) };
         let line = format!("NoOp x {}, {offsets}, {times}", Thousands(run.count));
-        out.add(&self.paint.text(Tone::Dim, line)).add("\n");
+        out.add(&self.paint.colorize(Tone::Dim, line)).add("\n");
     }
 
     /// Writes the deferred batch line if none of its records were shown or folded.
-    fn end_batch(&mut self, out: &mut String) {
+    fn flush_deferred_batch_line(&mut self, out: &mut String) {
         if let Some((line, false)) = self.deferred_batch_line.take() {
             self.flush_noops(out);
             out.add(&line).add("\n");
@@ -60,8 +60,9 @@ impl TextFormatter {
     fn batch_line(&self, batch: &Batch<'_>) -> String {
         let header = &batch.header;
         let name = batch.file.path.file_name().unwrap_or_default();
-        let mut line =
-            self.paint.text(Tone::Heading, format_args!("{}@{}", Escaped(&name.to_string_lossy()), batch.position()));
+        let mut line = self
+            .paint
+            .colorize(Tone::Heading, format_args!("{}@{}", Escaped(&name.to_string_lossy()), batch.position()));
         let mut add = |part: fmt::Arguments<'_>| {
             line.push_str("  ");
             // Writing into a String cannot fail.
@@ -102,14 +103,14 @@ impl TextFormatter {
         if header.magic != 2 {
             let unread = if header.magic < 2 { " its records are not read" } else { "" };
             let text = format!("magic {}!{unread}", header.magic);
-            add(format_args!("{}", self.paint.text(Tone::Error, text)));
+            add(format_args!("{}", self.paint.colorize(Tone::Error, text)));
         }
         if !batch.has_valid_crc() {
             let text = format!("CRC wrong! stored {}, computed {}", header.crc, batch.computed_crc());
-            add(format_args!("{}", self.paint.text(Tone::Error, text)));
+            add(format_args!("{}", self.paint.colorize(Tone::Error, text)));
         }
         if batch.is_truncated() {
-            add(format_args!("{}", self.paint.text(Tone::Error, "cut!")));
+            add(format_args!("{}", self.paint.colorize(Tone::Error, "cut!")));
         }
         match (batch.is_trusted(), batch.may_be_applied()) {
             (false, true) => add(format_args!("applied anyway")),
@@ -126,7 +127,7 @@ impl RecordFormatter for TextFormatter {
     }
 
     fn begin_batch(&mut self, batch: &Batch<'_>, out: &mut String) {
-        self.end_batch(out);
+        self.flush_deferred_batch_line(out);
         let line = self.batch_line(batch);
         if !self.shows_noops && is_applied_and_trusted(batch) && holds_only_noops(batch) {
             self.deferred_batch_line = Some((line, false));
@@ -182,7 +183,7 @@ impl RecordFormatter for TextFormatter {
 
     fn write_error(&mut self, _: &Batch<'_>, fault: &RecordError, out: &mut String) {
         self.flush_folded(out);
-        out.add(&self.paint.text(Tone::Error, format_args!("! {fault}"))).add("\n");
+        out.add(&self.paint.colorize(Tone::Error, format_args!("! {fault}"))).add("\n");
     }
 
     fn write_defect(&mut self, defect: &Defect, out: &mut String) {
@@ -193,7 +194,7 @@ impl RecordFormatter for TextFormatter {
         self.finish(out);
         let tone = if defect.severity == Severity::Error { Tone::Error } else { Tone::Warning };
         let text = format!("! {}: {} [{}]", defect.severity, defect.summary, defect.code);
-        out.add(&self.paint.text(tone, Escaped(&text))).add("\n");
+        out.add(&self.paint.colorize(tone, Escaped(&text))).add("\n");
     }
 
     fn end_file(&mut self, _: &LogFile, _: &[u8], out: &mut String) {
@@ -202,11 +203,11 @@ impl RecordFormatter for TextFormatter {
 
     fn write_divergence(&mut self, divergence: &Divergence, out: &mut String) {
         self.finish(out);
-        out.add(&self.paint.text(Tone::Warning, format!("! {}", describe_divergence(divergence)))).add("\n");
+        out.add(&self.paint.colorize(Tone::Warning, format!("! {}", describe_divergence(divergence)))).add("\n");
     }
 
     fn finish(&mut self, out: &mut String) {
-        self.end_batch(out);
+        self.flush_deferred_batch_line(out);
         self.flush_noops(out);
     }
 }

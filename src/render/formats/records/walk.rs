@@ -46,7 +46,7 @@ pub(crate) struct WalkSummary {
 }
 
 /// The bytes after the last batch of a file.
-fn tail<'l>(log: &'l Log, file: &LogFile) -> &'l [u8] {
+fn bytes_after_last_batch<'l>(log: &'l Log, file: &LogFile) -> &'l [u8] {
     let bytes = log.source().bytes(file.buffer);
     let to_index = |position: u64| usize::try_from(position).unwrap_or(usize::MAX);
     let tail = to_index(file.tail_start.0)..to_index(file.size);
@@ -57,8 +57,8 @@ fn tail<'l>(log: &'l Log, file: &LogFile) -> &'l [u8] {
 type PendingRecord = ((usize, u32), Option<usize>);
 
 /// One pass over batches, which prints the selected records.
-pub(crate) struct Walk<'w, 'l, 'o> {
-    names: TopicNames<'l>,
+pub(crate) struct RecordWalker<'w, 'l, 'o> {
+    topic_names: TopicNames<'l>,
     transactions: &'w Transactions,
     next_transaction: usize,
     current_transaction: Option<usize>,
@@ -67,7 +67,7 @@ pub(crate) struct Walk<'w, 'l, 'o> {
     summary: WalkSummary,
 }
 
-impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
+impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
     pub(crate) fn new(
         names: TopicNames<'l>,
         filter: &'w RecordFilter,
@@ -77,7 +77,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
         // While following, a transaction may have begun before the first batch.
         let is_open = transactions.starts_in_open_transaction;
         Self {
-            names,
+            topic_names: names,
             transactions,
             next_transaction: usize::from(is_open),
             current_transaction: is_open.then_some(0),
@@ -111,7 +111,8 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
             let file = batch.file;
             if last_shown_file.as_ref() != Some(&file.path) {
                 if let Some(before) = last_shown_file.as_deref().and_then(file_of) {
-                    self.printer.emit(|formatter, out| formatter.end_file(before, tail(log, before), out))?;
+                    self.printer
+                        .emit(|formatter, out| formatter.end_file(before, bytes_after_last_batch(log, before), out))?;
                 }
                 self.printer.emit(|formatter, out| formatter.begin_file(file, out))?;
                 last_shown_file = Some(Arc::clone(&file.path));
@@ -143,7 +144,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
         for defect in defects {
             self.print_defect(defect)?;
         }
-        self.printer.emit(|formatter, out| formatter.end_file(file, tail(log, file), out))
+        self.printer.emit(|formatter, out| formatter.end_file(file, bytes_after_last_batch(log, file), out))
     }
 
     /// Prints a byte-level defect, unless records are being filtered.
@@ -191,7 +192,8 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
 
     /// Formats records on all cores, and prints them in order.
     fn print_records(&mut self, batch: &Batch<'l>, pending: &[PendingRecord], is_printed: &mut bool) -> io::Result<()> {
-        let context = FormatContext { names: &self.names, transactions: self.transactions, filter: self.filter };
+        let context =
+            FormatContext { topic_names: &self.topic_names, transactions: self.transactions, filter: self.filter };
         let mut print = |printer: &mut Printer<'_>, Chunk { parts, defects, shown_count: shown, .. }| {
             self.summary.defects.extend(defects);
             self.summary.shown_count += shown;
@@ -211,12 +213,12 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
         };
         if pending.len() > PARALLEL_THRESHOLD && !batch.header.is_control() {
             let formatter = self.printer.formatter.clone_for_thread();
-            let make = |rows| context.format(&*formatter, batch, pending, rows);
+            let make = |rows| context.format_chunk(&*formatter, batch, pending, rows);
             return format_chunks_in_parallel(0..pending.len(), &make, &mut |chunk, _| print(self.printer, chunk));
         }
         let mut next = 0;
         while next < pending.len() {
-            let (chunk, end) = context.format(&*self.printer.formatter, batch, pending, next..pending.len());
+            let (chunk, end) = context.format_chunk(&*self.printer.formatter, batch, pending, next..pending.len());
             print(self.printer, chunk)?;
             next = end;
         }
@@ -229,7 +231,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
             && (batch.is_trusted() || batch.may_be_applied())
             && let Some(record) = RecordContent::decode(batch, record).record()
         {
-            self.names.insert(record);
+            self.topic_names.insert(record);
         }
     }
 
@@ -267,14 +269,14 @@ enum ChunkPart {
 
 /// The context shared by the threads that format records.
 struct FormatContext<'w, 'l> {
-    names: &'w TopicNames<'l>,
+    topic_names: &'w TopicNames<'l>,
     transactions: &'w Transactions,
     filter: &'w RecordFilter,
 }
 
 impl<'l> FormatContext<'_, 'l> {
     /// Formats at least the first of `rows`, and returns where it stopped.
-    fn format(
+    fn format_chunk(
         &self,
         formatter: &dyn RecordFormatter,
         batch: &Batch<'l>,
@@ -298,7 +300,8 @@ impl<'l> FormatContext<'_, 'l> {
                 }
             }
             let transaction = transaction.and_then(|n| self.transactions.get(n));
-            let context = RecordContext { batch, record, content: &content, names: self.names, transaction };
+            let context =
+                RecordContext { batch, record, content: &content, topic_names: self.topic_names, transaction };
             if self.filter.matches(&context) {
                 chunk.add(&context, formatter);
             }

@@ -9,7 +9,7 @@ use crate::log::Log;
 use crate::source::RecordRef;
 use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
-use crate::tui::layout::Placement;
+use crate::tui::layout::DetailPlacement;
 use crate::tui::task::{Task, take_result};
 use crate::tui::theme;
 use crate::tui::widgets::canvas::Canvas;
@@ -33,8 +33,8 @@ const MIN_WIDTH_FOR_DATE: usize = 130;
 struct RecordsView {
     filter: RecordFilter,
     /// The names of deleted topics too, once the log has been searched for them.
-    names: Arc<OnceLock<AllTopicNames>>,
-    names_task: Option<Task<()>>,
+    topic_names: Arc<OnceLock<AllTopicNames>>,
+    topic_names_task: Option<Task<()>>,
     rows: VecDeque<RecordRow>,
     /// Where to continue reading above and below; None at either end.
     resume_above: Option<RecordPosition>,
@@ -46,7 +46,7 @@ struct RecordsView {
     grid: Grid,
     visible_rows: Vec<GridRow>,
     /// How many batches the log had when it was read last.
-    batch_count: usize,
+    last_seen_batch_count: usize,
     /// The place to come back to when a filter is left.
     pre_filter_position: Option<RecordPosition>,
     width: usize,
@@ -90,7 +90,7 @@ impl RecordsView {
             (_, Some(above)) if cursor <= wanted => (above, false),
             _ => return false,
         };
-        let (filter, names) = (self.filter.clone(), self.names.clone());
+        let (filter, names) = (self.filter.clone(), self.topic_names.clone());
         self.task = ctx
             .spawn(move |ctx, progress| read_chunk(&ctx.state, &names, from, forward, &filter, 2 * wanted, progress));
         true
@@ -110,14 +110,14 @@ impl RecordsView {
         } else {
             self.resume_above = chunk.resume_at;
             chunk.rows.into_iter().rev().for_each(|row| self.rows.push_front(row));
-            self.list.fit(self.rows.len(), 0);
+            self.list.resize(self.rows.len(), 0);
             self.list.keep_row_in_place(new as isize);
             if self.rows.len() > MAX_ROWS {
                 self.rows.truncate(MAX_ROWS);
                 self.resume_below = self.rows.back().map(|row| row.position.next());
             }
         }
-        self.list.fit(self.rows.len(), 0);
+        self.list.resize(self.rows.len(), 0);
     }
 
     fn selected_row(&self) -> Option<RecordRow> {
@@ -135,7 +135,7 @@ impl RecordsView {
         let log = log(ctx);
         let shown = self.rows.iter().skip(self.list.top()).take(height);
         let lines = shown.map(|row| {
-            let (status, mut texts) = status_and_cells(&ctx.state, self.names.get(), *row, ctx.secrets);
+            let (status, mut texts) = status_and_cells(&ctx.state, self.topic_names.get(), *row, ctx.secrets);
             if self.width < MIN_WIDTH_FOR_DATE
                 && let Some((_, clock)) = texts[1].split_once(' ')
             {
@@ -143,7 +143,7 @@ impl RecordsView {
             }
             let record = row.record_ref.and_then(|record_ref| log.record(record_ref));
             let offset = record.map(|record| record.offset);
-            let in_log = log.batch(row.position.batch).is_some_and(|b| !b.in_snapshot());
+            let in_log = log.batch(row.position.batch_index).is_some_and(|b| !b.in_snapshot());
             let style = match offset.filter(|_| in_log && !ctx.log_position.is_end) {
                 Some(offset) if offset == ctx.log_position.offset => theme::CHANGED,
                 // It is not written yet.
@@ -166,7 +166,7 @@ fn log(ctx: &Context) -> &Log {
 }
 
 /// The record at an offset, or the next one if it is missing.
-pub(crate) fn record_at(log: &Log, offset: Offset) -> Option<RecordRef> {
+pub(crate) fn record_at_or_after(log: &Log, offset: Offset) -> Option<RecordRef> {
     let (beyond, parts) = log.split_batches_at(offset.plus(-1));
     let batches = parts.into_iter().chain(beyond..log.batch_count());
     let batches = batches.filter_map(|index| log.batch(index));
@@ -200,8 +200,8 @@ impl View for RecordsView {
         usize::MAX
     }
 
-    fn detail_placement(&self) -> Placement {
-        Placement::Beside { min_width: 190, width_percent: 28 }
+    fn detail_placement(&self) -> DetailPlacement {
+        DetailPlacement::Beside { min_width: 190, width_percent: 28 }
     }
 
     fn selected(&self, _: &Context) -> Option<Selection> {
@@ -229,21 +229,21 @@ impl View for RecordsView {
 
     fn update(&mut self, ctx: &Context, (width, height): (usize, usize)) {
         self.width = width;
-        if self.names.get().is_none() && self.names_task.is_none() {
-            let names = self.names.clone();
-            self.names_task = ctx.spawn(move |ctx, progress| {
+        if self.topic_names.get().is_none() && self.topic_names_task.is_none() {
+            let names = self.topic_names.clone();
+            self.topic_names_task = ctx.spawn(move |ctx, progress| {
                 let _ = names.set(AllTopicNames::read(ctx.state.clone(), progress)?);
                 Some(())
             });
         }
-        take_result(&mut self.names_task);
+        take_result(&mut self.topic_names_task);
         let batches = log(ctx).batch_count();
         let at_end = self.resume_below.is_none() && self.list.cursor() + 1 >= self.rows.len();
-        if batches > self.batch_count && self.resume_below.is_none() {
+        if batches > self.last_seen_batch_count && self.resume_below.is_none() {
             // The log that is followed has grown.
-            self.resume_below = Some(RecordPosition::batch_start(self.batch_count));
+            self.resume_below = Some(RecordPosition::batch_start(self.last_seen_batch_count));
         }
-        let has_grown = std::mem::replace(&mut self.batch_count, batches) < batches;
+        let has_grown = std::mem::replace(&mut self.last_seen_batch_count, batches) < batches;
         loop {
             if let Some(chunk) = take_result(&mut self.task) {
                 self.add_chunk(chunk);
@@ -259,7 +259,7 @@ impl View for RecordsView {
         if has_grown && at_end {
             self.list.step(isize::MAX);
         }
-        self.list.fit(self.rows.len(), height);
+        self.list.resize(self.rows.len(), height);
         // The first line has the names of the columns.
         self.build_visible_rows(ctx, height.saturating_sub(1));
         let origin = self.selected_row().and_then(|row| log(ctx).origin(row.record_ref?));
@@ -288,7 +288,7 @@ impl View for RecordsView {
     }
 
     fn progress(&self) -> Option<usize> {
-        self.task.as_ref().map(Task::percent).or(self.names_task.as_ref().map(|_| 0))
+        self.task.as_ref().map(Task::percent).or(self.topic_names_task.as_ref().map(|_| 0))
     }
 
     fn filter(&self) -> Option<&Matcher> {
@@ -337,13 +337,13 @@ impl View for RecordsView {
     }
 
     fn on_state_changed(&mut self, ctx: &Context) {
-        (self.pre_filter_position, self.names, self.names_task) = Default::default();
+        (self.pre_filter_position, self.topic_names, self.topic_names_task) = Default::default();
         let log = log(ctx);
-        (self.filter.secrets, self.batch_count) = (ctx.secrets, log.batch_count());
+        (self.filter.secrets, self.last_seen_batch_count) = (ctx.secrets, log.batch_count());
         let here = Some(ctx.log_position.offset);
         let has_moved = std::mem::replace(&mut self.opened_at_offset, here) != here;
         let wanted = if has_moved { here.filter(|_| !ctx.log_position.is_end) } else { self.selected_offset };
-        let record_ref = wanted.and_then(|offset| record_at(log, offset));
+        let record_ref = wanted.and_then(|offset| record_at_or_after(log, offset));
         let position = record_ref.and_then(|record_ref| RecordPosition::find(log, record_ref));
         // A snapshot has no offsets: the same place in it.
         let position = position.or_else(|| self.position().filter(|_| !has_moved));

@@ -32,7 +32,7 @@ impl AllTopicNames {
         let names = Self::try_new(state, |state| {
             let (image, mut names) = (state.image(), TopicNames::from_image(state.image()));
             for batch in image.log().batches().filter(|batch| !batch.header.is_control()) {
-                progress.check_canceled().ok_or(())?;
+                progress.continue_unless_canceled().ok_or(())?;
                 let is_topic = |record: &Record<'_>| record.api_key() == Some(TopicRecord::API_KEY);
                 for record in batch.records().flatten().filter(is_topic) {
                     if let Some(topic @ MetadataRecord::Topic(_)) = image.records().read(record.reference) {
@@ -49,14 +49,14 @@ impl AllTopicNames {
 /// A place between two records of a log: before the `nth` one of a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct RecordPosition {
-    pub(super) batch: usize,
+    pub(super) batch_index: usize,
     pub(super) record_index: usize,
 }
 
 impl RecordPosition {
     /// Before the first record of a batch.
     pub(super) fn batch_start(batch: usize) -> Self {
-        Self { batch, record_index: 0 }
+        Self { batch_index: batch, record_index: 0 }
     }
 
     /// The position after this record.
@@ -69,7 +69,7 @@ impl RecordPosition {
         let batch = log.batch_of_record(record_ref)?;
         let mut records = batch.records();
         let nth = records.position(|r| r.is_ok_and(|record| record.reference == record_ref))?;
-        Some(Self { batch: batch.index, record_index: nth })
+        Some(Self { batch_index: batch.index, record_index: nth })
     }
 }
 
@@ -118,7 +118,7 @@ pub(super) fn read_chunk(
     let names = names.get().map_or(&current, AllTopicNames::borrow_dependent);
     let began = Instant::now();
     progress.set_total(log.batch_count());
-    progress.advance(if forward { from.batch } else { log.batch_count().saturating_sub(from.batch) });
+    progress.advance(if forward { from.batch_index } else { log.batch_count().saturating_sub(from.batch_index) });
     let mut rows: Vec<RecordRow> = Vec::new();
     let mut resume_at = Some(from);
     while let Some(position) = resume_at {
@@ -126,8 +126,11 @@ pub(super) fn read_chunk(
         if remaining == 0 || began.elapsed() > TIME_SLICE {
             break;
         }
-        let index =
-            if forward || position.record_index > 0 { Some(position.batch) } else { position.batch.checked_sub(1) };
+        let index = if forward || position.record_index > 0 {
+            Some(position.batch_index)
+        } else {
+            position.batch_index.checked_sub(1)
+        };
         let Some((index, batch)) = index.and_then(|index| Some((index, log.batch(index)?))) else {
             resume_at = None;
             break;
@@ -142,7 +145,7 @@ pub(super) fn read_chunk(
         let all = batch.records().enumerate();
         let wanted = all.filter(|(nth, _)| inside(*nth));
         let wanted = wanted.filter_map(|(nth, record)| {
-            let position = RecordPosition { batch: index, record_index: nth };
+            let position = RecordPosition { batch_index: index, record_index: nth };
             match record {
                 Ok(record) => filter
                     .accepts(log, names, &batch, &record)
@@ -246,7 +249,7 @@ pub(super) fn status_and_cells(
         })
     });
     listed.unwrap_or_else(|| {
-        let batch = log.batch(row.position.batch);
+        let batch = log.batch(row.position.batch_index);
         let fault = batch.and_then(|batch| batch.records().nth(row.position.record_index)?.err());
         let reason = fault.map_or_else(String::new, |fault| fault.to_string());
         let offset = batch.map_or_else(String::new, |b| b.header.base_offset.to_string());

@@ -63,7 +63,7 @@ impl FilterInput {
         }
     }
 
-    pub(super) fn filter(&self, kind: Kind) -> Option<Filter> {
+    pub(super) fn to_filter(&self, kind: Kind) -> Option<Filter> {
         match &self.input_kind {
             FilterKind::Text(text) => {
                 let matcher = Matcher::new(text);

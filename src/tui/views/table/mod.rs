@@ -4,7 +4,7 @@
 mod filter;
 mod rows;
 
-use super::overview::broker_state;
+use super::overview::describe_broker_state;
 use super::{Response, Selection, Target, View};
 use crate::base::ids::Uuid;
 use crate::base::text::{Thousands, capitalize, counted, escape};
@@ -40,7 +40,7 @@ pub(crate) struct DrillDownScope {
 struct SavedSelection {
     path: String,
     /// The fallback cursor position.
-    index: usize,
+    fallback_line: usize,
 }
 
 pub(crate) struct TableView {
@@ -63,11 +63,11 @@ pub(crate) struct TableView {
     list: ListCursor,
     /// The row to stay at while a filter is typed, and until the last result is there.
     pre_filter_row: Option<RowIndex>,
-    is_typing: bool,
+    is_typing_filter: bool,
     /// What to stay at in another state.
     saved_selection: Option<SavedSelection>,
     /// Whether the first row is to be selected, whichever that will be.
-    selects_first: bool,
+    should_select_first_row: bool,
     visible_rows: Vec<GridRow>,
 }
 
@@ -104,9 +104,9 @@ impl TableView {
             task: None,
             list: ListCursor::with_header(1),
             pre_filter_row: None,
-            is_typing: false,
+            is_typing_filter: false,
             saved_selection: None,
-            selects_first: false,
+            should_select_first_row: false,
             visible_rows: Vec::new(),
         };
         view.set_columns();
@@ -133,7 +133,7 @@ impl TableView {
 
     /// What the selected row contains.
     fn open_selected(&self, ctx: &Context) -> Response {
-        Response::Go(match self.node(self.list.cursor(), ctx) {
+        Response::Go(match self.node_at_line(self.list.cursor(), ctx) {
             Some(node @ Node::Topic(..)) => Target::Node(node),
             Some(Node::Object(Id::Broker(id))) => Target::Table {
                 kind: Kind::Partition,
@@ -148,7 +148,7 @@ impl TableView {
     /// The cells of the rows on the screen.
     fn build_visible_rows(&mut self, ctx: &Context, height: usize) {
         let rows: Vec<RowIndex> =
-            (self.list.top()..self.len()).take(height).filter_map(|index| self.row(index)).collect();
+            (self.list.top()..self.len()).take(height).filter_map(|index| self.row_at_line(index)).collect();
         let Some(result) = &self.result else { return };
         let (tree, image) = (ctx.tree(), ctx.state.image());
         let brokers = image.cluster().brokers();
@@ -156,11 +156,11 @@ impl TableView {
             let mut cursor = table.cursor();
             let line = |row| {
                 let object = cursor.seek(row)?;
-                let node = tree.node(object.id().clone());
+                let node = tree.node_for_object(object.id().clone());
                 let cell = |field: &&Field| {
                     if ["replicas", "isr"].contains(&field.name)
                         && !ctx.is_cluster_stopped()
-                        && let Value::List(ids) = table.value(field, object)
+                        && let Value::List(ids) = table.comparable_value(field, object)
                         && !ids.is_empty()
                     {
                         return styled_broker_ids(&ids, image);
@@ -178,9 +178,9 @@ impl TableView {
                 };
                 let status = match &node {
                     Node::Object(Id::Broker(id)) => {
-                        brokers.get(id).map_or(Status::Plain, |broker| broker_state(broker, ctx).0)
+                        brokers.get(id).map_or(Status::Plain, |broker| describe_broker_state(broker, ctx).0)
                     }
-                    _ => ctx.status(&tree.annotation(&node)),
+                    _ => ctx.annotation_status(&tree.annotation(&node)),
                 };
                 let style = if ctx.changed_nodes.contains(&node) { theme::CHANGED } else { theme::TEXT };
                 Some(GridRow { status, style, cells: self.fields.iter().map(cell).collect() })
@@ -252,7 +252,7 @@ impl View for TableView {
     }
 
     fn selected(&self, ctx: &Context) -> Option<Selection> {
-        self.node(self.list.cursor(), ctx).map(Selection::Node)
+        self.node_at_line(self.list.cursor(), ctx).map(Selection::Node)
     }
 
     fn handle(&mut self, command: Command, ctx: &Context, height: usize) -> Response {
@@ -276,12 +276,12 @@ impl View for TableView {
         if let Some(result) = take_result(&mut self.task) {
             self.set_result(result, ctx);
         }
-        self.pre_filter_row = self.pre_filter_row.filter(|_| self.is_typing || self.task.is_some());
+        self.pre_filter_row = self.pre_filter_row.filter(|_| self.is_typing_filter || self.task.is_some());
         self.unfiltered_count = self.result.as_ref().map_or(self.unfiltered_count, |result| result.unfiltered_count);
         self.grid.sort_order = self
             .sort_order
             .and_then(|(by, descending)| Some((self.fields.iter().position(|field| *field == by)?, descending)));
-        self.list.fit(self.len(), height);
+        self.list.resize(self.len(), height);
         self.build_visible_rows(ctx, self.list.page_height(height));
     }
 
@@ -313,7 +313,7 @@ impl View for TableView {
         let is_count = field.value_type.is_numeric() && field.unit.ends_with('s');
         let current = self.sort_order.filter(|(by, _)| *by == field);
         self.sort_order = Some((field, current.map_or(is_count, |(_, descending)| !descending)));
-        self.selects_first = self.list.cursor() == 0;
+        self.should_select_first_row = self.list.cursor() == 0;
         self.needs_query = true;
     }
 
@@ -341,8 +341,8 @@ impl View for TableView {
     }
 
     fn begin_filter(&mut self) {
-        self.pre_filter_row = self.pre_filter_row.or_else(|| self.row(self.list.cursor()));
-        self.is_typing = true;
+        self.pre_filter_row = self.pre_filter_row.or_else(|| self.row_at_line(self.list.cursor()));
+        self.is_typing_filter = true;
     }
 
     fn set_filter(&mut self, text: &str) {
@@ -354,7 +354,7 @@ impl View for TableView {
         if !keep || error.is_some() {
             self.set_filter("");
         }
-        self.is_typing = false;
+        self.is_typing_filter = false;
         match error {
             Some(error) if keep => Response::Message(error),
             _ => Response::Handled,
@@ -377,13 +377,13 @@ impl View for TableView {
 
     fn select_target(&mut self, target: &Target, ctx: &Context) {
         if let Target::Node(node) = target {
-            self.saved_selection = Some(SavedSelection { path: ctx.tree().path(node), index: 0 });
+            self.saved_selection = Some(SavedSelection { path: ctx.tree().path(node), fallback_line: 0 });
         }
     }
 
     fn on_state_changed(&mut self, ctx: &Context) {
         // Handles of rows mean nothing in another state.
-        self.saved_selection = self.save_selection(ctx);
+        self.saved_selection = self.selection_to_restore(ctx);
         (self.result, self.task, self.pre_filter_row) = (None, None, None);
         self.visible_rows.clear();
         self.needs_query = true;

@@ -20,15 +20,15 @@ pub(super) struct QueryResult {
 }
 
 impl QueryResult {
-    fn index_of(&self, row: RowIndex) -> Option<usize> {
+    fn line_of_row(&self, row: RowIndex) -> Option<usize> {
         match &self.matching_rows {
             Some(rows) => rows.iter().position(|other| *other == row),
             None => self.searched_range.contains(&row).then(|| (row - self.searched_range.start) as usize),
         }
     }
 
-    fn find(&self, node: &Node) -> Option<usize> {
-        self.index_of(self.owned_table.with_dependent(|_, table| table.find_row(&node.object_id()?))?)
+    fn line_of_node(&self, node: &Node) -> Option<usize> {
+        self.line_of_row(self.owned_table.with_dependent(|_, table| table.find_row(&node.object_id()?))?)
     }
 }
 
@@ -40,23 +40,23 @@ impl TableView {
     }
 
     /// The row on a line of the list.
-    pub(super) fn row(&self, index: usize) -> Option<RowIndex> {
+    pub(super) fn row_at_line(&self, index: usize) -> Option<RowIndex> {
         let result = self.result.as_ref()?;
         result.matching_rows.as_ref().map_or(result.searched_range.clone().nth(index), |rows| rows.get(index).copied())
     }
 
-    fn id(&self, index: usize) -> Option<Id> {
-        let (row, result) = (self.row(index)?, self.result.as_ref()?);
+    fn object_id_at_line(&self, index: usize) -> Option<Id> {
+        let (row, result) = (self.row_at_line(index)?, self.result.as_ref()?);
         result.owned_table.with_dependent(|_, table| Some(table.cursor().seek(row)?.id().clone()))
     }
 
-    pub(super) fn node(&self, index: usize, ctx: &Context) -> Option<Node> {
-        Some(ctx.tree().node(self.id(index)?))
+    pub(super) fn node_at_line(&self, index: usize, ctx: &Context) -> Option<Node> {
+        Some(ctx.tree().node_for_object(self.object_id_at_line(index)?))
     }
 
     /// Recomputes the rows in the background, and cancels earlier work.
     pub(super) fn start_query(&mut self, ctx: &Context) {
-        let (kind, sorted, typed) = (self.kind, self.sort_order, self.filter_input.filter(self.kind));
+        let (kind, sorted, typed) = (self.kind, self.sort_order, self.filter_input.to_filter(self.kind));
         let topic = self.scope.as_ref().and_then(|scope| scope.topic);
         let scope = self.scope.iter().filter(|_| topic.is_none());
         let mut filters: Vec<Filter> = scope.filter_map(|scope| Filter::parse(&scope.condition, kind).ok()).collect();
@@ -92,28 +92,31 @@ impl TableView {
 
     /// Shows a result, and stays at the selected row if that is still there.
     pub(super) fn set_result(&mut self, result: QueryResult, ctx: &Context) {
-        let selects_first = std::mem::take(&mut self.selects_first);
-        let before = self.pre_filter_row.or_else(|| self.row(self.list.cursor())).filter(|_| !selects_first);
+        let selects_first = std::mem::take(&mut self.should_select_first_row);
+        let before = self.pre_filter_row.or_else(|| self.row_at_line(self.list.cursor())).filter(|_| !selects_first);
         let found = match &self.saved_selection {
-            Some(saved) => ctx.tree().find(&saved.path).first().and_then(|node| result.find(node)),
-            None => before.and_then(|row| result.index_of(row)),
+            Some(saved) => ctx.tree().find(&saved.path).first().and_then(|node| result.line_of_node(node)),
+            None => before.and_then(|row| result.line_of_row(row)),
         };
         self.result = Some(result);
-        self.list.fit(self.len(), 0);
-        self.list.select(found.or(self.saved_selection.as_ref().map(|saved| saved.index)).unwrap_or(0));
+        self.list.resize(self.len(), 0);
+        self.list.select(found.or(self.saved_selection.as_ref().map(|saved| saved.fallback_line)).unwrap_or(0));
         // An object that does not exist in this state is looked for again in the next one.
         let missing = self.saved_selection.take().filter(|_| found.is_none());
-        self.saved_selection = missing.map(|saved| SavedSelection { index: self.list.cursor(), ..saved });
+        self.saved_selection = missing.map(|saved| SavedSelection { fallback_line: self.list.cursor(), ..saved });
     }
 
     /// The selection to restore in another state.
-    pub(super) fn save_selection(&self, ctx: &Context) -> Option<SavedSelection> {
+    pub(super) fn selection_to_restore(&self, ctx: &Context) -> Option<SavedSelection> {
         let index = self.list.cursor();
-        let pending = self.saved_selection.as_ref().filter(|saved| saved.index == index);
+        let pending = self.saved_selection.as_ref().filter(|saved| saved.fallback_line == index);
         if pending.is_some() || self.result.is_none() {
             return self.saved_selection.clone();
         }
         let tree = Tree::new(self.result.as_ref()?.owned_table.borrow_owner(), ctx.secrets);
-        Some(SavedSelection { path: tree.path(&tree.node(self.id(index)?)), index })
+        Some(SavedSelection {
+            path: tree.path(&tree.node_for_object(self.object_id_at_line(index)?)),
+            fallback_line: index,
+        })
     }
 }

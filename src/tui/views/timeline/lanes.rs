@@ -31,7 +31,7 @@ pub(super) const NON_BROKER_LINES: usize = 6;
 /// The stretch of time on the screen, in milliseconds. Timestamps come from the log, so they may be anything.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct TimeWindow {
-    start: i64,
+    start_ms: i64,
     /// At least 1.
     pub(super) length_ms: i64,
     /// At least 1.
@@ -45,16 +45,16 @@ impl TimeWindow {
         let length_ms = (full_length >> zoom).max(1);
         let latest = first.time.0.saturating_add(full_length - length_ms);
         let start = center.saturating_sub(length_ms / 2).clamp(first.time.0, latest);
-        Self { start, length_ms, columns: width.saturating_sub(LABEL_WIDTH + 1).max(1) }
+        Self { start_ms: start, length_ms, columns: width.saturating_sub(LABEL_WIDTH + 1).max(1) }
     }
 
     pub(super) fn contains(self, time: i64) -> bool {
-        (0..=self.length_ms).contains(&time.saturating_sub(self.start))
+        (0..=self.length_ms).contains(&time.saturating_sub(self.start_ms))
     }
 
     /// The column of a time, or the nearest one.
     pub(super) fn column(self, time: i64) -> usize {
-        let passed = i128::from(time.saturating_sub(self.start).max(0));
+        let passed = i128::from(time.saturating_sub(self.start_ms).max(0));
         (passed * self.columns as i128 / i128::from(self.length_ms)).min(self.columns as i128 - 1) as usize
     }
 
@@ -63,13 +63,13 @@ impl TimeWindow {
         let (next, columns) = (column as i128 + 1, self.columns as i128);
         let passed =
             (next * i128::from(self.length_ms) + columns - 1).div_euclid(columns) - i128::from(next != columns);
-        self.start.saturating_add(passed.clamp(i64::MIN.into(), i64::MAX.into()) as i64)
+        self.start_ms.saturating_add(passed.clamp(i64::MIN.into(), i64::MAX.into()) as i64)
     }
 
     /// The columns that a stretch of time touches, so that even the shortest outage gets one.
     fn column_range(self, start: LogPoint, end: LogPoint) -> Option<RangeInclusive<usize>> {
         let (start, end) = (start.time.0, end.time.0.max(start.time.0));
-        let is_visible = end >= self.start && start.saturating_sub(self.start) <= self.length_ms;
+        let is_visible = end >= self.start_ms && start.saturating_sub(self.start_ms) <= self.length_ms;
         is_visible.then(|| self.column(start)..=self.column(end))
     }
 }
@@ -157,7 +157,7 @@ pub(super) fn draw(events: &EventHistory, window: TimeWindow, cursor: Option<i64
                     .iter()
                     .skip(1)
                     .map(|(point, _)| *point)
-                    .chain(events.range.map(|(_, last)| last));
+                    .chain(events.log_range.map(|(_, last)| last));
                 for ((start, count), end) in events.offline_counts.iter().zip(ends) {
                     window
                         .column_range(*start, end)
@@ -176,7 +176,7 @@ pub(super) fn draw(events: &EventHistory, window: TimeWindow, cursor: Option<i64
             Lane::Cursor => {
                 let time = cursor.unwrap_or_default();
                 let (column, clock) = (window.column(time), format!("{:#}", ShortUtc(Timestamp(time))));
-                let mut writer = canvas.line(line);
+                let mut writer = canvas.line_writer(line);
                 let fits_right = column + clock.len() + 2 <= window.columns;
                 writer.skip((LABEL_WIDTH + column).saturating_sub(if fits_right { 0 } else { clock.len() + 1 }));
                 writer.write(&if fits_right { format!("▲ {clock}") } else { format!("{clock} ▲") }, theme::ACCENT);
@@ -238,7 +238,7 @@ fn broker_lanes(
 }
 
 fn draw_cells(name: &str, cells: &[LaneCell], line: usize, canvas: &mut Canvas<'_>) {
-    let mut writer = canvas.line(line);
+    let mut writer = canvas.line_writer(line);
     writer.write_cell(&format!(" {name}"), LABEL_WIDTH, theme::TEXT);
     for run in cells.chunk_by(|a, b| a == b) {
         let (glyph, style) = run[0].glyph();
@@ -270,7 +270,7 @@ fn draw_leaders(
         // The id is drawn on the line, and hides neither a gap nor the next leader.
         let (id, first) = (id.to_string(), columns.clone().find(|column| cells.get(*column) == Some(&LaneCell::Up)));
         if let Some(first) = first.filter(|first| first + id.len() < *columns.end()) {
-            let mut writer = canvas.line(line);
+            let mut writer = canvas.line_writer(line);
             writer.skip(LABEL_WIDTH + first);
             writer.write(&id, theme::TITLE);
         }
@@ -287,12 +287,12 @@ fn draw_counts(name: &str, counts: &[u64], style: Style, unknown: &[LaneCell], l
         width: counts.len() as u16,
         height: 1,
     };
-    canvas.line(line).write(&format!(" {name}"), theme::TEXT);
+    canvas.line_writer(line).write(&format!(" {name}"), theme::TEXT);
     Sparkline::default().data(levels).max(8).style(style).render(area.intersection(canvas.area), canvas.buffer);
     for (column, _) in
         unknown.iter().zip(counts).enumerate().filter(|(_, (cell, count))| **cell == LaneCell::Unknown && **count == 0)
     {
-        let mut writer = canvas.line(line);
+        let mut writer = canvas.line_writer(line);
         writer.skip(LABEL_WIDTH + column);
         writer.write("?", theme::DIM);
     }
@@ -305,9 +305,9 @@ fn draw_axis(window: TimeWindow, line: usize, canvas: &mut Canvas<'_>) {
     let min_step = (window.length_ms / window.columns as i64).saturating_mul(10);
     let step = TICK_STEPS_SECONDS.into_iter().map(|seconds| seconds * 1000).find(|step| *step >= min_step);
     let step = step.unwrap_or((min_step / DAY_MS).saturating_add(1).saturating_mul(DAY_MS));
-    let start = ShortUtc(Timestamp(window.start)).to_string();
-    canvas.line(line).write(&format!(" {}", start.get(..10).unwrap_or_default()), theme::DIM);
-    let first = window.start.saturating_add((step - window.start.rem_euclid(step)) % step);
+    let start = ShortUtc(Timestamp(window.start_ms)).to_string();
+    canvas.line_writer(line).write(&format!(" {}", start.get(..10).unwrap_or_default()), theme::DIM);
+    let first = window.start_ms.saturating_add((step - window.start_ms.rem_euclid(step)) % step);
     let ticks = std::iter::successors(Some(first), |time| time.checked_add(step));
     for time in ticks.take_while(|time| window.contains(*time)) {
         // `2026-03-02 17:45:10`
@@ -319,7 +319,7 @@ fn draw_axis(window: TimeWindow, line: usize, canvas: &mut Canvas<'_>) {
             11..19
         };
         let label = format!("╷{}", ShortUtc(Timestamp(time)).to_string().get(part).unwrap_or_default());
-        let mut writer = canvas.line(line);
+        let mut writer = canvas.line_writer(line);
         writer.skip(LABEL_WIDTH + window.column(time));
         if label.chars().count() <= writer.remaining() {
             writer.write(&label, theme::DIM);

@@ -5,7 +5,7 @@ mod panels;
 
 pub(super) use panels::{open_latest_events, open_timeline_strip};
 
-use super::records::{is_at_offset, record_at};
+use super::records::{is_at_offset, record_at_or_after};
 use super::{CustomDetails, Response, Selection, Target, View, round_duration, split_args};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{ShortUtc, Thousands, counted, escape};
@@ -13,7 +13,7 @@ use crate::render::{Page, Row, Tone};
 use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
 use crate::tui::data::event_history::{EventHistory, EventRow};
-use crate::tui::layout::Placement;
+use crate::tui::layout::DetailPlacement;
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
@@ -35,7 +35,7 @@ struct TimelineView {
     history: Option<Arc<EventHistory>>,
     /// The indexes of the rows whose folding differs from the default: folded, or unfolded where a filter matches
     /// something inside.
-    fold_toggled: HashSet<usize>,
+    fold_toggled_rows: HashSet<usize>,
     matcher: Matcher,
     /// The visible rows by index, each with whether it is unfolded.
     listed_rows: Vec<(usize, bool)>,
@@ -46,7 +46,7 @@ struct TimelineView {
     visible_rows: Vec<GridRow>,
     /// The cursor's time while it is moved along the lanes, and the line that this selected. Otherwise the cursor is
     /// at the selected event.
-    lane_cursor: Option<(i64, usize)>,
+    cursor_time_and_line: Option<(i64, usize)>,
     zoom: u32,
     center_ms: i64,
     width: usize,
@@ -54,7 +54,7 @@ struct TimelineView {
     /// The lines of the lanes and the rule below them.
     lanes_height: usize,
     /// The offset whose event is to be selected once the events are there.
-    pending_offset: Option<Offset>,
+    offset_to_select: Option<Offset>,
     details: Option<(usize, Arc<CustomDetails>)>,
 }
 
@@ -67,7 +67,7 @@ pub(super) fn open() -> Box<dyn View> {
 fn empty_message(ctx: &Context) -> &'static str {
     match &ctx.events {
         None => "reading the log …",
-        Some(history) if history.range.is_none() => {
+        Some(history) if history.log_range.is_none() => {
             "A snapshot without a log has no timeline. Open its directory, or :diff OLDER_SNAPSHOT."
         }
         Some(_) => "No event in this log.",
@@ -85,17 +85,17 @@ pub(crate) fn short_time(time: Timestamp, today: Option<Timestamp>) -> String {
 }
 
 impl TimelineView {
-    fn row(&self, line: usize) -> Option<&EventRow> {
+    fn row_at_line(&self, line: usize) -> Option<&EventRow> {
         self.history.as_ref()?.rows.get(self.listed_rows.get(line)?.0)
     }
 
     fn cursor_time(&self) -> Option<i64> {
-        let moved = self.lane_cursor.filter(|(_, line)| *line == self.list.cursor()).map(|(time, _)| time);
-        moved.or_else(|| Some(self.row(self.list.cursor())?.start.time.0))
+        let moved = self.cursor_time_and_line.filter(|(_, line)| *line == self.list.cursor()).map(|(time, _)| time);
+        moved.or_else(|| Some(self.row_at_line(self.list.cursor())?.start.time.0))
     }
 
     fn window(&self) -> Option<TimeWindow> {
-        Some(TimeWindow::new(self.history.as_ref()?.range?, self.zoom, self.center_ms, self.width))
+        Some(TimeWindow::new(self.history.as_ref()?.log_range?, self.zoom, self.center_ms, self.width))
     }
 
     /// Lists the rows that folding and the filter leave, and stays at the selected one or the last before it.
@@ -114,27 +114,29 @@ impl TimelineView {
         while let Some(row) = history.rows.get(index) {
             let matches = index < inside_match || has_hit(index, index + 1);
             let is_shown = matches || !self.matcher.negated && has_hit(index, row.subtree_end);
-            let is_unfolded = is_shown && row.subtree_end > index + 1 && matches == self.fold_toggled.contains(&index);
+            let is_unfolded =
+                is_shown && row.subtree_end > index + 1 && matches == self.fold_toggled_rows.contains(&index);
             self.listed_rows.extend(is_shown.then_some((index, is_unfolded)));
             inside_match = inside_match.max(if matches { row.subtree_end } else { 0 });
             index = if is_unfolded { index + 1 } else { row.subtree_end };
         }
-        self.list.fit(self.listed_rows.len(), 0);
+        self.list.resize(self.listed_rows.len(), 0);
         self.list.select(self.listed_rows.partition_point(|(index, _)| *index <= selected).saturating_sub(1));
     }
 
     /// Selects the last visible event that passes a test, or else the first.
-    fn select_last(&mut self, predicate: impl Fn(&EventRow) -> bool) {
-        let is_match = |line: &usize| self.row(*line).is_some_and(|row| row.unfolded_text.is_some() && predicate(row));
+    fn select_last_event_where(&mut self, predicate: impl Fn(&EventRow) -> bool) {
+        let is_match =
+            |line: &usize| self.row_at_line(*line).is_some_and(|row| row.unfolded_text.is_some() && predicate(row));
         self.list.select((0..self.listed_rows.len()).rfind(is_match).unwrap_or(0));
     }
 
     /// Moves the cursor to a column of the lanes, and selects the event that was then the latest.
     fn move_to_column(&mut self, column: isize) -> Option<()> {
-        let (first, last) = self.history.as_ref()?.range?;
+        let (first, last) = self.history.as_ref()?.log_range?;
         let time = self.window()?.column_end_time(column).min(last.time.0).max(first.time.0);
-        self.select_last(|row| row.start.time.0 <= time);
-        self.lane_cursor = Some((time, self.list.cursor()));
+        self.select_last_event_where(|row| row.start.time.0 <= time);
+        self.cursor_time_and_line = Some((time, self.list.cursor()));
         Some(())
     }
 
@@ -145,8 +147,8 @@ impl TimelineView {
         let mut above = self.listed_rows.get(..=cursor)?.iter().rev().map(|(index, _)| *index);
         let index =
             above.find(|above| history.rows.get(*above).is_some_and(|row| row.subtree_end > index.max(above + 1)))?;
-        if !self.fold_toggled.remove(&index) {
-            self.fold_toggled.insert(index);
+        if !self.fold_toggled_rows.remove(&index) {
+            self.fold_toggled_rows.insert(index);
         }
         let before = self.listed_rows.len();
         self.rebuild_listed_rows();
@@ -156,9 +158,11 @@ impl TimelineView {
 
     fn grid_row(&self, line: usize, ctx: &Context) -> Option<GridRow> {
         let (history, (index, is_unfolded), row) =
-            (self.history.as_ref()?, *self.listed_rows.get(line)?, self.row(line)?);
-        let time =
-            row.unfolded_text.as_ref().map(|_| short_time(row.start.time, history.range.map(|(_, last)| last.time)));
+            (self.history.as_ref()?, *self.listed_rows.get(line)?, self.row_at_line(line)?);
+        let time = row
+            .unfolded_text
+            .as_ref()
+            .map(|_| short_time(row.start.time, history.log_range.map(|(_, last)| last.time)));
         let (arrow, text) = match (&row.unfolded_text, is_unfolded) {
             (Some(title), true) => ("▾ ", title),
             _ if row.subtree_end > index + 1 => ("▸ ", &row.folded_text),
@@ -209,10 +213,16 @@ impl TimelineView {
         let mut rows: Vec<Row> = steps.collect();
         rows.push(Row::new("when", format!("{}{until} UTC", ShortUtc(start.time))));
         rows.push(Row::new("offsets", offsets).with_link(format!("@{}", start.offset)));
-        rows.extend(event.object.as_ref().map(|object| Row::new("object", object).with_link(object)));
+        rows.extend(event.object_selector.as_ref().map(|object| Row::new("object", object).with_link(object)));
         page.rows(rows);
-        let record = record_at(ctx.state.image().log(), start.offset).filter(|at| is_at_offset(ctx, *at, start.offset));
-        Some(CustomDetails { title: "Event".to_owned(), path: event.object.clone().unwrap_or_default(), record, page })
+        let record =
+            record_at_or_after(ctx.state.image().log(), start.offset).filter(|at| is_at_offset(ctx, *at, start.offset));
+        Some(CustomDetails {
+            title: "Event".to_owned(),
+            path: event.object_selector.clone().unwrap_or_default(),
+            record,
+            page,
+        })
     }
 }
 
@@ -223,7 +233,7 @@ impl View for TimelineView {
 
     fn summary(&self, _: &Context) -> Option<String> {
         let (history, window) = (self.history.as_ref()?, self.window()?);
-        let (first, last) = history.range?;
+        let (first, last) = history.log_range?;
         let events = counted(Thousands(history.event_times_ms.len() as u64), "event", "events");
         let zoom =
             if self.zoom > 0 { format!(", zoomed to {}", round_duration(window.length_ms)) } else { String::new() };
@@ -236,13 +246,13 @@ impl View for TimelineView {
         usize::MAX
     }
 
-    fn detail_placement(&self) -> Placement {
-        Placement::BelowIfTall
+    fn detail_placement(&self) -> DetailPlacement {
+        DetailPlacement::BelowIfTall
     }
 
     fn commands(&self) -> &'static [Command] {
         let commands = &[Command::ToggleFold, Command::Diff, Command::ZoomIn, Command::ZoomOut];
-        if self.history.as_ref().is_some_and(|history| history.range.is_none()) { &[] } else { commands }
+        if self.history.as_ref().is_some_and(|history| history.log_range.is_none()) { &[] } else { commands }
     }
 
     fn enter_key_label(&self) -> &'static str {
@@ -254,9 +264,9 @@ impl View for TimelineView {
     }
 
     fn handle(&mut self, command: Command, ctx: &Context, height: usize) -> Response {
-        let event = self.row(self.list.cursor()).map(|row| (row.start.offset, row.end.offset));
+        let event = self.row_at_line(self.list.cursor()).map(|row| (row.start.offset, row.end.offset));
         match (command, self.window().zip(self.cursor_time()), event) {
-            (Command::Open, Some((_, time)), _) if self.lane_cursor.is_some() => {
+            (Command::Open, Some((_, time)), _) if self.cursor_time_and_line.is_some() => {
                 return Response::Go(Target::OverviewAtTime(Timestamp(time)));
             }
             (Command::Open, _, Some((_, last))) => return Response::Go(Target::OverviewAtOffset(last)),
@@ -269,7 +279,7 @@ impl View for TimelineView {
                 (self.zoom, self.center_ms) = (self.zoom + u32::from(window.length_ms >= 2 * MIN_WINDOW_MS), time);
             }
             (Command::ZoomOut, Some((_, time)), _) => (self.zoom, self.center_ms) = (self.zoom.saturating_sub(1), time),
-            _ if self.list.handle(command, height) => self.lane_cursor = None,
+            _ if self.list.handle(command, height) => self.cursor_time_and_line = None,
             _ => {}
         }
         Response::Handled
@@ -279,7 +289,7 @@ impl View for TimelineView {
         if line < self.lanes_height {
             column.checked_sub(LABEL_WIDTH).and_then(|column| self.move_to_column(column as isize));
         } else if self.list.select_screen_line(line) {
-            self.lane_cursor = None;
+            self.cursor_time_and_line = None;
         }
         if double { self.handle(Command::Open, ctx, 1) } else { Response::Handled }
     }
@@ -287,30 +297,31 @@ impl View for TimelineView {
     fn update(&mut self, ctx: &Context, (width, height): (usize, usize)) {
         if self.history.as_ref().map(Arc::as_ptr) != ctx.events.as_ref().map(Arc::as_ptr) {
             // Indexes mean nothing in another history. The last event stays the last while the log is followed.
-            let selected = self.row(self.list.cursor()).filter(|_| self.list.cursor() + 1 < self.listed_rows.len());
-            self.pending_offset =
-                self.pending_offset.or(selected.map(|row| row.start.offset)).or(Some(ctx.log_position.offset));
-            (self.history, self.fold_toggled, self.details, self.listed_rows) =
+            let selected =
+                self.row_at_line(self.list.cursor()).filter(|_| self.list.cursor() + 1 < self.listed_rows.len());
+            self.offset_to_select =
+                self.offset_to_select.or(selected.map(|row| row.start.offset)).or(Some(ctx.log_position.offset));
+            (self.history, self.fold_toggled_rows, self.details, self.listed_rows) =
                 (ctx.events.clone(), HashSet::new(), None, Vec::new());
             self.top_level_count = self.history.as_ref().map_or(0, |history| history.top_level().count());
             self.rebuild_listed_rows();
         }
-        if let Some(offset) = self.pending_offset.take_if(|_| self.history.is_some()) {
-            self.select_last(|row| row.start.offset <= offset);
-            self.lane_cursor = None;
+        if let Some(offset) = self.offset_to_select.take_if(|_| self.history.is_some()) {
+            self.select_last_event_where(|row| row.start.offset <= offset);
+            self.cursor_time_and_line = None;
         }
         (self.width, self.height) = (width, height);
-        self.lane_cursor = self.lane_cursor.filter(|(_, line)| *line == self.list.cursor());
+        self.cursor_time_and_line = self.cursor_time_and_line.filter(|(_, line)| *line == self.list.cursor());
         if let Some((_, time)) = self.window().zip(self.cursor_time()).filter(|(window, time)| !window.contains(*time))
         {
             self.center_ms = time;
         }
-        let history = self.history.as_ref().filter(|history| history.range.is_some() && height >= 8);
+        let history = self.history.as_ref().filter(|history| history.log_range.is_some() && height >= 8);
         // The lanes also get the room that a short list of events leaves.
         let room = (height * 11 / 20).max(height.saturating_sub(self.listed_rows.len().max(self.top_level_count) + 1));
         self.lanes_height = history.map_or(0, |history| room.min(NON_BROKER_LINES + history.brokers.len() + 1));
         self.list.header_lines = self.lanes_height;
-        self.list.fit(self.listed_rows.len(), height);
+        self.list.resize(self.listed_rows.len(), height);
         let lines = (self.list.top()..).take(self.list.page_height(height));
         self.visible_rows = lines.map_while(|line| self.grid_row(line, ctx)).collect();
         self.grid.widen_to_fit(&self.visible_rows);
@@ -326,7 +337,7 @@ impl View for TimelineView {
         if let (Some(history), Some(window), 1..) = (&self.history, self.window(), upper) {
             let lanes = Rect { height: upper - 1, ..area };
             lanes::draw(history, window, self.cursor_time(), &mut Canvas { buffer: canvas.buffer, area: lanes, focus });
-            let mut writer = canvas.line(usize::from(upper - 1));
+            let mut writer = canvas.line_writer(usize::from(upper - 1));
             let legend = " ━ up  · stopped  × down  ? unknown ─";
             writer.write_right(if writer.remaining() > 60 { legend } else { "" }, theme::DIM);
             writer.write(&"─".repeat(writer.remaining()), theme::DIM);
@@ -358,14 +369,14 @@ impl View for TimelineView {
 
     fn set_filter(&mut self, text: &str) {
         self.matcher = Matcher::new(text);
-        self.fold_toggled.clear();
+        self.fold_toggled_rows.clear();
         self.rebuild_listed_rows();
     }
 
     fn select_target(&mut self, target: &Target, _: &Context) {
         if let Target::TimelineEvent(offset) = target {
             self.set_filter("");
-            self.pending_offset = Some(*offset);
+            self.offset_to_select = Some(*offset);
         }
     }
 

@@ -25,7 +25,7 @@ pub(crate) fn open_latest_events(kinds: &'static [Kind]) -> Box<dyn View> {
         let rows = events.filter(|event| event.start.offset <= ctx.log_position.offset).take(MAX_EVENTS).map(|event| {
             let row =
                 ListRow::new(event.status, [&short_time(event.start.time, ctx.log_position.time), &event.folded_text]);
-            row.styled(0, theme::DIM).with_target(Target::TimelineEvent(event.start.offset))
+            row.with_cell_style(0, theme::DIM).with_target(Target::TimelineEvent(event.start.offset))
         });
         // Without rows or a message the panel is hidden.
         let empty = if kinds.is_empty() && ctx.has_timeline() { empty_message(ctx) } else { "" };
@@ -51,7 +51,7 @@ impl View for TimelineStrip {
     }
 
     fn summary(&self, ctx: &Context) -> Option<String> {
-        let (first, last) = ctx.events.as_ref()?.range?;
+        let (first, last) = ctx.events.as_ref()?.log_range?;
         Some(round_duration(last.millis_since(first)).to_string())
     }
 
@@ -73,7 +73,7 @@ impl View for TimelineStrip {
 
     fn click(&mut self, (column, _): (usize, usize), _: bool, ctx: &Context) -> Response {
         let event = ctx.events.as_ref().and_then(|log| {
-            let time = TimeWindow::new(log.range?, 0, 0, self.width)
+            let time = TimeWindow::new(log.log_range?, 0, 0, self.width)
                 .column_end_time(column.checked_sub(LABEL_WIDTH)? as isize);
             log.top_level().rfind(|event| event.start.time.0 <= time)
         });
@@ -84,7 +84,7 @@ impl View for TimelineStrip {
         self.width = width;
         // While the log is being read, the room for its lanes is kept free.
         let brokers = match &ctx.events {
-            Some(log) => log.range.map(|_| log.brokers.len()),
+            Some(log) => log.log_range.map(|_| log.brokers.len()),
             None => ctx.has_timeline().then(|| ctx.state.image().cluster().brokers().len()),
         };
         self.height = brokers.map_or(0, |brokers| {
@@ -93,7 +93,7 @@ impl View for TimelineStrip {
     }
 
     fn draw(&self, ctx: &Context, canvas: &mut Canvas<'_>) {
-        match ctx.events.as_ref().and_then(|log| Some((log, log.range?))) {
+        match ctx.events.as_ref().and_then(|log| Some((log, log.log_range?))) {
             Some((log, range)) => {
                 let cursor = ctx.log_position.time.filter(|_| !ctx.log_position.is_end).map(|time| time.0);
                 lanes::draw(log, TimeWindow::new(range, 0, 0, self.width), cursor, canvas);

@@ -15,7 +15,7 @@ use crate::base::text::{escape, truncate_end};
 use crate::query::tree::Node;
 use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
-use crate::tui::layout::Placement;
+use crate::tui::layout::DetailPlacement;
 use crate::tui::task::{Task, take_result};
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::canvas::{Canvas, LineWriter};
@@ -32,7 +32,7 @@ struct TreeView {
     pending_selection: Option<Node>,
     task: Option<Task<TreeRows>>,
     /// Whether the selection then moves on to the next match.
-    seeks_match: bool,
+    should_select_next_match: bool,
     /// Whether the selection then scrolls to the top, to show its entries.
     scrolls_to_top: bool,
     /// Whether the rows are those of another state.
@@ -54,7 +54,7 @@ impl TreeView {
 
     /// Has the rows listed again, and a node selected.
     fn rebuild_and_select(&mut self, node: Node) {
-        (self.pending_selection, self.task, self.seeks_match) = (Some(node), None, false);
+        (self.pending_selection, self.task, self.should_select_next_match) = (Some(node), None, false);
     }
 
     /// Opens the selected directory. Returns whether that shows more.
@@ -97,7 +97,7 @@ impl TreeView {
             return;
         }
         let annotation = ctx.tree().annotation(&row.node);
-        let status = ctx.status(&annotation);
+        let status = ctx.annotation_status(&annotation);
         writer.skip(2);
         if status != Status::Plain {
             writer.write(&format!("{} ", status.symbol()), status.symbol_style());
@@ -128,8 +128,8 @@ impl View for TreeView {
         self.listed.unfiltered_count
     }
 
-    fn detail_placement(&self) -> Placement {
-        Placement::Beside { min_width: 80, width_percent: 45 }
+    fn detail_placement(&self) -> DetailPlacement {
+        DetailPlacement::Beside { min_width: 80, width_percent: 45 }
     }
 
     fn selected(&self, _: &Context) -> Option<Selection> {
@@ -181,23 +181,23 @@ impl View for TreeView {
 
     fn update(&mut self, ctx: &Context, (_, height): (usize, usize)) {
         if let (Some(node), None) = (self.pending_selection.clone(), &self.task) {
-            let (query, seeks_match) = (self.query.clone(), self.seeks_match);
+            let (query, seeks_match) = (self.query.clone(), self.should_select_next_match);
             self.task = ctx.spawn(move |ctx, progress| query.run(&ctx.tree(), &node, seeks_match, progress));
         }
         if let Some(listed) = take_result(&mut self.task) {
-            self.list.fit(listed.rows.len(), 0);
+            self.list.resize(listed.rows.len(), 0);
             self.list.select(listed.cursor);
             if std::mem::take(&mut self.scrolls_to_top) {
                 self.list.select_at_top(listed.cursor);
             }
             (self.listed, self.pending_selection, self.is_stale) = (listed, None, false);
         }
-        self.list.fit(self.listed.rows.len(), height);
+        self.list.resize(self.listed.rows.len(), height);
     }
 
     fn draw(&self, ctx: &Context, canvas: &mut Canvas<'_>) {
         for (line, row) in self.listed.rows[self.list.top()..].iter().take(canvas.height()).enumerate() {
-            self.draw_row(row, ctx, canvas.line(line));
+            self.draw_row(row, ctx, canvas.line_writer(line));
         }
         canvas.highlight_line(self.list.cursor().saturating_sub(self.list.top()));
     }
@@ -232,7 +232,7 @@ impl View for TreeView {
             self.query.unfiltered_dirs.clear();
             // From where the prompt was opened, so that an erased letter undoes what it did.
             self.rebuild_and_select(self.pre_filter_node.clone().unwrap_or(Node::Root));
-            self.seeks_match = true;
+            self.should_select_next_match = true;
         }
     }
 

@@ -47,7 +47,7 @@ impl TreeQuery {
     ) -> Option<TreeRows> {
         let mut rows = Vec::new();
         self.add_subtree(tree, ("/".to_owned(), Node::Root), 0, self.filter.is_empty(), &mut rows);
-        progress.check_canceled()?;
+        progress.continue_unless_canceled()?;
         let total = rows.len();
         let index = tree.ancestors(node).find_map(|node| rows.iter().position(|row| row.node == node)).unwrap_or(0);
         let index = (index..total).chain(0..index).find(|index| seek_match && rows[*index].is_match).unwrap_or(index);

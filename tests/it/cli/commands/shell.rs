@@ -367,7 +367,7 @@ fn names_are_completed_among_a_hundred_thousand() {
         let found = tree.complete(&Node::TopicsBy(by), prefix, 1000);
         assert_eq!(found.total, total, "{prefix}");
         assert!(found.common_prefix.starts_with(common), "{prefix}: {}", found.common_prefix);
-        assert_eq!(found.matches.len(), total.min(1000));
-        assert!(found.matches.is_sorted_by(|a, b| a.0 < b.0));
+        assert_eq!(found.first_matches.len(), total.min(1000));
+        assert!(found.first_matches.is_sorted_by(|a, b| a.0 < b.0));
     }
 }

@@ -172,7 +172,7 @@ fn repeated_fencing_keeps_first_timestamp() {
     let since = "since 2023-11-14 22:15:00";
     assert!(found.len() == 1 && found[0].detail.contains(since), "{found:?}");
     let offline = audit.rule_problems.iter().find(|f| f.code.as_str() == "offline-partition");
-    let first = &offline.unwrap().affected.as_ref().unwrap().objects[0];
+    let first = &offline.unwrap().affected.as_ref().unwrap().first_objects[0];
     let after = cluster().len() as i64;
     assert_eq!(first.location.offset, Some(Offset(after + 1)));
     // Once it was unfenced, it counts anew.

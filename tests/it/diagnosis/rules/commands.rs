@@ -51,7 +51,7 @@ fn quoted_names_round_trip_through_bash() {
         let mut page = Page::default();
         page.rows(vec![Row::command("", format!("printf %s {word} 'b c' {word}"))]);
         for width in [None, Some(10)] {
-            let lines: Vec<_> = page.lines(width).into_iter().map(|line| line.spans[1].1.clone()).collect();
+            let lines: Vec<_> = page.pane_lines(width).into_iter().map(|line| line.spans[1].1.clone()).collect();
             assert!(lines.concat().bytes().all(|byte| matches!(byte, b' '..=b'~')), "{lines:?}");
             let ran = std::process::Command::new("bash").args(["-c", &lines.join("\n")]).output().unwrap();
             assert_eq!(String::from_utf8(ran.stdout).unwrap(), format!("{name}b c{name}"), "{lines:?}");

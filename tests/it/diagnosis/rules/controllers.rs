@@ -114,7 +114,7 @@ pub(super) fn examples() -> Vec<Example> {
 fn static_voters_are_compared_with_log() {
     let parameters = |ids: &[i32]| AuditOptions {
         overrides: ClusterOverrides {
-            voters: Some((ids.to_vec(), VoterSource::CommandLine)),
+            static_voters: Some((ids.to_vec(), VoterSource::CommandLine)),
             ..ClusterOverrides::default()
         },
         ..AuditOptions::default()

@@ -120,7 +120,7 @@ fn reported(rule: &str, more: &[RecordBuilder]) -> Vec<ReportedObject> {
 
 fn reported_objects(rule: &str, audit: &Audit) -> Vec<ReportedObject> {
     let found = audit.rule_problems.iter().filter(|f| f.code.as_str() == rule);
-    let objects = found.flat_map(|problem| problem.affected.iter().flat_map(|e| &e.objects));
+    let objects = found.flat_map(|problem| problem.affected.iter().flat_map(|e| &e.first_objects));
     objects.map(|o| ReportedObject { object: o.name.to_string(), detail: o.description.to_string() }).collect()
 }
 

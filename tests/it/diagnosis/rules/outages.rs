@@ -193,7 +193,7 @@ fn controllers_must_be_super_users() {
     let with = |name: &str, change: (&str, &str)| {
         let file = tempfile::NamedTempFile::new().unwrap();
         fs::write(&file, fs::read_to_string(case(name)).unwrap().replace(change.0, change.1)).unwrap();
-        let properties = Some(ServerProperties::read(file.path()).unwrap());
+        let properties = Some(ServerProperties::read_from_disk(file.path()).unwrap());
         audit(
             &open(&case("elections/authorizer-refuses-votes/node-0")),
             &AuditOptions { server_properties: properties, ..AuditOptions::default() },

@@ -16,7 +16,10 @@ fn advice(name: &str, code: &str) -> String {
 fn with_properties(text: &str) -> AuditOptions {
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&file, text).unwrap();
-    AuditOptions { server_properties: Some(ServerProperties::read(file.path()).unwrap()), ..AuditOptions::default() }
+    AuditOptions {
+        server_properties: Some(ServerProperties::read_from_disk(file.path()).unwrap()),
+        ..AuditOptions::default()
+    }
 }
 
 #[test]

@@ -171,7 +171,7 @@ fn changes_during_shutdown_are_applied() {
     assert_eq!(alarms(&assess(&audit)), []);
     // The state that the log ends with is as it was written.
     assert_eq!(audit.state.image().topics().partition_counts().offline, 3);
-    assert_eq!(audit.shutdown.unwrap().0.last_event_time, Timestamp(1_700_000_913_000));
+    assert_eq!(audit.shutdown_and_prior_state.unwrap().0.last_event_time, Timestamp(1_700_000_913_000));
 }
 
 #[test]

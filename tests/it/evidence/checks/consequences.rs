@@ -224,7 +224,7 @@ fn truncation_deletes_later_segments() {
             panic!("{}", describe(report));
         };
         assert_eq!(step.effect, StartupEffect::Truncates);
-        let offsets = step.lost.as_ref().and_then(|lost| lost.offsets);
+        let offsets = step.lost.as_ref().and_then(|lost| lost.first_and_last_offset);
         (offsets.map(|(from, to)| (from.0, to.0)), step.description.clone())
     };
     let mut flipped = intact.clone();
@@ -255,7 +255,7 @@ fn truncation_loses_salvageable_batches() {
     assert_codes(&report, &[(ERROR, Code::NotABatch)]);
     let lost = report.at_start[0].lost.as_ref().unwrap();
     // Both topics: the log ends before the damaged batch.
-    assert_eq!(lost.offsets, Some((Offset(2), Offset(3))));
+    assert_eq!(lost.first_and_last_offset, Some((Offset(2), Offset(3))));
 }
 
 #[test]

@@ -271,7 +271,7 @@ fn batch_attributes_that_no_leader_sets_are_harmless() {
     // A producer's transaction, a delete horizon, LogAppendTime, and an unused bit.
     for bits in [0x10, 0x40, 0x08, 0x80] {
         let mut dir = MetadataDir::new();
-        dir.batch(1, |b| b.attributes(bits).record(None, Some(&level())));
+        dir.batch(1, |b| b.add_attributes(bits).record(None, Some(&level())));
         assert_codes(&dir.report(), &[]);
     }
 }

@@ -70,7 +70,7 @@ impl NodeCopy {
         let mut nodes = vec![kraftlens::internal::query::tree::Node::Image];
         let mut lines = Vec::new();
         while let Some(node) = nodes.pop() {
-            lines.extend(tree.kafka_text(&node).map(|text| format!("{node:?} {text}")));
+            lines.extend(tree.metadata_shell_text(&node).map(|text| format!("{node:?} {text}")));
             nodes.extend(tree.children(&node).into_iter().map(|child| child.node));
         }
         lines
@@ -90,7 +90,7 @@ fn deleted_log_is_reported() {
     assert_eq!(problem.severity, Severity::Error);
     assert!(problem.location.file.as_ref().unwrap().ends_with(PRODUCER_SNAPSHOT));
     let lost = problem.lost.as_ref().unwrap();
-    assert_eq!(lost.offsets, Some((Offset(158), Offset(235))));
+    assert_eq!(lost.first_and_last_offset, Some((Offset(158), Offset(235))));
     assert!(gone.is_damaged());
     assert_eq!(gone.effects(), [StartupEffect::StartsEmpty]);
 
@@ -113,7 +113,7 @@ fn zeroed_log_reports_lost_offsets() {
     let codes: Vec<_> = serious_problems(&report).into_iter().map(|f| f.1).collect();
     assert!(codes.contains(&Code::ZeroTail), "{}", describe(&report));
     let lost = missing(&report).lost.as_ref().unwrap();
-    assert_eq!(lost.offsets, Some((Offset(158), Offset(235))));
+    assert_eq!(lost.first_and_last_offset, Some((Offset(158), Offset(235))));
     assert!(report.is_damaged());
 }
 
@@ -153,7 +153,7 @@ fn damaged_snapshot_is_skipped_for_older_one() {
         assert_eq!(base.is_some(), from.is_some());
         assert!(from.is_none_or(|from| base.unwrap().ends_with(from)));
         assert_eq!(copy.tree(), intact);
-        let message = log.trust_note().unwrap();
+        let message = log.damage_handling_note().unwrap();
         assert!(has_facts(&message, &[NEWEST, "damaged"]), "{message}");
         // It is told all the same, once, and so is that a start stops at it.
         let report = copy.report();
@@ -175,7 +175,7 @@ fn damaged_snapshot_is_used_without_alternative() {
     for copy in [NodeCopy::node().flipped(NEWEST, 300).without(&[LOG]), cut] {
         let log = copy.log(TrustMode::VerifiedOnly);
         assert!(log.snapshot().unwrap().path.ends_with(NEWEST));
-        let message = log.trust_note().unwrap();
+        let message = log.damage_handling_note().unwrap();
         assert!(message.contains("--untrusted"), "{message}");
     }
     // Whoever asks for what cannot be trusted gets it.

@@ -277,7 +277,7 @@ fn truncation_before_snapshot_end_drops_log() {
     };
     assert_eq!(cut.effect, StartupEffect::Truncates);
     let lost = cut.lost.as_ref().unwrap();
-    assert_eq!(lost.offsets, Some((Offset(4), Offset(6))));
+    assert_eq!(lost.first_and_last_offset, Some((Offset(4), Offset(6))));
 
     // One batch earlier, the snapshot is ahead of what is left.
     let mut dir = log();
@@ -288,7 +288,7 @@ fn truncation_before_snapshot_end_drops_log() {
     let effects = report.effects();
     assert_eq!(effects, [StartupEffect::Truncates, StartupEffect::DropsLog], "{:?}", report.at_start);
     let lost = report.at_start[1].lost.as_ref().unwrap();
-    assert_eq!(lost.offsets, Some((Offset(4), Offset(5))));
+    assert_eq!(lost.first_and_last_offset, Some((Offset(4), Offset(5))));
 }
 
 /// Kafka reads only the records of this file, and needs a metadata.version among them.

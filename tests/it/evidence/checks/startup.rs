@@ -171,7 +171,7 @@ fn invalid_segment_ends_log() {
     let report = expect(with_index, &[StartupEffect::Truncates, StartupEffect::DropsLog], 5);
     // The snapshot has what was before.
     let lost = report.at_start[0].lost.as_ref().unwrap();
-    assert_eq!(lost.offsets, Some((Offset(5), Offset(5))));
+    assert_eq!(lost.first_and_last_offset, Some((Offset(5), Offset(5))));
 }
 
 /// Offsets of batches are not under their CRC. Kafka reads the log from the segment on that the snapshot leads to.

@@ -138,7 +138,8 @@ fn failed_stream_has_no_gzip_trailer() {
     let temp = tempfile::tempdir().unwrap();
     let data = node(temp.path());
     fs::write(data.join("server.properties"), "node.id=1\n").unwrap();
-    let options = BundleOptions { reveal: false, name: "b".into(), time: Timestamp(0), log: LogOptions::default() };
+    let options =
+        BundleOptions { reveal: false, top_dir_name: "b".into(), created_at: Timestamp(0), log: LogOptions::default() };
     let (contents, mut out) =
         (BundleContents::find(std::slice::from_ref(&data), &[], &options.log).unwrap(), Vec::new());
     fs::remove_file(data.join("server.properties")).unwrap();

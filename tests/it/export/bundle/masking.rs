@@ -37,7 +37,7 @@ fn write_hiding_places(node: &Path) -> Vec<String> {
         new()
             .record(None, Some(&password(&plant("compressed"))))
             .compressed(4, |all| zstd::encode_all(all, 1).unwrap()),
-        new().record(None, Some(plant("bad-codec").as_bytes())).attributes(1),
+        new().record(None, Some(plant("bad-codec").as_bytes())).add_attributes(1),
         new().record(None, None).compressed(0, |all| [all, plant("after-records").as_bytes()].concat()),
     ];
     let mut log = Vec::new();

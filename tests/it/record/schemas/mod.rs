@@ -23,7 +23,7 @@ use std::sync::Arc;
 /// The built-in schema of a record as a file of Kafka's notation. `more` is put behind its fields.
 fn schema_file(record: &Record, more: &str) -> String {
     let mut out = String::from("// Written for a test.\n{\n");
-    let (key, name, versions) = (record.key, record.name(), record.versions);
+    let (key, name, versions) = (record.type_id, record.name(), record.versions);
     writeln!(
         out,
         "  \"apiKey\": {key}, \"type\": \"metadata\", \"name\": \"{name}\",\n  \"validVersions\": \
@@ -117,7 +117,7 @@ fn builtin_schemas_as_files_add_nothing() {
     for record in Schemas::builtin().all_builtin_metadata() {
         assert_eq!(schemas.added_or_overridden_versions(record), [], "{}", record.name());
         for version in record.versions.lowest()..=record.versions.highest() {
-            assert!(schemas.uses_builtin_layout(record.key, version));
+            assert!(schemas.uses_builtin_layout(record.type_id, version));
         }
     }
 }
@@ -150,7 +150,7 @@ fn samples_match_kafka_tree_with_supplied_schemas() {
     let schemas = supplied(one_more_tag);
     for record in Schemas::builtin().all_builtin_metadata() {
         for version in record.versions.lowest()..=record.versions.highest() {
-            assert!(!schemas.uses_builtin_layout(record.key, version));
+            assert!(!schemas.uses_builtin_layout(record.type_id, version));
         }
     }
     for golden in support::trees() {

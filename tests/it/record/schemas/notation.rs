@@ -54,12 +54,12 @@ fn all_generator_keys_and_types_are_accepted() {
     }"#;
     let text = text.replace("-0x1", "-1");
     let all = record(&text);
-    assert_eq!((all.key, all.name()), (1000, "AllRecord"));
+    assert_eq!((all.type_id, all.name()), (1000, "AllRecord"));
     let field = |name| all.layout.field(name).unwrap().1;
     assert_eq!(field("U32").default, DefaultValue::Int(4_294_967_295));
     assert_eq!(field("I32").default, DefaultValue::Int(2_147_483_647));
     assert_eq!(field("S").default, DefaultValue::Text("some".into()));
-    assert!(matches!(field("Id").default, DefaultValue::Id(id) if id.0[15] == 1));
+    assert!(matches!(field("Id").default, DefaultValue::Uuid(id) if id.0[15] == 1));
     assert_eq!(field("R").kind, Type::Bytes);
     assert_eq!(field("One").default, DefaultValue::Null);
     assert!(all.layout.field("Gone").is_none(), "in no version");
