@@ -96,6 +96,11 @@ impl<'a> Cursor<'a> {
         Self { bytes, rest: bytes.get(at..).unwrap_or_default() }
     }
 
+    /// The whole slice, read or not.
+    pub(crate) fn bytes(&self) -> &'a [u8] {
+        self.bytes
+    }
+
     /// The current byte position, from the start of the slice.
     #[inline]
     pub(crate) fn position(&self) -> usize {
@@ -119,24 +124,14 @@ impl<'a> Cursor<'a> {
     }
 
     /// The next `n` bytes.
-    ///
-    /// # Errors
-    /// When fewer remain.
     #[inline]
     pub(crate) fn take(&mut self, n: usize) -> CursorResult<&'a [u8]> {
-        match self.rest.split_at_checked(n) {
-            Some((taken, rest)) => {
-                self.rest = rest;
-                Ok(taken)
-            }
-            None => Err(self.unexpected_end(n as u64)),
-        }
+        let Some((taken, rest)) = self.rest.split_at_checked(n) else { return Err(self.unexpected_end(n as u64)) };
+        self.rest = rest;
+        Ok(taken)
     }
 
     /// Checks that `wanted` bytes remain for the items whose count is at `position`. This bounds loops over them.
-    ///
-    /// # Errors
-    /// When fewer remain.
     #[inline(always)]
     pub(crate) fn require_remaining(&self, wanted: u64, position: usize) -> CursorResult<()> {
         if wanted > self.remaining() as u64 {
@@ -160,9 +155,6 @@ impl<'a> Cursor<'a> {
     read_big_endian!(i64 [a b c d e f g h], f64 [a b c d e f g h]);
 
     /// A 16-byte id.
-    ///
-    /// # Errors
-    /// When fewer than 16 bytes remain.
     #[inline]
     pub(crate) fn uuid(&mut self) -> CursorResult<Uuid> {
         let Some((id, rest)) = self.rest.split_first_chunk() else { return Err(self.unexpected_end(16)) };
@@ -171,9 +163,6 @@ impl<'a> Cursor<'a> {
     }
 
     /// An unsigned varint of at most 5 bytes, 0 to 2^32-1.
-    ///
-    /// # Errors
-    /// When it has no end within 5 bytes or within the slice.
     // Kafka: ByteBufferAccessor drops the bits of the fifth byte above the low four; so do we.
     #[inline(always)]
     pub(crate) fn uvarint(&mut self) -> CursorResult<u32> {
@@ -201,9 +190,6 @@ impl<'a> Cursor<'a> {
     }
 
     /// A zigzag varint of at most 5 bytes.
-    ///
-    /// # Errors
-    /// When it has no end within 5 bytes or within the slice.
     #[inline]
     pub(crate) fn varint(&mut self) -> CursorResult<i32> {
         let raw = self.uvarint()?;
@@ -211,9 +197,6 @@ impl<'a> Cursor<'a> {
     }
 
     /// A zigzag varint of at most 10 bytes.
-    ///
-    /// # Errors
-    /// When it has no end within 10 bytes or within the slice.
     #[inline]
     pub(crate) fn varlong(&mut self) -> CursorResult<i64> {
         if let [byte @ ..0x80, rest @ ..] = self.rest {

@@ -15,7 +15,9 @@ impl Diagnosis {
                     "This is the log directory of a broker in ZooKeeper mode: its topics are in ZooKeeper.".to_owned()
                 }
                 Situation::NeverStarted | Situation::AwaitingLeader | Situation::BootstrapFileOnly => situation,
-                _ => format!("{situation} {}", self.caveat().unwrap_or_else(|| "No problem found.".to_owned())),
+                _ => {
+                    format!("{situation} {}", self.all_clear_caveat().unwrap_or_else(|| "No problem found.".to_owned()))
+                }
             };
         };
         let problem = first.describe(cluster, self.offline_partition_count());
@@ -26,7 +28,7 @@ impl Diagnosis {
     }
 
     /// What is worth saying instead of "No problem found", although no action is needed.
-    pub fn caveat(&self) -> Option<String> {
+    pub fn all_clear_caveat(&self) -> Option<String> {
         let mut events = self.startups.iter().flat_map(|startup| &startup.events);
         let all_down = self.audited_state.image().cluster().brokers().values().all(|broker| broker.fenced);
         match events.find(|event| matches!(event.code, Code::DraftVersion | Code::UnsupportedLevel)) {

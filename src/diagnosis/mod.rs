@@ -29,6 +29,7 @@ use crate::image::{Progress, State};
 use crate::predict::partition_dirs::ReplicaInventory;
 use crate::predict::{Election, StartupPrediction};
 use causes::{cause, links, ranking};
+use itertools::Itertools as _;
 use node_files::metadata_files;
 use rule_runner::{Audit, AuditOptions};
 use serde::Serialize;
@@ -76,7 +77,7 @@ pub struct Diagnosis {
 /// The rules about the state run once, on the copy to keep: in the others it may be out of date.
 pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Progress) -> Option<Diagnosis> {
     let best = cluster.best_node();
-    let (mut audit, replayed) = audit_full_replay(best, &audit_options_for(best, options), progress)?;
+    let (mut audit, replayed) = audit_longest_replay(best, &audit_options_for(best, options), progress)?;
     let election = Election::new(cluster);
     let (mut causes, mut inventories) = (Vec::new(), Vec::new());
     for (index, (report, mut dir_problems)) in node_files::check_log_dirs(cluster).into_iter().enumerate() {
@@ -89,11 +90,8 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
             audit.read_problems = file_problems.clone();
             audit.read_problems.extend(dir_problems.clone());
         } else if node.config.is_some() && cluster.one_copy_per_node().contains(&index) {
-            dir_problems.extend(
-                rule_runner::check_server_properties(node.state(), &audit_options_for(node, options))
-                    .into_iter()
-                    .collect(),
-            );
+            let problem = rule_runner::check_server_properties(node.state(), &audit_options_for(node, options));
+            dir_problems.extend(problem.into_iter().collect());
         }
         causes.extend(node_causes(&election, index, &file_problems, &dir_problems));
         inventories.push(report);
@@ -135,7 +133,11 @@ fn audit_options_for(node: &Node, options: &DiagnoseOptions) -> AuditOptions {
 
 /// Runs the rules on a node's state. They see as much of its history as is there, unless the newest snapshot contradicts
 /// it. Also returns the state from that longer replay, if there was one.
-fn audit_full_replay(node: &Node, options: &AuditOptions, progress: &dyn Progress) -> Option<(Audit, Option<State>)> {
+fn audit_longest_replay(
+    node: &Node,
+    options: &AuditOptions,
+    progress: &dyn Progress,
+) -> Option<(Audit, Option<State>)> {
     let mut replayed = None;
     if let Some(earliest) = metadata_files::reopen_from_earliest(&node.log) {
         let audit = rule_runner::audit_with_progress(&earliest, options, progress)?;
@@ -157,14 +159,10 @@ fn node_causes(
     file_problems: &Problems,
     dir_problems: &Problems,
 ) -> Vec<Cause> {
-    let mut sorted_dir_problems = dir_problems.stored().to_vec();
-    sorted_dir_problems.sort_by_key(|problem| Reverse(problem.severity));
-    let file_causes = metadata_files::apply_startup_effects(file_problems, election, node)
-        .into_iter()
-        .map(|p| Cause::new(p, Scope::Files, [node]));
-    let mut causes = cause::group_by_cause(
-        file_causes.chain(sorted_dir_problems.into_iter().map(|p| Cause::new(p, Scope::Node, [node]))),
-    );
+    let in_files = metadata_files::apply_startup_effects(file_problems, election, node);
+    let in_dirs = dir_problems.stored().iter().cloned().sorted_by_key(|problem| Reverse(problem.severity));
+    let file_causes = in_files.into_iter().map(|p| Cause::new(p, Scope::Files, [node]));
+    let mut causes = cause::group_by_cause(file_causes.chain(in_dirs.map(|p| Cause::new(p, Scope::Node, [node]))));
     for problems in [file_problems, dir_problems] {
         for (code, severity, _) in problems.counts() {
             if let Some(cause) = causes.iter_mut().find(|cause| cause.problems().any(|problem| problem.code == code)) {

@@ -1,10 +1,10 @@
 //! What state a cluster was in when its log ended.
 
 use super::PointInTime;
-use crate::base::ids::{Offset, Timestamp};
+use crate::base::ids::Offset;
 use crate::base::problem::Code;
 use crate::base::text::{Utc, counted};
-use crate::diagnosis::rule_runner::Audit;
+use crate::diagnosis::rule_runner::{Audit, means_no_quorum_leader};
 use crate::history::activity::{NodeExit, StopKind};
 use crate::log::{FileKind, Log, METADATA_DIR};
 use serde::Serialize;
@@ -82,8 +82,7 @@ impl Situation {
         if counts.any(|(code, ..)| code == Code::MissingLogEnd) && !log.has_records_past_cutoff() {
             return known.map_or(Self::LogMissing, |last| Self::LogTruncated { last });
         }
-        if audit.rule_problems.iter().any(|problem| crate::diagnosis::rule_runner::means_no_quorum_leader(problem.code))
-        {
+        if audit.rule_problems.iter().any(|problem| means_no_quorum_leader(problem.code)) {
             return Self::NoLeader { last: known };
         }
         // The end offset of a renamed snapshot is unknown.
@@ -125,9 +124,7 @@ impl Situation {
     pub(crate) fn problems_heading(&self, problems: usize) -> String {
         let count = counted(problems, "problem", "problems");
         match self {
-            Self::Running { last, .. } | Self::SingleFile { last } => {
-                format!("{count} {}", format_time_phrase(last.time))
-            }
+            Self::Running { last, .. } | Self::SingleFile { last } => format!("{count} {}", format_time(last)),
             Self::LogMissing | Self::NeverStarted => count,
             _ => format!("{count}. {}", self.describe()),
         }
@@ -137,7 +134,7 @@ impl Situation {
     pub fn describe(&self) -> String {
         match self {
             Self::LogMissing => "The metadata log is gone.".to_owned(),
-            Self::LogTruncated { last } => format!("What is left of the log ends {}.", format_time_phrase(last.time)),
+            Self::LogTruncated { last } => format!("What is left of the log ends {}.", format_time(last)),
             Self::NoLeader { last: None } => {
                 "This node was started, but has never had an active controller.".to_owned()
             }
@@ -151,39 +148,30 @@ impl Situation {
             Self::AwaitingLeader => {
                 "Started, but it has seen no leader yet: there is no cluster state here.".to_owned()
             }
-            Self::SingleFile { last } if last.offset < Offset(0) => {
-                format!("This is the state {}.", format_time_phrase(last.time))
-            }
+            Self::SingleFile { last } if last.offset < Offset(0) => format!("This is the state {}.", format_time(last)),
             Self::SingleFile { last } => {
-                format!("This is the state {} (up to offset {}).", format_time_phrase(last.time), last.offset)
+                format!("This is the state {} (up to offset {}).", format_time(last), last.offset)
             }
             Self::Stopped { since, how: StopKind::Unfinished, .. } => format!(
                 "A shutdown began {}, but this node was killed or copied before it ended. Kafka recovers its logs at \
                  the next start.",
-                format_time_phrase(since.time)
+                format_time(since)
             ),
             Self::Stopped { since, controllers_until: Some(last), .. } => format!(
                 "All brokers were stopped {}, and the controllers kept running until {}.",
-                format_time_phrase(since.time),
+                format_time(since),
                 Utc(last.time)
             ),
-            Self::Stopped { since, how: StopKind::Clean, .. } => {
-                format!("Shut down cleanly {}.", format_time_phrase(since.time))
-            }
-            Self::Stopped { since, how: StopKind::Unknown, .. } => {
-                format!("Stopped {}.", format_time_phrase(since.time))
-            }
+            Self::Stopped { since, how: StopKind::Clean, .. } => format!("Shut down cleanly {}.", format_time(since)),
+            Self::Stopped { since, how: StopKind::Unknown, .. } => format!("Stopped {}.", format_time(since)),
             Self::Starting { since } => {
-                format!(
-                    "The cluster was starting {}: no broker was serving clients yet.",
-                    format_time_phrase(since.time)
-                )
+                format!("The cluster was starting {}: no broker was serving clients yet.", format_time(since))
             }
             Self::Running { last, brokers: 0, has_later_records: false, .. } => {
-                format!("The log ends {}.", format_time_phrase(last.time))
+                format!("The log ends {}.", format_time(last))
             }
             Self::Running { last, brokers: 0, has_later_records: true, .. } => {
-                format!("No broker was up {}.", format_time_phrase(last.time))
+                format!("No broker was up {}.", format_time(last))
             }
             Self::Running { last, brokers, closed, has_later_records } => {
                 let were = counted(brokers, "broker was", "brokers were");
@@ -192,7 +180,7 @@ impl Situation {
                     (_, true) => "when this node was stopped ",
                     _ => "when this node was copied or killed ",
                 };
-                format!("{were} up {when}{}.", format_time_phrase(last.time))
+                format!("{were} up {when}{}.", format_time(last))
             }
         }
     }
@@ -207,9 +195,9 @@ fn last_record(log: &Log) -> Option<PointInTime> {
 }
 
 /// `on 2026-01-01 at 00:30:05 UTC`.
-fn format_time_phrase(time: Timestamp) -> String {
+fn format_time(PointInTime { time, .. }: &PointInTime) -> String {
     if time.0 < 0 {
         return "at an unknown time".to_owned();
     }
-    format!("on {}", Utc(time).to_string().replacen(' ', " at ", 1))
+    format!("on {}", Utc(*time).to_string().replacen(' ', " at ", 1))
 }

@@ -98,7 +98,7 @@ impl Image {
 fn check_producer_ids(before: (i64, RecordRef), after: (i64, RecordRef)) -> Option<Conflict> {
     (after.0 <= before.0).then(|| {
         Conflict::new(Code::InvalidValue, after.1, "the next producer id does not increase, so ids are reused")
-            .expected_found(format!("more than {}", before.0), after.0.to_string())
+            .expected_found(format!("more than {}", before.0), after.0)
             .conflicts_with(before.1, format!("the next producer id is {}", before.0))
             .mark_applied()
     })

@@ -24,8 +24,8 @@ impl Conflict {
         Self(Box::new(ConflictDetails { defect, record, conflicting_record: None, is_applied: false }))
     }
 
-    pub(crate) fn expected_found(mut self, expected: impl Into<String>, found: impl Into<String>) -> Self {
-        self.0.defect = self.0.defect.expected_found(expected.into(), found.into());
+    pub(crate) fn expected_found(mut self, expected: impl ToString, found: impl ToString) -> Self {
+        self.0.defect = self.0.defect.expected_found(expected, found);
         self
     }
 

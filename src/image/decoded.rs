@@ -40,10 +40,7 @@ impl<'a> DecodedRecord<'a> {
         if log.has_only_built_in_schemas() {
             return Self::decode_builtin(value);
         }
-        let frame = match Frame::parse(value) {
-            Ok(frame) => frame,
-            Err(error) => return Self::Undecodable(ParseError::Frame(error)),
-        };
+        let Ok(frame) = Frame::parse(value) else { return Self::decode_builtin(value) };
         let (key, version) = (frame.api_key, frame.version);
         let schemas = log.schemas();
         if schemas.uses_builtin_layout(key, version) {

@@ -215,8 +215,7 @@ pub fn releases() -> impl Iterator<Item = (Release, i16)> {
 
 /// Like `releases`, plus the upcoming release with its highest candidate level.
 pub(crate) fn releases_with_next() -> impl Iterator<Item = (Release, i16)> {
-    let (next, levels) = (NEXT_RELEASE, NEXT_RELEASE_MAX_LEVELS);
-    releases().chain(levels.last().map(|&level| (next, level)))
+    releases().chain(NEXT_RELEASE_MAX_LEVELS.last().map(|&level| (NEXT_RELEASE, level)))
 }
 
 /// The lowest level above `target` and up to `current` that changed metadata records and so blocks the downgrade.

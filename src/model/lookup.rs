@@ -108,11 +108,8 @@ pub(crate) fn ids_in_image(image: &Image, kind: Kind) -> Vec<Id> {
         Kind::Provenance => vec![Id::Provenance],
         Kind::ProducerIds => vec![Id::ProducerIds],
         Kind::Feature => {
-            let known = [METADATA_VERSION, KRAFT_VERSION].map(|name| Id::Feature(name.into()));
-            known
-                .into_iter()
-                .chain(image.features().non_metadata_features().map(|(name, ..)| Id::Feature(name.clone())))
-                .collect()
+            let others = image.features().non_metadata_features().map(|(name, ..)| Id::Feature(name.clone()));
+            [METADATA_VERSION, KRAFT_VERSION].map(|name| Id::Feature(name.into())).into_iter().chain(others).collect()
         }
         Kind::Broker => cluster.brokers().keys().copied().map(Id::Broker).collect(),
         Kind::Controller => cluster.controllers().keys().copied().map(Id::Controller).collect(),

@@ -189,10 +189,8 @@ impl FromStr for Selector {
             }
             Kind::Acl if name != "*" && name.parse::<Uuid>().is_err() => {
                 let resource = name.split_once(':').and_then(|(resource, name)| {
-                    Some(Self::AclsForResource(
-                        AclResourceType::from_name(&normalize_resource_type(resource))?,
-                        NamePattern::parse(name),
-                    ))
+                    let resource_type = AclResourceType::from_name(&normalize_resource_type(resource))?;
+                    Some(Self::AclsForResource(resource_type, NamePattern::parse(name)))
                 });
                 resource.map_or_else(|| syntax_error("acl:topic:payments"), Ok)
             }

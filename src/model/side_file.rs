@@ -34,7 +34,6 @@ impl SideFile {
             }
             Self::QuorumState => {
                 let file = files.quorum_state.as_ref()?;
-
                 Fields::new()
                     .with("path", file.path.to_string_lossy())
                     .with("dataVersion", file.data_version)

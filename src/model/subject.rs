@@ -150,7 +150,7 @@ impl RecordSubject<'_> {
 impl Object<'_> {
     /// Describes the object for a selector to match, under `id`, which is its current or former id.
     pub(crate) fn subject_with_id(&self, id: Id) -> RecordSubject<'_> {
-        let RecordSubject { principal_or_leader: owner, acl_pattern, .. } = match (self.data(), &id) {
+        let RecordSubject { principal_or_leader, acl_pattern, .. } = match (self.data(), &id) {
             (ObjectData::EpochLeader(leader), _) => RecordSubject {
                 principal_or_leader: Some(leader.leader.to_string().into()),
                 ..RecordSubject::default()
@@ -161,7 +161,7 @@ impl Object<'_> {
             _ => RecordSubject::default(),
         };
         let topic = self.topic().map(|topic| Text::new(topic.name().as_bytes()));
-        RecordSubject { kind: Some(id.kind()), topic, id: Some(id), principal_or_leader: owner, acl_pattern }
+        RecordSubject { kind: Some(id.kind()), topic, id: Some(id), principal_or_leader, acl_pattern }
     }
 }
 
@@ -261,9 +261,8 @@ impl<'l> TopicNames<'l> {
             R::UserScramCredential(r) => self.subject(Id::Scram(r.mechanism, r.name.to_str().into())),
             R::RemoveUserScramCredential(r) => self.subject(Id::Scram(r.mechanism, r.name.to_str().into())),
             R::AccessControlEntry(r) => {
-                let (kind, pattern) = (AclResourceType(r.resource_type), AclPatternType(r.pattern_type));
-                let acl_pattern =
-                    Some(AclPattern { resource_type: kind, pattern_type: pattern, name: r.resource_name });
+                let (resource_type, pattern_type) = (AclResourceType(r.resource_type), AclPatternType(r.pattern_type));
+                let acl_pattern = Some(AclPattern { resource_type, pattern_type, name: r.resource_name });
                 RecordSubject { acl_pattern, ..with_owner(Id::Acl(r.id), r.principal) }
             }
             R::RemoveAccessControlEntry(r) => self.subject(Id::Acl(r.id)),

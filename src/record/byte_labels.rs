@@ -43,7 +43,7 @@ pub enum SpanValue<'a> {
 /// `Record::length`. `control` is set for a control batch. Unreadable bytes get a
 /// label too.
 pub fn label_bytes<'a>(bytes: &'a [u8], is_control: bool, schemas: &'a Schemas) -> Vec<LabeledSpan<'a>> {
-    let mut labeler = Labeler { bytes, schemas, labels: Vec::new() };
+    let mut labeler = Labeler { bytes, schemas, value_start: 0, labels: Vec::new() };
     let mut cursor = Cursor::new(bytes);
     let read = labeler.label_frame(&mut cursor, is_control);
     let reason = match read {
@@ -55,25 +55,23 @@ pub fn label_bytes<'a>(bytes: &'a [u8], is_control: bool, schemas: &'a Schemas) 
     labeler.labels
 }
 
+/// See [`LabeledSpan::field`].
+type FieldRef<'a> = Option<(Struct<'a>, usize)>;
+
 struct Labeler<'a> {
     bytes: &'a [u8],
     schemas: &'a Schemas,
+    /// Where the value begins in the record.
+    value_start: usize,
     labels: Vec<LabeledSpan<'a>>,
 }
 
 impl<'a> Labeler<'a> {
-    fn add_leaf(&mut self, path: &str, span: Range<usize>, depth: usize, meaning: SpanValue<'a>) {
+    fn add_leaf(&mut self, path: &str, span: Range<usize>, depth: usize, value: SpanValue<'a>) {
         if span.is_empty() {
             return;
         }
-        self.labels.push(LabeledSpan {
-            path: path.to_owned(),
-            span,
-            depth,
-            value: meaning,
-            field: None,
-            has_children: false,
-        });
+        self.labels.push(LabeledSpan { path: path.to_owned(), span, depth, value, field: None, has_children: false });
     }
 
     // Kafka: DefaultRecord.
@@ -94,6 +92,7 @@ impl<'a> Labeler<'a> {
         }
         let value_size = self.label_number("valueLength", cursor, Cursor::varint)?;
         let value = self.take_span(cursor, value_size)?;
+        self.value_start = value.start;
         if is_control {
             self.label_control_value(key, value);
         } else {
@@ -153,7 +152,7 @@ impl<'a> Labeler<'a> {
         match dynamic::decode(self.schemas, value) {
             Ok(record) => self.label_body(&record.data, record.leftover, range),
             Err(super::ParseError::MalformedBody(..)) => {
-                let read = self.add_fields_before_error(value, range.start);
+                let read = self.add_fields_before_error(value);
                 let rest = range.start.saturating_add(read.max(frame.body_start))..range.end;
                 self.add_leaf("data.(rest)", rest, 1, SpanValue::Unreadable("the rest of the record is unreadable"));
             }
@@ -165,7 +164,7 @@ impl<'a> Labeler<'a> {
     }
 
     /// Adds the fields decoded before the error. Returns the position in the value where they end.
-    fn add_fields_before_error(&mut self, value: &'a [u8], start: usize) -> usize {
+    fn add_fields_before_error(&mut self, value: &'a [u8]) -> usize {
         let mut seen = TopLevelFieldSpans::default();
         let _ = super::read_with_spans(value, &mut seen);
         let mut end = 0;
@@ -175,27 +174,26 @@ impl<'a> Labeler<'a> {
             }
             // The bytes between fields: list counts, struct presence bytes and tags.
             if end > 0 {
-                self.add_leaf("data.(mark)", shift(end..span.start, start), 1, SpanValue::None);
+                self.add_leaf("data.(mark)", self.to_record_span(end..span.start), 1, SpanValue::None);
             }
             end = span.end;
             let mut name = name.to_owned();
             if let Some(first) = name.get_mut(..1) {
                 first.make_ascii_lowercase();
             }
-            self.add_leaf(&format!("data.{name}"), shift(span, start), 1, SpanValue::None);
+            self.add_leaf(&format!("data.{name}"), self.to_record_span(span), 1, SpanValue::None);
         }
         end
     }
 
     fn label_body(&mut self, data: &Struct<'a>, leftover: &[u8], range: Range<usize>) {
-        self.label_struct("data", data, data.span(), range.start, 1);
+        self.label_struct("data", data, data.span(), 1);
         let span = range.end.saturating_sub(leftover.len())..range.end;
         self.add_leaf("(leftover)", span, 1, SpanValue::Unreadable("left over after the record"));
     }
 
-    /// Adds a struct's fields and the bytes between them. All spans are relative to the value, which begins at `start`
-    /// in the record.
-    fn label_struct(&mut self, path: &str, data: &Struct<'a>, span: Range<usize>, start: usize, depth: usize) {
+    /// Adds a struct's fields and the bytes between them. All spans are relative to the value.
+    fn label_struct(&mut self, path: &str, data: &Struct<'a>, span: Range<usize>, depth: usize) {
         let mut parts = Vec::new();
         for view in data.fields() {
             if let (Field::Present(value), Some(range)) = (view.value, view.span) {
@@ -211,27 +209,19 @@ impl<'a> Labeler<'a> {
         let tags_start = data.tags_start();
         let mut position = span.start;
         for (part, name, value, field) in parts {
-            self.label_field_gap(path, position..part.start, tags_start, start, depth);
+            self.label_field_gap(path, position..part.start, tags_start, depth);
             position = part.end;
-            self.label_value(name, part, value, field, start, depth);
+            self.label_value(name, part, value, field, depth);
         }
-        self.label_field_gap(path, position..span.end, tags_start, start, depth);
+        self.label_field_gap(path, position..span.end, tags_start, depth);
     }
 
-    fn label_field_gap(&mut self, path: &str, span: Range<usize>, tags_start: usize, start: usize, depth: usize) {
+    fn label_field_gap(&mut self, path: &str, span: Range<usize>, tags_start: usize, depth: usize) {
         let label = if span.start >= tags_start { "(tags)" } else { "(present)" };
-        self.add_leaf(&format!("{path}.{label}"), shift(span, start), depth, SpanValue::None);
+        self.add_leaf(&format!("{path}.{label}"), self.to_record_span(span), depth, SpanValue::None);
     }
 
-    fn label_value(
-        &mut self,
-        path: String,
-        span: Range<usize>,
-        value: Value<'a>,
-        field: Option<(Struct<'a>, usize)>,
-        start: usize,
-        depth: usize,
-    ) {
+    fn label_value(&mut self, path: String, span: Range<usize>, value: Value<'a>, field: FieldRef<'a>, depth: usize) {
         let has_children = match value {
             Value::Struct(_) => true,
             Value::Array(list) => !list.is_empty(),
@@ -240,7 +230,7 @@ impl<'a> Labeler<'a> {
         if !span.is_empty() {
             self.labels.push(LabeledSpan {
                 path: path.clone(),
-                span: shift(span.clone(), start),
+                span: self.to_record_span(span.clone()),
                 depth,
                 value: SpanValue::Value(value),
                 field,
@@ -249,36 +239,29 @@ impl<'a> Labeler<'a> {
         }
         let depth = depth.saturating_add(1);
         match value {
-            Value::Struct(inner) => self.label_struct(&path, &inner, span, start, depth),
-            Value::Array(list) if has_children => self.label_list(&path, &list, span, field, start, depth),
+            Value::Struct(inner) => self.label_struct(&path, &inner, span, depth),
+            Value::Array(list) if has_children => self.label_list(&path, &list, span, field, depth),
             _ => {}
         }
     }
 
-    fn label_list(
-        &mut self,
-        path: &str,
-        list: &List<'a>,
-        span: Range<usize>,
-        field: Option<(Struct<'a>, usize)>,
-        start: usize,
-        depth: usize,
-    ) {
+    fn label_list(&mut self, path: &str, list: &List<'a>, span: Range<usize>, field: FieldRef<'a>, depth: usize) {
         let mut position = span.start;
         for (n, (item, part)) in list.iter().enumerate() {
             if position < part.start {
                 let count = SpanValue::Number(i64::try_from(list.len()).unwrap_or(i64::MAX));
-                self.add_leaf(&format!("{path}.(count)"), shift(position..part.start, start), depth, count);
+                self.add_leaf(&format!("{path}.(count)"), self.to_record_span(position..part.start), depth, count);
             }
             position = part.end;
-            self.label_value(format!("{path}[{n}]"), part, item, field, start, depth);
+            self.label_value(format!("{path}[{n}]"), part, item, field, depth);
         }
-        self.add_leaf(&format!("{path}.(rest)"), shift(position..span.end, start), depth, SpanValue::None);
+        self.add_leaf(&format!("{path}.(rest)"), self.to_record_span(position..span.end), depth, SpanValue::None);
     }
-}
 
-fn shift(span: Range<usize>, by: usize) -> Range<usize> {
-    span.start.saturating_add(by)..span.end.saturating_add(by)
+    /// Converts a span that is relative to the value.
+    fn to_record_span(&self, span: Range<usize>) -> Range<usize> {
+        span.start.saturating_add(self.value_start)..span.end.saturating_add(self.value_start)
+    }
 }
 
 /// The fields read so far. A completed field replaces the fields nested in it.
@@ -289,9 +272,7 @@ struct TopLevelFieldSpans {
 
 impl SpanSink for TopLevelFieldSpans {
     fn field(&mut self, name: &'static str, start: usize, end: usize) {
-        while self.completed_fields.last().is_some_and(|(_, inner)| inner.start >= start) {
-            self.completed_fields.pop();
-        }
+        while self.completed_fields.pop_if(|(_, inner)| inner.start >= start).is_some() {}
         self.completed_fields.push((name, start..end));
     }
 }

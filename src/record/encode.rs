@@ -163,7 +163,8 @@ fn put_struct(out: &mut Vec<u8>, layout: &Struct, version: i16, fields: &Fields,
     for field in &layout.fields {
         let path = format!("{path}.{}", field.name);
         let value = fields.get(&field.name);
-        let is_default = value.is_none_or(|value| *value == default_value(field));
+        let default = default_value(field);
+        let is_default = value.is_none_or(|value| *value == default);
         if !field.versions.contains(version) {
             if !is_default {
                 return Err(error(&path, EncodeErrorKind::NotInVersion(version)));
@@ -175,10 +176,7 @@ fn put_struct(out: &mut Vec<u8>, layout: &Struct, version: i16, fields: &Fields,
                 tags.push((tag, bytes));
             }
         } else {
-            match value {
-                Some(value) => put_field(out, field, version, value, &path)?,
-                None => put_field(out, field, version, &default_value(field), &path)?,
-            }
+            put_field(out, field, version, value.unwrap_or(&default), &path)?;
         }
     }
     tags.sort_by_key(|(tag, _)| *tag);

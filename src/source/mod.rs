@@ -10,9 +10,8 @@
 mod archive;
 mod budget;
 mod growing;
-mod storage;
-
 mod pipe;
+mod storage;
 
 pub(crate) use archive::{
     Archive, ArchiveOptions, BUNDLE_COMMENT, FilePermissions, OVER_LIMIT_REASON, RetainDecision, TOPIC_DATA_REASON,
@@ -184,10 +183,8 @@ fn open_with_pipe_timeout(path: &Path) -> io::Result<File> {
     let path = path.to_owned();
     // If no writer appears, the thread blocks until the process exits.
     std::thread::spawn(move || sender.send(File::open(path)));
-    receiver.recv_timeout(PIPE_OPEN_TIMEOUT).unwrap_or_else(|_| {
-        let message = "a pipe that nobody writes to";
-        Err(io::Error::new(io::ErrorKind::TimedOut, message))
-    })
+    let message = "a pipe that nobody writes to";
+    receiver.recv_timeout(PIPE_OPEN_TIMEOUT).map_err(|_| io::Error::new(io::ErrorKind::TimedOut, message))?
 }
 
 fn is_device(metadata: &std::fs::Metadata) -> bool {

@@ -88,8 +88,7 @@ impl Storage {
 
     /// The archive defects that affect `path` or anything below it.
     pub(crate) fn archive_defects(&self, path: &Path) -> Defects {
-        let archive = self.archive();
-        archive.map_or_else(Defects::default, |archive| archive.defects(path))
+        self.archive().map_or_else(Defects::default, |archive| archive.defects(path))
     }
 
     /// Loads a file into `source`, mapping a large one if `mmap` is set. Damage to an archive member is a defect.

@@ -13,7 +13,6 @@ use std::{fmt, io};
 pub struct PermissionDenied {
     /// The ancestor directory that blocks access; `None` if the path itself does.
     blocking_ancestor: Option<PathBuf>,
-    /// Owner and mode.
     owner_and_mode: Option<(String, u32)>,
 }
 
@@ -25,14 +24,12 @@ impl PermissionDenied {
 
     /// Finds the path component that denies access.
     fn inspect(path: &Path) -> Self {
-        let found = path
-            .ancestors()
-            .find_map(|part| Some((part, owner_and_mode(&part.metadata().ok()?))))
-            .filter(|(part, _)| !part.as_os_str().is_empty());
-        let Some((part, owner)) = found else {
-            return Self { blocking_ancestor: None, owner_and_mode: None };
-        };
-        Self { blocking_ancestor: (part != path).then(|| part.to_owned()), owner_and_mode: owner }
+        let found = path.ancestors().find_map(|part| Some((part, part.metadata().ok()?)));
+        let (part, metadata) = found.unzip();
+        Self {
+            blocking_ancestor: part.filter(|part| *part != path).map(Path::to_path_buf),
+            owner_and_mode: metadata.as_ref().map(owner_and_mode),
+        }
     }
 
     /// What to do about it.
@@ -53,12 +50,12 @@ impl fmt::Display for PermissionDenied {
     }
 }
 
-fn owner_and_mode(metadata: &std::fs::Metadata) -> Option<(String, u32)> {
+fn owner_and_mode(metadata: &std::fs::Metadata) -> (String, u32) {
     use std::os::unix::fs::MetadataExt as _;
     let uid = metadata.uid();
     let passwd = std::fs::read_to_string("/etc/passwd").unwrap_or_default();
     let owner = user_name(uid, &passwd).unwrap_or_else(|| format!("uid {uid}"));
-    Some((owner, metadata.mode() & 0o7777))
+    (owner, metadata.mode() & 0o7777)
 }
 
 /// Looks up a user name in the contents of `/etc/passwd`.

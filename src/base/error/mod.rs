@@ -6,6 +6,7 @@ mod denied;
 pub(crate) use denied::PermissionDenied;
 
 use crate::base::ids::{Offset, Position};
+use itertools::Itertools as _;
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -36,28 +37,18 @@ impl Location {
     }
 
     /// The same location, at this byte.
-    pub(crate) fn with_position(mut self, position: Position) -> Self {
-        self.position = Some(position);
-        self
+    pub(crate) fn with_position(self, position: Position) -> Self {
+        Self { position: Some(position), ..self }
     }
 }
 
 /// Formats the known parts as `file, byte 61, offset 7`. The caller must escape names for a terminal.
 impl fmt::Display for Location {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut comma = "";
-        if let Some(file) = &self.file {
-            write!(f, "{}", file.display())?;
-            comma = ", ";
-        }
-        if let Some(position) = self.position {
-            write!(f, "{comma}byte {position}")?;
-            comma = ", ";
-        }
-        if let Some(offset) = self.offset {
-            write!(f, "{comma}offset {offset}")?;
-        }
-        Ok(())
+        let file = self.file.as_ref().map(|file| file.display().to_string());
+        let position = self.position.map(|position| format!("byte {position}"));
+        let offset = self.offset.map(|offset| format!("offset {offset}"));
+        f.write_str(&[file, position, offset].into_iter().flatten().join(", "))
     }
 }
 
@@ -148,9 +139,8 @@ impl Error {
     }
 
     /// The same error at another location.
-    pub(crate) fn with_location(mut self, location: Location) -> Self {
-        self.location = location;
-        self
+    pub(crate) fn with_location(self, location: Location) -> Self {
+        Self { location, ..self }
     }
 
     /// Replaces the hint, if this kind of error has one.

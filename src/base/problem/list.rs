@@ -63,6 +63,10 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedProblemList<T> {
         }
     }
 
+    pub(crate) fn push_all(&mut self, problems: impl IntoIterator<Item = T>) {
+        problems.into_iter().for_each(|problem| self.push(problem));
+    }
+
     /// Adds another list's problems and counts.
     pub fn extend(&mut self, other: Self) {
         let mut uncounted = other.counts;
@@ -183,7 +187,7 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedProblemList<T> {
 impl<T: BorrowMut<Defect> + PartialEq> FromIterator<T> for BoundedProblemList<T> {
     fn from_iter<I: IntoIterator<Item = T>>(all: I) -> Self {
         let mut problems = Self::default();
-        all.into_iter().for_each(|problem| problems.push(problem));
+        problems.push_all(all);
         problems
     }
 }

@@ -195,33 +195,25 @@ impl Defect {
     }
 
     /// Overrides the code's default severity.
-    pub(crate) fn severity(mut self, severity: Severity) -> Self {
-        self.severity = severity;
-        self
+    pub(crate) fn severity(self, severity: Severity) -> Self {
+        Self { severity, ..self }
     }
 
-    /// Sets the expected and the actual value.
-    pub(crate) fn expected_found(mut self, expected: impl ToString, found: impl ToString) -> Self {
-        self.expected = Some(expected.to_string());
-        self.found = Some(found.to_string());
-        self
+    pub(crate) fn expected_found(self, expected: impl ToString, found: impl ToString) -> Self {
+        Self { expected: Some(expected.to_string()), found: Some(found.to_string()), ..self }
     }
 
-    pub(crate) fn lost(mut self, lost: DataLoss) -> Self {
-        self.lost = Some(lost);
-        self
+    pub(crate) fn lost(self, lost: DataLoss) -> Self {
+        Self { lost: Some(lost), ..self }
     }
 
     /// Sets the readable but unapplied batches, keeping at most [`Defect::MAX_SALVAGEABLE`].
-    pub(crate) fn with_salvageable_batches(mut self, salvageable: impl IntoIterator<Item = SalvageableBatch>) -> Self {
-        self.salvageable_batches = salvageable.into_iter().take(Self::MAX_SALVAGEABLE).collect();
-        self
+    pub(crate) fn with_salvageable_batches(self, salvageable: impl IntoIterator<Item = SalvageableBatch>) -> Self {
+        Self { salvageable_batches: salvageable.into_iter().take(Self::MAX_SALVAGEABLE).collect(), ..self }
     }
 
-    /// Sets what Kafka does.
-    pub(crate) fn kafka_behavior(mut self, behavior: impl Into<String>) -> Self {
-        self.kafka_behavior = Some(behavior.into());
-        self
+    pub(crate) fn kafka_behavior(self, behavior: impl Into<String>) -> Self {
+        Self { kafka_behavior: Some(behavior.into()), ..self }
     }
 
     /// Sets what Kafka does at a start, as a value and as a phrase that completes "Kafka ...".
@@ -256,8 +248,7 @@ impl Defect {
     }
 
     /// Sets the other side of the conflict.
-    pub(crate) fn conflicts_with(mut self, location: Location, what: impl Into<String>) -> Self {
-        self.conflict = Some((location, what.into()));
-        self
+    pub(crate) fn conflicts_with(self, location: Location, what: impl Into<String>) -> Self {
+        Self { conflict: Some((location, what.into())), ..self }
     }
 }

@@ -94,13 +94,9 @@ fn advance_match_ends(tokens: &[Token], mut ends: Vec<bool>, name: &[char], is_p
                 any
             }
             Token::AnySequence => {
-                let mut seen_start = false;
-                ends.iter()
-                    .map(|is_end| {
-                        seen_start |= is_end;
-                        seen_start
-                    })
-                    .collect()
+                let first_end = ends.iter().position(|is_end| *is_end).unwrap_or(ends.len());
+                ends[first_end..].fill(true);
+                ends
             }
             Token::AnyChar | Token::Char(_) => {
                 let accepts = |c: &char| !matches!(token, Token::Char(wanted) if wanted != c);

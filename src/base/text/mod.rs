@@ -37,14 +37,13 @@ pub(crate) use time::spec::TimeSpec;
 pub(crate) use time::{DAY_MS, JavaTime, ShortUtc, Utc, parse_time};
 pub(crate) use width::{PadLeft, PadRight, display_width, truncate_end, truncate_start};
 
+use std::path::{Path, PathBuf};
+
 /// Writes a path as a string, also if it is not UTF-8: for `#[serde(serialize_with)]`.
-pub(crate) fn serialize_path<S: serde::Serializer>(path: &std::path::Path, serializer: S) -> Result<S::Ok, S::Error> {
+pub(crate) fn serialize_path<S: serde::Serializer>(path: &Path, serializer: S) -> Result<S::Ok, S::Error> {
     serializer.collect_str(&path.display())
 }
 
-pub(crate) fn serialize_paths<S: serde::Serializer>(
-    paths: &[std::path::PathBuf],
-    serializer: S,
-) -> Result<S::Ok, S::Error> {
+pub(crate) fn serialize_paths<S: serde::Serializer>(paths: &[PathBuf], serializer: S) -> Result<S::Ok, S::Error> {
     serializer.collect_seq(paths.iter().map(|path| path.to_string_lossy()))
 }

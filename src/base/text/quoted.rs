@@ -7,14 +7,11 @@ use std::fmt;
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Quoted<'a>(pub &'a str);
 
-impl Quoted<'_> {
-    /// The maximum number of characters shown. Topic names have at most 249.
-    const MAX_CHARS: usize = 250;
-}
-
 impl fmt::Display for Quoted<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let overflow = self.0.char_indices().nth(Self::MAX_CHARS);
+        /// Topic names have at most 249.
+        const MAX_CHARS: usize = 250;
+        let overflow = self.0.char_indices().nth(MAX_CHARS);
         match overflow.and_then(|(index, _)| self.0.get(..index)) {
             Some(prefix) => write!(f, "{prefix:?}... ({} bytes)", self.0.len()),
             None => write!(f, "{:?}", self.0),

@@ -67,40 +67,27 @@ pub fn split(path: &str) -> Vec<Component> {
 /// Reads up to the closing quote, which must end the component.
 fn parse_quoted(text: &str) -> Option<(String, &str)> {
     let mut name = String::new();
-    let mut chars = text.char_indices();
-    while let Some((index, c)) = chars.next() {
-        match c {
-            '"' => {
-                let after = &text[index + 1..];
-                return match after.strip_prefix('/') {
-                    Some(next) => Some((name, next)),
-                    None if after.is_empty() => Some((name, after)),
-                    None => None,
-                };
-            }
+    let mut chars = text.chars();
+    loop {
+        match chars.next()? {
+            '"' => return matches!(chars.next(), None | Some('/')).then_some((name, chars.as_str())),
             '\\' => name.push(parse_escape(&mut chars)?),
-            _ => name.push(c),
+            c => name.push(c),
         }
     }
-    None
 }
 
 /// Parses an escape sequence after its backslash.
-fn parse_escape(chars: &mut std::str::CharIndices<'_>) -> Option<char> {
-    let mut digits = String::new();
-    match chars.next()?.1 {
+fn parse_escape(chars: &mut std::str::Chars<'_>) -> Option<char> {
+    let digits: String = match chars.next()? {
         'n' => return Some('\n'),
         'r' => return Some('\r'),
         't' => return Some('\t'),
-        'x' => digits.extend([chars.next()?.1, chars.next()?.1]),
-        'u' => {
-            if chars.next()?.1 != '{' {
-                return None;
-            }
-            digits.extend(chars.map(|c| c.1).take_while(|c| *c != '}'));
-        }
+        'x' => [chars.next()?, chars.next()?].into_iter().collect(),
+        'u' if chars.next()? != '{' => return None,
+        'u' => chars.take_while(|c| *c != '}').collect(),
         c => return Some(c),
-    }
+    };
     char::from_u32(u32::from_str_radix(&digits, 16).ok()?)
 }
 

@@ -184,7 +184,7 @@ fn add_as_consequence(cause: &mut Problem, symptom: &Problem) {
     }
 }
 
-fn demote_to_symptom(problem: &mut Problem, cause: &Location, reason: &str) {
+pub(crate) fn demote_to_symptom(problem: &mut Problem, cause: &Location, reason: &str) {
     problem.severity = Severity::Info;
     problem.caused_by = Some((cause.clone(), reason.to_owned()));
 }

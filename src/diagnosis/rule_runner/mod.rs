@@ -13,6 +13,7 @@ pub(crate) use super::rules::{means_no_quorum_leader, rule};
 pub(crate) use baseline::Baseline;
 pub use options::AuditOptions;
 
+use super::causes::links::{demote_to_symptom, link_rule_problems};
 use super::rules::framework::{Check, CollectedChanges, Context, DecommissionHistory, Rule, Violations};
 use super::rules::{LOG_DIR_RULES, RULES_RELYING_ON_ABSENCE, SERVER_PROPERTIES_RULE};
 use crate::base::ids::{NodeId, Timestamp, Uuid};
@@ -212,7 +213,7 @@ fn run_rules(state: &State, now: Timestamp, observer: LogRuleObserver, options: 
     }
     let rank = |code| RULES.iter().position(|rule| rule.code() == code);
     rule_problems.sort_by_key(|problem| rank(problem.code));
-    (crate::diagnosis::causes::links::link_rule_problems(rule_problems, state.defects()), accepted)
+    (link_rule_problems(rule_problems, state.defects()), accepted)
 }
 
 /// Downgrades a problem about an absent object to info, because the object may be in the missing records.
@@ -221,12 +222,10 @@ fn downgrade_absence_problem(problem: &mut Problem, missing: &Defect) {
         Code::LoneSegment | Code::NoBaseSnapshot => "the missing object may predate the log, whose beginning is lost",
         _ => "the missing object may be in unreadable records",
     };
-    problem.severity = Severity::Info;
-    problem.caused_by = Some((missing.location.clone(), why.to_owned()));
+    demote_to_symptom(problem, &missing.location, why);
     problem.fixes = vec![Fix::new("Check a complete copy before you act on this.")];
 }
 
-/// The observers of a replay.
 struct LogRuleObserver {
     by_rule: Vec<(&'static Rule, CollectedChanges)>,
     decommissions: DecommissionHistory,

@@ -270,9 +270,9 @@ const MAX_LINKED_DEFECTS: usize = 1000;
 
 /// Links records that cannot be applied to the damage that caused the failure.
 fn link_conflicts_to_damage(defects: &mut Defects, log: &Log) {
-    let conflicts =
-        |defect: &Defect| MissingObject::from_code(defect.code).is_some() && defect.loads_if_record_skipped.is_some();
-    if !defects.stored().iter().any(conflicts) {
+    let missing_object =
+        |defect: &Defect| MissingObject::from_code(defect.code).filter(|_| defect.loads_if_record_skipped.is_some());
+    if defects.stored().iter().find_map(missing_object).is_none() {
         return;
     }
     let mut skipped: Vec<SkippedRange> =
@@ -284,10 +284,7 @@ fn link_conflicts_to_damage(defects: &mut Defects, log: &Log) {
     let objects_in_skipped_batches = objects_in_skipped_batches(log);
     let mut left = MAX_LINKED_DEFECTS;
     defects.update_each(|defect| {
-        let Some(missing) = MissingObject::from_code(defect.code).filter(|_| defect.loads_if_record_skipped.is_some())
-        else {
-            return;
-        };
+        let Some(missing) = missing_object(defect) else { return };
         let Some(here) = read_position(log, &defect.location) else {
             return;
         };

@@ -161,12 +161,8 @@ impl Replay {
             return open.pending_records.extend(changes.into_iter().map(|(.., handle)| handle));
         }
         for (topic, partition, handle) in changes {
-            self.deferred_changes.push(self.image.topics.deferred_change(
-                self.deferred_changes.len(),
-                topic,
-                partition,
-                handle,
-            ));
+            let change = self.image.topics.deferred_change(self.deferred_changes.len(), topic, partition, handle);
+            self.deferred_changes.push(change);
         }
         if self.deferred_changes.len() >= MAX_DEFERRED {
             self.flush_deferred(context);
@@ -262,8 +258,8 @@ impl Replay {
                 // Kafka: KRaftVersion.fromFeatureLevel.
                 if !(0..=1).contains(&level) {
                     let message = format!("kraft.version {level}, which no release up to 4.4 supports");
-                    let conflict = Conflict::new(Code::UnsupportedLevel, handle, message)
-                        .expected_found("0 or 1", level.to_string());
+                    let conflict =
+                        Conflict::new(Code::UnsupportedLevel, handle, message).expected_found("0 or 1", level);
                     context.report_conflict(
                         conflict.kafka_behavior("refuses to start: unknown KRaft feature level").mark_applied(),
                     );

@@ -174,9 +174,7 @@ impl Cluster {
         let mut protocols = record.end_points.iter().map(|e| e.security_protocol);
         let conflict = protocols.find(|p| !SECURITY_PROTOCOLS.contains(p)).map(|unknown| {
             let message = format!("broker {} registers an unknown security protocol", record.broker_id);
-            Conflict::new(Code::InvalidValue, handle, message)
-                .expected_found("0 to 3", unknown.to_string())
-                .mark_applied()
+            Conflict::new(Code::InvalidValue, handle, message).expected_found("0 to 3", unknown).mark_applied()
         });
         // A fenced broker that registers again as fenced keeps its original `fencing_record`.
         let old = self.brokers.get(&record.broker_id);
@@ -256,7 +254,7 @@ impl Cluster {
         let mut broker = self.broker_with_epoch(handle, record.broker_id, record.broker_epoch)?;
         let invalid = |field: &str, expected: &str, found: i8| {
             let message = format!("change of broker {}: {field} is unknown", record.broker_id);
-            Conflict::new(Code::InvalidValue, handle, message).expected_found(expected, found.to_string())
+            Conflict::new(Code::InvalidValue, handle, message).expected_found(expected, found)
         };
         match record.fenced.value() {
             0 => {}
@@ -293,7 +291,7 @@ impl Cluster {
             if !SECURITY_PROTOCOLS.contains(&endpoint.security_protocol) {
                 let message = format!("controller {} registers an unknown security protocol", record.controller_id);
                 return Err(Conflict::new(Code::InvalidValue, handle, message)
-                    .expected_found("0 to 3", endpoint.security_protocol.to_string()));
+                    .expected_found("0 to 3", endpoint.security_protocol));
             }
         }
         let old = self.controllers.get(&record.controller_id);
@@ -326,6 +324,6 @@ fn epoch_conflict(handle: RecordRef, broker: &Broker, epoch: i64) -> Conflict {
     let (id, registered) = (broker.id, broker.epoch);
     let message = format!("record for broker {id} carries epoch {epoch}; the broker is registered with {registered}");
     Conflict::new(Code::BrokerEpochMismatch, handle, message)
-        .expected_found(broker.epoch.to_string(), epoch.to_string())
+        .expected_found(broker.epoch, epoch)
         .conflicts_with(broker.registration, format!("registration with epoch {}", broker.epoch))
 }

@@ -95,7 +95,7 @@ impl Features {
     fn set_metadata_version(&mut self, handle: RecordRef, level: i16) -> Result<(Change, Option<Conflict>), Conflict> {
         if level < 1 {
             let mut conflict = Conflict::new(Code::InvalidValue, handle, "metadata.version is set to an invalid level")
-                .expected_found("1 or more", level.to_string());
+                .expected_found("1 or more", level);
             if let Some((old, record)) = self.metadata_version {
                 conflict = conflict.conflicts_with(record, format!("level {old}, which stays"));
             }
@@ -118,7 +118,7 @@ impl Features {
                     Conflict::new(Code::UnsupportedLevel, handle, message)
                         .expected_found(
                             format!("{} or later", MetadataVersionText(levels::MIN_LEVEL_FOR_4X)),
-                            MetadataVersionText(level).to_string(),
+                            MetadataVersionText(level),
                         )
                         .severity(Severity::Info)
                         .kafka_behavior(
@@ -147,7 +147,7 @@ fn check_level_supported(handle: RecordRef, name: &str, level: i16) -> Option<Co
         None => format!("feature {name:?}, which no release up to 4.4 knows, at level {level}"),
     };
     let conflict = Conflict::new(Code::UnsupportedLevel, handle, message)
-        .expected_found(format!("0 to {highest}"), level.to_string())
+        .expected_found(format!("0 to {highest}"), level)
         .kafka_behavior("a controller stops at this record, unless its build supports the level; brokers apply it")
         .mark_applied();
     Some(conflict)

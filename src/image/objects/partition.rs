@@ -499,13 +499,13 @@ fn classify_directories(listed: Option<Array<'_, Uuid>>, replicas: usize) -> Dir
 #[cold]
 fn recovery_state_conflict(handle: RecordRef, state: i8) -> Conflict {
     Conflict::new(Code::InvalidValue, handle, "unknown leader recovery state")
-        .expected_found("0 (recovered) or 1 (recovering)", state.to_string())
+        .expected_found("0 (recovered) or 1 (recovering)", state)
 }
 
 #[cold]
 fn directory_count_mismatch(handle: RecordRef, replicas: usize, directories: usize) -> Conflict {
     Conflict::new(Code::DirectoryCountMismatch, handle, format!("{replicas} replicas, but {directories} directories"))
-        .expected_found(format!("{replicas} directories"), format!("{directories}"))
+        .expected_found(format!("{replicas} directories"), directories)
 }
 
 impl<'a> RecordResolver<'a> {

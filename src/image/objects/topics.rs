@@ -142,11 +142,9 @@ impl TopicSlab {
     }
 
     fn take(&mut self, slot: Slot) -> Option<Arc<Topic>> {
-        let taken = self.slots.get_mut(slot as usize)?.take();
-        if taken.is_some() {
-            self.free.push(slot);
-        }
-        taken
+        let topic = self.slots.get_mut(slot as usize)?.take()?;
+        self.free.push(slot);
+        Some(topic)
     }
 
     fn put(&mut self, topic: Arc<Topic>) -> Slot {
@@ -432,8 +430,7 @@ impl Topics {
         let state = MirrorState(record.desired_state);
         if record.mirror_name.is_none() && state.0 != -1 {
             let message = format!("topic {} leaves its mirror, but still has a desired mirror state", Quoted(&name));
-            return Err(Conflict::new(Code::InvalidValue, handle, message)
-                .expected_found("-1", state.display_name().to_string()));
+            return Err(Conflict::new(Code::InvalidValue, handle, message).expected_found("-1", state.display_name()));
         }
         let topic = self.by_name.get(&*name).and_then(|&slot| self.topics.get_mut(slot)).ok_or_else(|| {
             let message = format!("the mirror of topic {} is set, but there is no such topic", Quoted(&name));

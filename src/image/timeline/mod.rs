@@ -91,10 +91,8 @@ impl Timeline {
         let offset = requested.map_or(last, |requested| last.map(|last| requested.min(last)));
         let point = timeline.state_at(offset.unwrap_or(Offset(-1)), StepSize::Record, progress)?;
         timeline.last_polled_offset = last;
-        match point {
-            Some(point) => Ok((timeline, point)),
-            None => Err(timeline.out_of_range_error(offset.map(Moment::Offset))),
-        }
+        let point = point.ok_or_else(|| timeline.out_of_range_error(offset.map(Moment::Offset)))?;
+        Ok((timeline, point))
     }
 
     /// Opens the log from the right base snapshot for a moment.

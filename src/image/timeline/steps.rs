@@ -24,12 +24,7 @@ impl Timeline {
         let is_available = |offset: &Offset| ranges.iter().any(|range| (range.first..=range.last).contains(offset));
         let found = find_step_offset(log, from, step_size, forward, progress)?;
         // The start and end of an available range are always valid stops.
-        let edge = nearest_offset(from, forward, ends);
-        match (found.filter(is_available), edge) {
-            (Some(found), Some(edge)) if forward => Some(found.min(edge)),
-            (Some(found), Some(edge)) => Some(found.max(edge)),
-            (found, edge) => found.or(edge),
-        }
+        nearest_offset(from, forward, ends.chain(found.filter(is_available)))
     }
 }
 
@@ -51,10 +46,7 @@ fn find_step_offset(
     let first = first.unwrap_or(log.batch_count());
     let (beyond, _) = log.split_batches_at(from);
     let find_stop = |batch: Batch<'_>| match step_size {
-        StepSize::Record => non_noop_records(batch)
-            .map(|record| record.offset)
-            .filter(|offset| if forward { *offset > from } else { *offset < from })
-            .reduce(|a, b| if forward { a.min(b) } else { a.max(b) }),
+        StepSize::Record => nearest_offset(from, forward, non_noop_records(batch).map(|record| record.offset)),
         _ => {
             let last = batch.header.last_offset();
             let beyond = if forward { last > from } else { last < from };

@@ -89,10 +89,8 @@ pub(crate) fn check_continuity<'a>(
             None => {}
         }
     }
-    let misplaced = checker.pending_misplaced.take().and_then(|misplaced| misplaced.defect);
-    for defect in misplaced.into_iter().chain(checker.pending_gap.take()) {
-        defects.push(defect);
-    }
+    defects.push_all(checker.pending_misplaced.take().and_then(|misplaced| misplaced.defect));
+    defects.push_all(checker.pending_gap.take());
     if !checker.inferred_ranges.is_empty() {
         defects.update_each(|defect| checker.correct_lost_range(defect));
     }
@@ -111,14 +109,10 @@ impl<'a> ContinuityChecker<'a> {
         self.resolve_misplaced(entry, defects);
         self.infer_untrusted_range(entry);
         let misplaced = self.detect_misplaced((file, entry));
-        if let Some(gap) = self.pending_gap.take() {
-            defects.push(gap);
-        }
+        defects.push_all(self.pending_gap.take());
         if !entry.is_trusted() {
             self.pending_untrusted = (misplaced.is_none() && self.next_offset.is_some()).then_some((file, entry));
-            if let Some(defect) = misplaced.and_then(|misplaced| misplaced.defect) {
-                defects.push(defect);
-            }
+            defects.push_all(misplaced.and_then(|misplaced| misplaced.defect));
             // Its own last offset is as doubtful as the rest of it.
             self.next_offset = None;
             return;
@@ -136,9 +130,7 @@ impl<'a> ContinuityChecker<'a> {
         let (file, before) = batch;
         let span = before.next_offset().0.saturating_sub(before.base_offset.0);
         if entry.base_offset != expected_offset.plus(span) {
-            if let Some(defect) = defect {
-                defects.push(defect);
-            }
+            defects.push_all(defect);
             return;
         }
         self.next_offset = Some(entry.base_offset);

@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 /// Checks the name of a metadata directory, and those of its files.
 pub(crate) fn check_names(storage: &Storage, dir: &Path, paths: &[PathBuf], defects: &mut Defects) {
     if dir.ends_with(METADATA_DIR) {
-        paths.iter().filter_map(|path| check_file_name(storage, path)).for_each(|defect| defects.push(defect));
+        defects.push_all(paths.iter().filter_map(|path| check_file_name(storage, path)));
         check_swap_files(paths, defects);
     } else if let Some(defect) = check_dir_name(storage, dir) {
         defects.push(defect);

@@ -79,14 +79,14 @@ impl SegmentSummary {
             if before_overflow.is_none() && !kind.can_hold_offset(last) {
                 before_overflow = Some(summary.clone());
             }
-            if summary.valid_bytes - indexed_position > INDEX_INTERVAL_BYTES {
+            if summary.valid_bytes.saturating_sub(indexed_position) > INDEX_INTERVAL_BYTES {
                 if Some(last) <= indexed {
                     summary.failure = Some(RecoveryFailure::OffsetDecreases);
                     break;
                 }
                 (indexed, indexed_position) = (Some(last), summary.valid_bytes);
             }
-            summary.valid_bytes += u64::from(entry.length);
+            summary.valid_bytes = summary.valid_bytes.saturating_add(entry.length.into());
             summary.next_offset = Some(entry.next_offset());
             if entry.epoch.0 >= 0 && summary.epoch_start_offsets.last().is_none_or(|(epoch, _)| entry.epoch > *epoch) {
                 summary.epoch_start_offsets.push((entry.epoch, entry.base_offset));

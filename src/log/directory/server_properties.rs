@@ -92,10 +92,7 @@ impl ServerProperties {
     /// # Errors
     /// When the value is not a valid voter list.
     pub(crate) fn static_voters(&self) -> Result<Vec<i32>> {
-        let Some(text) = self.get(STATIC_VOTERS_KEY) else {
-            return Ok(Vec::new());
-        };
-        parse_voter_ids(text).map_err(|message| {
+        parse_voter_ids(self.get(STATIC_VOTERS_KEY).unwrap_or_default()).map_err(|message| {
             let message = format!("{STATIC_VOTERS_KEY}: {message}");
             let error = std::io::Error::new(std::io::ErrorKind::InvalidData, message);
             Error::new(ErrorKind::Io(error), Location::file(&*self.path))

@@ -217,9 +217,7 @@ impl LogLoader {
                 })?);
         }
         let side_dir = log.dir().or_else(|| enclosing_metadata_dir(&log.storage, &log.path));
-        if let Some(defect) = side_dir.and_then(|dir| check_missing_meta_properties(&log.storage, dir)) {
-            log.defects.push(defect);
-        }
+        log.defects.push_all(side_dir.and_then(|dir| check_missing_meta_properties(&log.storage, dir)));
         log.side_files = SideFiles::load(&log.storage, log.dir.as_deref(), &log.path, &mut log.defects);
         log.add_files(snapshot.into_iter().chain(segments).collect());
         Ok(log)
@@ -256,21 +254,13 @@ impl Log {
             let ScannedFile { path, kind, size, buffer, tail_start, last_contained_time, has_footer, .. } = file;
             let added = file.entries;
             let start = self.batch_entries.len() + entries.len();
-            let batch_range = start..start + added.len();
+            let batch_indexes = start..start + added.len();
             if let Some(file) = self.files.last_mut().filter(|file| file.buffer == buffer) {
-                (file.size, file.tail_start, file.batch_indexes.end) = (size, tail_start, batch_range.end);
+                (file.size, file.tail_start, file.batch_indexes.end) = (size, tail_start, batch_indexes.end);
             } else {
                 owners.push((buffer, BufferOwner::File(self.files.len())));
-                let file = LogFile {
-                    path,
-                    kind,
-                    size,
-                    buffer,
-                    batch_indexes: batch_range,
-                    tail_start,
-                    last_contained_time,
-                    has_footer,
-                };
+                let file =
+                    LogFile { path, kind, size, buffer, batch_indexes, tail_start, last_contained_time, has_footer };
                 self.files.push(file);
             }
             let decompressed = added.iter().zip(start..).filter(|(entry, _)| entry.has_flag(BatchEntry::DECOMPRESSED));

@@ -150,8 +150,6 @@ fn try_open_dir(storage: &Storage, path: &Path, dir: &Path, options: &LogOptions
         ));
     }
     let mut log = loader.finish(snapshot, segments)?;
-    if let Some(defect) = missing_end::check_log_end(&log, &listing.paths) {
-        log.defects.push(defect);
-    }
+    log.defects.push_all(missing_end::check_log_end(&log, &listing.paths));
     Ok(log)
 }

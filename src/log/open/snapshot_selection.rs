@@ -79,9 +79,7 @@ pub(super) fn select_snapshot(
 }
 
 fn probe_and_ignore(loader: &mut LogLoader, path: &Path, reason: &str) {
-    if let Some(defect) = probe_header_and_footer(&loader.log.storage, path) {
-        loader.log.defects.push(defect);
-    }
+    loader.log.defects.push_all(probe_header_and_footer(&loader.log.storage, path));
     loader.ignore(path, reason);
 }
 

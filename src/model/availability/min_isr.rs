@@ -98,7 +98,6 @@ pub struct AvailabilityCounts {
     pub not_preferred_leader: u64,
     /// With replicas that are being added or removed.
     pub reassigning: u64,
-
     /// Counts by the source of min.insync.replicas.
     pub min_isr_sources: BTreeMap<ConfigSource, u64>,
 }
@@ -118,7 +117,6 @@ impl AvailabilityCounts {
                 counts.under_min_isr += u64::from(offline || isr < min);
                 counts.at_min_isr += u64::from(isr == min);
                 counts.not_preferred_leader += u64::from(!partition.has_preferred_leader());
-
                 *counts.min_isr_sources.entry(source).or_default() += 1;
             }
             counts
@@ -137,7 +135,6 @@ impl AvailabilityCounts {
             under_min_isr: sum(|part| part.under_min_isr),
             at_min_isr: sum(|part| part.at_min_isr),
             not_preferred_leader: sum(|part| part.not_preferred_leader),
-
             min_isr_sources,
         }
     }

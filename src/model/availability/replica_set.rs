@@ -20,7 +20,6 @@ impl<'a> ReplicaSet<'a> {
         Self { list, hashed: (list.len() > MAX_LINEAR_SEARCH).then(|| list.iter().collect()) }
     }
 
-    /// Whether the list contains `id`.
     #[inline(always)]
     pub(crate) fn contains(&self, id: i32) -> bool {
         match &self.hashed {
@@ -29,14 +28,12 @@ impl<'a> ReplicaSet<'a> {
         }
     }
 
-    /// Whether the list contains all of `others`.
     #[inline(always)]
     pub(crate) fn contains_all(&self, others: Array<'_, i32>) -> bool {
         others.iter().all(|id| self.contains(id))
     }
 }
 
-/// Whether the list contains a duplicate id.
 pub(crate) fn has_duplicates(list: Array<'_, i32>) -> bool {
     if list.len() > MAX_LINEAR_SEARCH {
         let mut seen = HashSet::new();

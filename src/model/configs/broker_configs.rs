@@ -200,7 +200,7 @@ impl<'a> BrokerConfigs<'a> {
     /// Compares one key between all brokers.
     pub(crate) fn compare(&self, key: Arc<str>) -> KeyComparison {
         let (mut statics, mut effective) = (Vec::new(), Vec::new());
-        let mut overrides: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        let mut dynamic_overrides: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for &broker in self.brokers.keys() {
             let [own, cluster_default, file, default] = self.layers(broker, &key);
             let static_value = match (&file.setting, &default.setting) {
@@ -210,7 +210,7 @@ impl<'a> BrokerConfigs<'a> {
             };
             match [own, cluster_default].into_iter().find(|layer| layer.is_effective).and_then(|layer| layer.setting) {
                 Some(dynamic) => {
-                    overrides.entry(dynamic.source).or_default().push(broker);
+                    dynamic_overrides.entry(dynamic.source).or_default().push(broker);
                     effective.push((broker, self.display_value(&dynamic)));
                 }
                 None => effective.push((broker, static_value.clone())),
@@ -219,28 +219,22 @@ impl<'a> BrokerConfigs<'a> {
                 statics.push((broker, static_value));
             }
         }
-        let (statics, effective) = (group_by_value(&key, statics), group_by_value(&key, effective));
-        let overridden_by = self.overriding_synonym(&key);
+        let (static_groups, effective_groups) = (group_by_value(&key, statics), group_by_value(&key, effective));
+        let overriding_synonym = self.overriding_synonym(&key);
         let known = |groups: &[ValueGroup]| groups.iter().filter(|group| group.value != ConfigValue::Unknown).count();
         // An unknown value proves no difference, unless another broker was singled out with a dynamic config.
-        let differs = known(&effective) > 1 || (effective.len() > 1 && overrides.contains_key(&ConfigSource::Broker));
+        let differs = known(&effective_groups) > 1
+            || (effective_groups.len() > 1 && dynamic_overrides.contains_key(&ConfigSource::Broker));
         let agreement = if configs::is_node_specific(definition(&key).map_or(&key, |known| known.name)) {
             ConfigAgreement::PerNode
-        } else if differs && overridden_by.is_none() {
+        } else if differs && overriding_synonym.is_none() {
             ConfigAgreement::Differs
-        } else if differs || known(&statics) > 1 {
+        } else if differs || known(&static_groups) > 1 {
             ConfigAgreement::Overridden
         } else {
             ConfigAgreement::Same
         };
-        KeyComparison {
-            key,
-            agreement,
-            static_groups: statics,
-            effective_groups: effective,
-            dynamic_overrides: overrides,
-            overriding_synonym: overridden_by,
-        }
+        KeyComparison { key, agreement, static_groups, effective_groups, dynamic_overrides, overriding_synonym }
     }
 
     // Kafka: AbstractKafkaConfig.logRetentionTimeMillis takes the first of its synonyms that is not null.

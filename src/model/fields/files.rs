@@ -6,7 +6,6 @@ use crate::image::{Transaction, TransactionEnd};
 use crate::log::{FileKind, LogFile, Origin};
 use crate::model::{Fields, Id, Object, ObjectData};
 
-/// The display name of a file kind.
 fn file_kind_name(kind: FileKind) -> &'static str {
     match kind {
         FileKind::Segment { .. } => "log segment",

@@ -381,7 +381,6 @@ fn normalize_name(name: &str) -> String {
     name.chars().filter(|c| !matches!(c, '-' | '_')).flat_map(char::to_lowercase).collect()
 }
 
-/// The error for an unknown field name.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{} have no field {name}", kind.plural())]
 pub(crate) struct UnknownField {

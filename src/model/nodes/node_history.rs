@@ -14,7 +14,6 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
 use std::sync::Arc;
 
-/// How many events are kept per node.
 const MAX_EVENTS_PER_NODE: usize = 64;
 
 /// When something happened.
@@ -137,9 +136,8 @@ impl NodeHistory {
 
     /// The highest metadata.version that a controller supported when it last registered by itself.
     pub(crate) fn self_reported_max_metadata_version(&self, controller: i32) -> Option<i16> {
-        max_metadata_version(
-            &RecordResolver::from_log(&self.log).controller_record(*self.self_registrations.get(&controller)?)?,
-        )
+        let registration = *self.self_registrations.get(&controller)?;
+        max_metadata_version(&RecordResolver::from_log(&self.log).controller_record(registration)?)
     }
 
     fn add_controller_event(&mut self, controller: i32, event: ControllerEvent, since: EventTime) {

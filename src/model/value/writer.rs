@@ -1,6 +1,6 @@
 //! Single-line formatting of values.
 
-use super::{Value, ValueSink, format_version_range, reserved_directory_name};
+use super::{Value, ValueSink, WriteValue as _, format_version_range, reserved_directory_name};
 use crate::base::text::{Append as _, ByteSize, JavaDouble, Thousands, escape, is_plain_ascii};
 use crate::kafka::{codes, secrets};
 use crate::record::Array;
@@ -90,16 +90,14 @@ impl Value {
     /// Formats the value on one line, unescaped and with secrets masked.
     pub fn inline(&self) -> String {
         let mut out = String::new();
-        (&mut ValueWriter { skips_escaping: true, ..ValueWriter::new(&mut out, ValueFormat::Inline, false) }
-            as &mut dyn ValueSink)
-            .put(self);
+        self.put(&mut ValueWriter { skips_escaping: true, ..ValueWriter::new(&mut out, ValueFormat::Inline, false) });
         out
     }
 
     /// Formats the value on one line in `format`, escaped for a terminal and with secrets masked.
     pub(crate) fn format(&self, format: ValueFormat) -> String {
         let mut out = String::new();
-        (&mut ValueWriter::new(&mut out, format, false) as &mut dyn ValueSink).put(self);
+        self.put(&mut ValueWriter::new(&mut out, format, false));
         out
     }
 }

@@ -63,7 +63,7 @@ pub(super) fn decode_body<'a>(
 ) -> Result<DynamicRecord<'a>, ParseError<'a>> {
     let mut cursor = Cursor::at(value, frame.body_start);
     let data = Reader::new(schema, frame.version, strictness)
-        .read_struct(&schema.layout, &mut cursor, value)
+        .read_struct(&schema.layout, &mut cursor)
         .map_err(|error| ParseError::MalformedBody(frame, error))?;
     Ok(DynamicRecord { frame, schema, data, leftover: cursor.rest() })
 }
@@ -84,7 +84,7 @@ pub fn decode_control<'a>(
     let version = control_schema_version(type_id, value);
     let mut cursor = Cursor::new(value);
     let data = Reader::new(schema, version, Strictness::Strict)
-        .read_struct(&schema.layout, &mut cursor, value)
+        .read_struct(&schema.layout, &mut cursor)
         .map_err(|error| ControlRecordError::MalformedValue { type_id, error })?;
     Ok(Some(DynamicControlRecord { schema, data, leftover: cursor.rest() }))
 }
@@ -138,16 +138,6 @@ pub struct Struct<'a> {
     end: usize,
 }
 
-/// The start position of each tagged field's value, indexed by tag; 0 if absent.
-#[derive(Clone, Copy, Debug, Default)]
-struct TagPositions([usize; 32]);
-
-impl TagPositions {
-    fn start(&self, field: &schema::Field) -> Option<usize> {
-        self.0.get(field.tag? as usize).copied().filter(|start| *start > 0)
-    }
-}
-
 /// A list, read in place.
 #[derive(Clone, Copy, Debug)]
 pub struct List<'a> {
@@ -194,14 +184,14 @@ impl<'a> Struct<'a> {
                 return Some(FieldView { index, field, value: Field::NotInVersion(default_value(field)), span: None });
             } else if !field.is_tagged(this.reader.version) {
                 &mut cursor
-            } else if let Some(start) = tags.start(field) {
+            } else if let Some(start @ 1..) = field.tag.and_then(|tag| tags.get(tag as usize).copied()) {
                 tagged = Cursor::at(this.record_bytes, start);
                 &mut tagged
             } else {
                 return Some(FieldView { index, field, value: Field::Default(default_value(field)), span: None });
             };
             let start = source.position();
-            let value = this.reader.read_field(field, source, this.record_bytes).ok()?;
+            let value = this.reader.read_field(field, source).ok()?;
             Some(FieldView { index, field, value: Field::Present(value), span: Some(start..source.position()) })
         })
     }
@@ -213,7 +203,7 @@ impl<'a> Struct<'a> {
 
     /// A bit for the tag of each known tagged field that the record holds.
     pub fn known_tag_mask(&self) -> u32 {
-        self.tag_positions().0.iter().rev().fold(0, |bits, start| bits << 1 | u32::from(*start > 0))
+        self.tag_positions().iter().rev().fold(0, |bits, start| bits << 1 | u32::from(*start > 0))
     }
 
     /// A field by its schema name.
@@ -221,13 +211,13 @@ impl<'a> Struct<'a> {
         self.fields().find(|f| f.field.name == name)
     }
 
-    /// Locates the known tagged fields. If a tag is repeated, the last one wins.
-    fn tag_positions(&self) -> TagPositions {
-        let mut tags = TagPositions::default();
+    /// Where the value of each known tagged field starts, by tag; 0 if absent. If a tag is repeated, the last one wins.
+    fn tag_positions(&self) -> [usize; 32] {
+        let mut tags = [0; 32];
         if self.has_tags() {
             self.walk_tags(&mut |tag| {
                 if tag.is_known
-                    && let Some(start) = tags.0.get_mut(tag.tag as usize)
+                    && let Some(start) = tags.get_mut(tag.tag as usize)
                 {
                     *start = tag.span.start;
                 }
@@ -255,7 +245,7 @@ impl<'a> Struct<'a> {
     fn walk_tags(&self, visit: &mut dyn FnMut(TaggedField)) {
         let mut cursor = Cursor::at(self.record_bytes, self.tags_start);
         // It cannot fail: the section was walked when the struct was read.
-        let _ = self.reader.read_tags(self.layout, &mut cursor, self.record_bytes, false, visit);
+        let _ = self.reader.read_tags(self.layout, &mut cursor, false, visit);
     }
 
     /// The bytes of a span.
@@ -321,7 +311,7 @@ impl<'a> List<'a> {
         let mut cursor = Cursor::at(self.record_bytes, self.start);
         (0..self.len).map_while(move |_| {
             let start = cursor.position();
-            let value = this.reader.read_item(this.item_type, &mut cursor, this.record_bytes).ok()?;
+            let value = this.reader.read_item(this.item_type, &mut cursor).ok()?;
             Some((value, start..cursor.position()))
         })
     }

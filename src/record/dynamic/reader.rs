@@ -50,18 +50,17 @@ impl Reader {
         self,
         layout: &'a schema::Struct,
         cursor: &mut Cursor<'a>,
-        value: &'a [u8],
     ) -> CursorResult<Struct<'a>> {
         let start = cursor.position();
         for field in &layout.fields {
             if field.versions.contains(self.version) && !field.is_tagged(self.version) {
-                self.read_field(field, cursor, value)?;
+                self.read_field(field, cursor)?;
             }
         }
         let tags_start = cursor.position();
-        self.read_tags(layout, cursor, value, true, &mut |_| {})?;
+        self.read_tags(layout, cursor, true, &mut |_| {})?;
         let end = cursor.position();
-        Ok(Struct { layout, reader: self, record_bytes: value, start, tags_start, end })
+        Ok(Struct { layout, reader: self, record_bytes: cursor.bytes(), start, tags_start, end })
     }
 
     /// Walks a section of tagged fields. If `validate` is set, also validates their values.
@@ -69,7 +68,6 @@ impl Reader {
         self,
         layout: &'a schema::Struct,
         cursor: &mut Cursor<'a>,
-        value: &'a [u8],
         validate: bool,
         visit: &mut dyn FnMut(TaggedField),
     ) -> CursorResult<()> {
@@ -92,9 +90,9 @@ impl Reader {
                 return Err(CursorError { position: start, kind: CursorErrorKind::TagNotInVersion(tag) });
             }
             if self.strictness == Strictness::LenientAsKafka {
-                self.read_field(field, cursor, value)?;
+                self.read_field(field, cursor)?;
             } else if validate {
-                self.check_tagged_value(field, tag, &mut Cursor::at(cursor.bytes_since(0), start), value)?;
+                self.check_tagged_value(field, tag, &mut Cursor::at(cursor.bytes_since(0), start))?;
             }
             visit(TaggedField { tag, span: start..cursor.position(), is_known: true });
         }
@@ -102,32 +100,21 @@ impl Reader {
     }
 
     /// Checks a tagged value, which must fill its size.
-    fn check_tagged_value<'a>(
-        self,
-        field: &'a schema::Field,
-        tag: u32,
-        cursor: &mut Cursor<'a>,
-        value: &'a [u8],
-    ) -> CursorResult<()> {
+    fn check_tagged_value<'a>(self, field: &'a schema::Field, tag: u32, cursor: &mut Cursor<'a>) -> CursorResult<()> {
         let (position, size) = (cursor.position(), cursor.remaining());
-        match self.read_field(field, cursor, value) {
+        match self.read_field(field, cursor) {
             Ok(_) if cursor.remaining() == 0 => Ok(()),
             result => Err(tagged_value_error(tag, position, size, result.map(|_| cursor.remaining()))),
         }
     }
 
-    pub(super) fn read_field<'a>(
-        self,
-        field: &'a schema::Field,
-        cursor: &mut Cursor<'a>,
-        value: &'a [u8],
-    ) -> CursorResult<Value<'a>> {
+    pub(super) fn read_field<'a>(self, field: &'a schema::Field, cursor: &mut Cursor<'a>) -> CursorResult<Value<'a>> {
         let position = cursor.position();
         // Kafka: a nullable struct is preceded by a byte that is negative for null.
         if matches!(field.kind, Type::Struct(_)) && field.nullable_versions.contains(self.version) && cursor.i8()? < 0 {
             return Ok(Value::Null);
         }
-        match self.read_value(&field.kind, cursor, value)? {
+        match self.read_value(&field.kind, cursor)? {
             Value::Null if !field.nullable_versions.contains(self.version) => {
                 Err(CursorError { position, kind: CursorErrorKind::UnexpectedNull })
             }
@@ -136,19 +123,14 @@ impl Reader {
     }
 
     /// Reads a value and moves past it.
-    pub(super) fn read_value<'a>(
-        self,
-        kind: &'a Type,
-        cursor: &mut Cursor<'a>,
-        value: &'a [u8],
-    ) -> CursorResult<Value<'a>> {
+    pub(super) fn read_value<'a>(self, kind: &'a Type, cursor: &mut Cursor<'a>) -> CursorResult<Value<'a>> {
         Ok(match kind {
             Type::Bool => Value::Bool(cursor.u8()? != 0),
             Type::Int8 => Value::Int(cursor.i8()?.into()),
             Type::Int16 => Value::Int(cursor.i16()?.into()),
             Type::Uint16 => Value::Uint16(cursor.u16()?),
             Type::Int32 => Value::Int(cursor.i32()?.into()),
-            Type::Uint32 => Value::Int(u32::from_be_bytes(cursor.i32()?.to_be_bytes()).into()),
+            Type::Uint32 => Value::Int(cursor.u32()?.into()),
             Type::Int64 => Value::Int(cursor.i64()?),
             Type::Float64 => Value::Float(cursor.f64()?),
             Type::Uuid => Value::Uuid(cursor.uuid()?),
@@ -157,8 +139,8 @@ impl Reader {
                 Some(length) => Value::Bytes(cursor.take(length as usize)?),
                 None => Value::Null,
             },
-            Type::Array(item) => self.read_list(item, cursor, value)?.map_or(Value::Null, Value::Array),
-            Type::Struct(layout) => self.read_nested(layout, cursor, value)?,
+            Type::Array(item) => self.read_list(item, cursor)?,
+            Type::Struct(layout) => self.read_nested(layout, cursor)?,
         })
     }
 
@@ -173,62 +155,35 @@ impl Reader {
         Ok(Value::Text(Text::new(cursor.take(length as usize)?)))
     }
 
-    pub(super) fn read_list<'a>(
-        self,
-        item: &'a Type,
-        cursor: &mut Cursor<'a>,
-        value: &'a [u8],
-    ) -> CursorResult<Option<List<'a>>> {
+    fn read_list<'a>(self, item: &'a Type, cursor: &mut Cursor<'a>) -> CursorResult<Value<'a>> {
         let position = cursor.position();
         let Some(len) = self.read_compact_length(cursor)? else {
-            return Ok(None);
+            return Ok(Value::Null);
         };
         let start = cursor.position();
-        match fixed_size(item) {
-            Some(size) => _ = cursor.take((len as usize).saturating_mul(size))?,
-            None => self.skip_items(len, position, item, cursor, value)?,
+        if let Some(size) = fixed_size(item) {
+            cursor.take((len as usize).saturating_mul(size))?;
+        } else {
+            // Every item takes at least one byte, so the remaining input bounds the loop.
+            cursor.require_remaining(len.into(), position)?;
+            for _ in 0..len {
+                self.read_item(item, cursor)?;
+            }
         }
-        Ok(Some(List { item_type: item, reader: self, record_bytes: value, start, len }))
+        Ok(Value::Array(List { item_type: item, reader: self, record_bytes: cursor.bytes(), start, len }))
     }
 
-    /// Moves past the items of a list that begins at `position`, checking each.
-    fn skip_items<'a>(
-        self,
-        len: u32,
-        position: usize,
-        item: &'a Type,
-        cursor: &mut Cursor<'a>,
-        value: &'a [u8],
-    ) -> CursorResult<()> {
-        // Every item takes at least one byte, so the remaining input bounds the loop.
-        cursor.require_remaining(len.into(), position)?;
-        for _ in 0..len {
-            self.read_item(item, cursor, value)?;
-        }
-        Ok(())
-    }
-
-    fn read_nested<'a>(
-        self,
-        layout: &'a schema::Struct,
-        cursor: &mut Cursor<'a>,
-        value: &'a [u8],
-    ) -> CursorResult<Value<'a>> {
+    fn read_nested<'a>(self, layout: &'a schema::Struct, cursor: &mut Cursor<'a>) -> CursorResult<Value<'a>> {
         // Kafka: only nested structs refuse a version that their schema does not know.
         if self.version > self.highest_version {
             return Err(cursor.error(CursorErrorKind::UnknownVersion(self.version)));
         }
-        self.read_struct(layout, cursor, value).map(Value::Struct)
+        self.read_struct(layout, cursor).map(Value::Struct)
     }
 
-    pub(super) fn read_item<'a>(
-        self,
-        kind: &'a Type,
-        cursor: &mut Cursor<'a>,
-        value: &'a [u8],
-    ) -> CursorResult<Value<'a>> {
+    pub(super) fn read_item<'a>(self, kind: &'a Type, cursor: &mut Cursor<'a>) -> CursorResult<Value<'a>> {
         let position = cursor.position();
-        match self.read_value(kind, cursor, value)? {
+        match self.read_value(kind, cursor)? {
             Value::Null => Err(CursorError { position, kind: CursorErrorKind::UnexpectedNull }),
             read => Ok(read),
         }

@@ -3,6 +3,7 @@
 //!
 //! Fields that begin with `_` are keys that Kafka allows and decoding does not need.
 
+use super::SchemaFile;
 use regex::{Captures, Regex};
 use serde::de::{Error as _, IgnoredAny};
 use serde::{Deserialize, Deserializer};
@@ -130,15 +131,6 @@ pub(super) struct RawField {
     _zero_copy: Option<IgnoredAny>,
 }
 
-/// The contents of a schema file.
-#[derive(Debug)]
-pub(super) enum Document {
-    /// Schemas of metadata records.
-    Records(Vec<RawRecord>),
-    /// Other JSON, with a description of it.
-    NotASchema(String),
-}
-
 /// Replaces comments with spaces, and keeps the line breaks in them.
 // Kafka: MessageGenerator.JSON_SERDE allows comments and nothing else beyond plain JSON.
 pub(super) fn blank_comments(text: &str) -> Cow<'_, str> {
@@ -160,19 +152,19 @@ pub(super) fn blank_comments(text: &str) -> Cow<'_, str> {
 ///
 /// # Errors
 /// When the text is not JSON, or is a malformed record schema.
-pub(super) fn parse(text: &str) -> SchemaResult<Document> {
+pub(super) fn parse(text: &str) -> SchemaResult<SchemaFile<RawRecord>> {
     // Every run parses the built-in lists, so a valid list takes only one pass.
     let list = match serde_json::from_str::<Vec<RawRecord>>(text) {
-        Ok(records) if !records.is_empty() => return Ok(Document::Records(records)),
-        _ if text.trim().is_empty() => return Ok(Document::NotASchema("nothing".to_owned())),
+        Ok(records) if !records.is_empty() => return Ok(SchemaFile::Records(records)),
+        _ if text.trim().is_empty() => return Ok(SchemaFile::NotASchema("nothing".to_owned())),
         list => list,
     };
     let json = serde_json::from_str(text).map_err(|error| SchemaError::from_json(text, "no JSON: ", &error))?;
     if let Some(description) = describe_non_schema(&json) {
-        return Ok(Document::NotASchema(description));
+        return Ok(SchemaFile::NotASchema(description));
     }
     let records = if json.is_array() { list } else { serde_json::from_str(text).map(|record| vec![record]) };
-    records.map(Document::Records).map_err(|error| SchemaError::from_json(text, "", &error))
+    records.map(SchemaFile::Records).map_err(|error| SchemaError::from_json(text, "", &error))
 }
 
 /// Describes JSON that is neither a metadata record schema nor a list of them. Returns `None` if it is one.

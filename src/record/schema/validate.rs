@@ -1,9 +1,7 @@
 //! Builds and validates record schemas from their notation, so that later code can trust them. The input is untrusted,
 //! so its depth, size and field count are limited.
 
-use super::parse::{
-    self, Document, RawField, RawRecord, RawScalar, RawStruct, SchemaError, SchemaResult, TextPosition,
-};
+use super::parse::{self, RawField, RawRecord, RawScalar, RawStruct, SchemaError, SchemaResult, TextPosition};
 use super::{DefaultValue, Field, Record, Struct, Type, Versions, upper_snake_case};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Uuid;
@@ -18,9 +16,9 @@ pub(super) const MAX_SCHEMA_BYTES: usize = 1 << 20;
 
 /// The contents of a schema file.
 #[derive(Debug)]
-pub enum SchemaFile {
+pub enum SchemaFile<R = Arc<Record>> {
     /// Record schemas, by key.
-    Records(Vec<Arc<Record>>),
+    Records(Vec<R>),
     /// Other JSON, with a description of it.
     NotASchema(String),
 }
@@ -47,8 +45,8 @@ fn load_text(text: &str) -> SchemaResult<SchemaFile> {
         return Err(SchemaError::new(TextPosition::from_slice(text), message));
     }
     let raw = match parse::parse(text)? {
-        Document::Records(raw) => raw,
-        Document::NotASchema(message) => return Ok(SchemaFile::NotASchema(message)),
+        SchemaFile::Records(raw) => raw,
+        SchemaFile::NotASchema(message) => return Ok(SchemaFile::NotASchema(message)),
     };
     let mut records: Vec<Arc<Record>> = Vec::with_capacity(raw.len());
     for raw in raw {

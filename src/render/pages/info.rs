@@ -195,7 +195,9 @@ fn describe_outlook(assessment: &Assessment) -> Option<String> {
                 join_and(&records)
             ))
         }
-        Situation::Stopped { how: StopKind::Clean, .. } if diagnosis.caveat().is_none() && plan.loss.is_empty() => {
+        Situation::Stopped { how: StopKind::Clean, .. }
+            if diagnosis.all_clear_caveat().is_none() && plan.loss.is_empty() =>
+        {
             let partitions_text = match diagnosis.audited_state.image().topics().partition_count() {
                 0 => return None,
                 1 => "the only partition gets its leader".to_owned(),

@@ -21,7 +21,7 @@ impl Page {
         self.add_cause_block(assessment, index, evidence_rows(cause).into_iter().chain(list).chain(kafka).collect());
     }
 
-    /// Like [`Page::cause`], with all the evidence and the first few symptoms.
+    /// Like [`Page::add_cause`], with all the evidence and the first few symptoms.
     pub(crate) fn add_verbose_cause(&mut self, assessment: &Assessment, index: usize) {
         const MAX_SYMPTOMS: usize = 10;
         let (cluster, cause) = (&assessment.cluster, &assessment.diagnosis.causes[index]);

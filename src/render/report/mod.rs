@@ -128,7 +128,7 @@ impl ClusterReport<'_> {
     fn verdict_class(&self, report: &Report<'_>) -> &'static str {
         let diagnosis = &self.assessment.diagnosis;
         match diagnosis.worst_severity() {
-            None if self.verdict_caveats(report).is_empty() && diagnosis.caveat().is_none() => "good",
+            None if self.verdict_caveats(report).is_empty() && diagnosis.all_clear_caveat().is_none() => "good",
             None => "warning",
             severity => markup::severity_class(severity),
         }

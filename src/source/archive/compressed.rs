@@ -48,12 +48,8 @@ enum FrameDecoder<R> {
 
 impl<R: BufRead> Decompressor<R> {
     pub(super) fn new(compression: Compression, input: R) -> Self {
-        Self {
-            compression,
-            input_between_frames: Some(CountingReader::new(input)),
-            frame: None,
-            compressed_position: 0,
-        }
+        let input_between_frames = Some(CountingReader::new(input));
+        Self { compression, input_between_frames, frame: None, compressed_position: 0 }
     }
 }
 

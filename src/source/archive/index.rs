@@ -51,10 +51,7 @@ impl Archive {
                 TarEntryKind::Link { target, is_symbolic } => {
                     // Links are charged like members, even dangling ones.
                     if !self.budget.try_take(member_cost(&entry.name).saturating_add(member_cost(&target))) {
-                        damages.push(ArchiveDamage {
-                            position: tar.position(),
-                            message: "too many links; the rest is ignored".to_owned(),
-                        });
+                        damages.push(tar.damage("too many links; the rest is ignored"));
                         break;
                     }
                     links.push((entry.name, target, is_symbolic));
@@ -197,8 +194,7 @@ impl Archive {
     }
 
     pub(super) fn index_zip(&mut self, contents: &Arc<Bytes>) {
-        let mut damages = Vec::new();
-        zip::for_each_entry(contents, &mut |damage| damages.push(damage), &mut |entry| {
+        let result = zip::for_each_entry(contents, &mut |entry| {
             let Some(name) = resolve_member_path(Path::new(""), Path::new(&entry.name)) else {
                 return true;
             };
@@ -211,7 +207,7 @@ impl Archive {
             };
             self.add_member(name, size, data, None)
         });
-        for damage in damages {
+        if let Err(damage) = result {
             self.report_damage(damage);
         }
     }
@@ -224,7 +220,6 @@ fn borrow_member(contents: &Arc<Bytes>, entry: &tar::TarEntry) -> MemberData {
     MemberData::Plain { buffer: Arc::clone(contents), range, damage: None }
 }
 
-/// The memory cost of a member with this name.
 fn member_cost(name: &Path) -> u64 {
     let length = name.as_os_str().len() as u64;
     MEMBER_MEMORY_COST.saturating_add(length.saturating_mul(NAME_COPIES_IN_MEMORY))

@@ -142,10 +142,7 @@ impl ArchiveFormat {
 
 /// Detects a tar header by its magic or, for older formats, its checksum.
 fn is_tar(bytes: &[u8]) -> bool {
-    let Some(header) = bytes.first_chunk::<512>() else {
-        return false;
-    };
-    header.get(257..262) == Some(b"ustar") || tar::is_header(header)
+    bytes.first_chunk::<512>().is_some_and(|header| header.get(257..262) == Some(b"ustar") || tar::is_header(header))
 }
 
 /// Whether a file is an archive that can be opened, by its content.
@@ -156,11 +153,7 @@ pub(super) fn is_archive(path: &Path) -> bool {
 }
 
 impl Archive {
-    fn new(
-        path: &Path,
-        format: ArchiveFormat,
-        ArchiveOptions { decompression_budget: budget, classifier, .. }: ArchiveOptions,
-    ) -> Self {
+    fn new(path: &Path, format: ArchiveFormat, options: ArchiveOptions) -> Self {
         Self {
             path: path.into(),
             format,
@@ -168,10 +161,10 @@ impl Archive {
             members: BTreeMap::new(),
             directories: BTreeMap::new(),
             defects: Defects::default(),
-            budget: MemoryBudget::new(budget),
+            budget: MemoryBudget::new(options.decompression_budget),
             budgeted_input_bytes: INPUT_BYTES_IN_INITIAL_BUDGET,
             member_probe_budget: MemoryBudget::new(INITIAL_PROBE_BUDGET),
-            classifier,
+            classifier: options.classifier,
         }
     }
 

@@ -19,7 +19,6 @@ pub(super) const CHUNK_SIZE: usize = 64 << 10;
 const MAX_NAME_BYTES: usize = 4 << 10;
 /// The longest extended header that is read.
 const MAX_EXTENDED_HEADER_BYTES: u64 = 64 << 10;
-/// The most regions that a sparse member may have.
 const MAX_SPARSE_REGIONS: usize = 10_000;
 
 /// The message for a tar that is truncated between members.
@@ -64,7 +63,6 @@ pub(super) struct TarEntry {
     pub(super) sparse_regions: Option<Vec<(u64, u64)>>,
 }
 
-/// Reads members.
 pub(super) struct TarReader<S> {
     stream: S,
     /// Tar bytes consumed so far.
@@ -72,7 +70,6 @@ pub(super) struct TarReader<S> {
     /// Unread content bytes of the current member, which `padding` follows.
     unread_content: u64,
     padding: u64,
-    /// The maximum number of bytes to read.
     max_bytes: u64,
 }
 
@@ -118,14 +115,13 @@ impl<S: TarInput> TarReader<S> {
         self.stream.position()
     }
 
-    fn damage(&self, message: impl Into<String>) -> ArchiveDamage {
+    pub(super) fn damage(&self, message: impl Into<String>) -> ArchiveDamage {
         ArchiveDamage { position: self.stream.position(), message: message.into() }
     }
 
     /// Returns the next member. Damage is reported to `report` and skipped where possible.
     pub(super) fn next(&mut self, report: &mut dyn FnMut(ArchiveDamage)) -> Option<TarEntry> {
-        let found = self.find_next(report);
-        found.unwrap_or_else(|error| {
+        self.find_next(report).unwrap_or_else(|error| {
             report(self.damage(error.to_string()));
             None
         })
@@ -164,8 +160,7 @@ impl<S: TarInput> TarReader<S> {
                 return Ok(None);
             }
             let header = Header::from_byte_slice(&block);
-            let size = header.entry_size();
-            let (true, Ok(size)) = (is_header(&block), size) else {
+            let (true, Ok(size)) = (is_header(&block), header.entry_size()) else {
                 if !is_resyncing {
                     report(self.damage("a member header is missing: the data up to the next header is lost"));
                 }
@@ -213,13 +208,8 @@ impl<S: TarInput> TarReader<S> {
     }
 
     fn read_long_name(&mut self, size: u64, report: &mut dyn FnMut(ArchiveDamage)) -> io::Result<Option<Vec<u8>>> {
-        let mut bytes = self.read_extended_header(size, report)?;
-        if let Some(bytes) = &mut bytes
-            && let Some(end) = bytes.iter().position(|b| *b == 0)
-        {
-            bytes.truncate(end);
-        }
-        Ok(bytes)
+        let bytes = self.read_extended_header(size, report)?;
+        Ok(bytes.map(|bytes| bytes.into_iter().take_while(|byte| *byte != 0).collect()))
     }
 
     fn read_pax_attributes(
@@ -274,8 +264,7 @@ impl<S: TarInput> TarReader<S> {
         };
         match header.entry_type() {
             EntryType::Symlink | EntryType::Link => {
-                let link = extended.link;
-                let link = link.or_else(|| Some(header.link_name_bytes()?.into_owned()));
+                let link = extended.link.or_else(|| Some(header.link_name_bytes()?.into_owned()));
                 entry.kind = TarEntryKind::Link {
                     target: path_from_bytes(&link.unwrap_or_default()),
                     is_symbolic: header.entry_type() == EntryType::Symlink,
@@ -454,8 +443,7 @@ fn set_sparse_regions(entry: &mut TarEntry, size: Option<u64>, regions: Vec<(u64
     let mut end = Some(0u64);
     let mut sum = 0u64;
     for &(offset, length) in &regions {
-        end = end.filter(|end| offset >= *end);
-        end = end.and_then(|_| offset.checked_add(length));
+        end = end.filter(|end| offset >= *end).and_then(|_| offset.checked_add(length));
         sum = sum.saturating_add(length);
     }
     match (size, end) {

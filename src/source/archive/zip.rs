@@ -26,37 +26,21 @@ pub(super) struct DataLocation {
     crc: u32,
 }
 
-/// Calls `consume` for every member until it returns false, and `report` for any damage.
-pub(super) fn for_each_entry(
-    bytes: &[u8],
-    report: &mut dyn FnMut(ArchiveDamage),
-    consume: &mut dyn FnMut(ZipEntry) -> bool,
-) {
-    let zip = match ZipArchive::from_slice(bytes) {
-        Ok(zip) => zip,
-        Err(error) => {
-            let what = match error.kind() {
-                ErrorKind::MissingEndOfCentralDirectory => {
-                    "it is truncated: its central directory is missing".to_owned()
-                }
-                _ => format!("its directory cannot be parsed ({error})"),
-            };
-            let position = error.eocd_offset().unwrap_or(bytes.len() as u64);
-            return report(ArchiveDamage { position, message: what });
-        }
-    };
+/// Calls `consume` for every member until it returns false. Fails at damage to the directory.
+pub(super) fn for_each_entry(bytes: &[u8], consume: &mut dyn FnMut(ZipEntry) -> bool) -> Result<(), ArchiveDamage> {
+    let zip = ZipArchive::from_slice(bytes).map_err(|error| {
+        let message = match error.kind() {
+            ErrorKind::MissingEndOfCentralDirectory => "it is truncated: its central directory is missing".to_owned(),
+            _ => format!("its directory cannot be parsed ({error})"),
+        };
+        ArchiveDamage { position: error.eocd_offset().unwrap_or(bytes.len() as u64), message }
+    })?;
     let mut entries = zip.entries();
     let mut seen = 0u64;
-    loop {
-        let header = match entries.next_entry() {
-            Ok(Some(header)) => header,
-            Ok(None) => break,
-            Err(error) => {
-                let what = format!("its directory cannot be parsed after {seen} members ({error})");
-                let position = zip.directory_offset();
-                return report(ArchiveDamage { position, message: what });
-            }
-        };
+    while let Some(header) = entries.next_entry().map_err(|error| ArchiveDamage {
+        position: zip.directory_offset(),
+        message: format!("its directory cannot be parsed after {seen} members ({error})"),
+    })? {
         seen = seen.saturating_add(1);
         if header.is_dir() {
             continue;
@@ -79,16 +63,15 @@ pub(super) fn for_each_entry(
         let entry =
             ZipEntry { name: decode_name(header.file_path().as_bytes()), size: header.uncompressed_size_hint(), data };
         if !consume(entry) {
-            return;
+            return Ok(());
         }
     }
-    if seen != zip.entries_hint() {
-        let declared = zip.entries_hint();
-        report(ArchiveDamage {
-            position: zip.eocd_offset(),
-            message: format!("{declared} members are declared, but its directory lists {seen}"),
-        });
+    let declared = zip.entries_hint();
+    if seen != declared {
+        let message = format!("{declared} members are declared, but its directory lists {seen}");
+        return Err(ArchiveDamage { position: zip.eocd_offset(), message });
     }
+    Ok(())
 }
 
 fn data_location((start, end): (u64, u64), method: CompressionMethod, crc: u32) -> Result<DataLocation, String> {
@@ -108,7 +91,6 @@ impl DataLocation {
         (packed, Self { range, is_deflated: true, crc: crc.sum() })
     }
 
-    /// Whether the member is stored uncompressed.
     pub(super) fn is_uncompressed(&self) -> bool {
         !self.is_deflated
     }
@@ -144,13 +126,10 @@ impl DataLocation {
 
     /// Verifies the CRC and returns a message on failure.
     pub(super) fn check_crc(&self, bytes: &[u8]) -> Option<String> {
-        let stored = self.crc;
         let mut crc = Crc::new();
         crc.update(bytes);
-        (crc.sum() != stored).then(|| {
-            let computed = crc.sum();
-            format!("its CRC in the zip is {stored}, but the computed CRC is {computed}")
-        })
+        let (stored, computed) = (self.crc, crc.sum());
+        (computed != stored).then(|| format!("its CRC in the zip is {stored}, but the computed CRC is {computed}"))
     }
 }
 

@@ -141,13 +141,8 @@ impl fmt::Display for JavaTime {
             _ => "+",
         };
         write!(f, "{sign}{:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}", year.unsigned_abs())?;
-        match time % 1000 {
-            0 => {}
-            ms if ms % 100 == 0 => write!(f, ".{}", ms / 100)?,
-            ms if ms % 10 == 0 => write!(f, ".{:02}", ms / 10)?,
-            ms => write!(f, ".{ms:03}")?,
-        }
-        f.write_str("Z[UTC]")
+        let fraction = format!(".{:03}", time % 1000);
+        write!(f, "{}Z[UTC]", fraction.trim_end_matches(['0', '.']))
     }
 }
 

@@ -92,7 +92,7 @@ fn no_problem_headline(report: &CheckReport<'_>, assessment: &Assessment) -> Str
     match report.request.command {
         _ if !report.unreadable.is_empty() => "No problem found in the files that could be read.".to_owned(),
         CheckCommand::Compare => render::describe_agreement(&assessment.cluster),
-        CheckCommand::Verify if !is_empty && assessment.diagnosis.caveat().is_none() => {
+        CheckCommand::Verify if !is_empty && assessment.diagnosis.all_clear_caveat().is_none() => {
             "No problem found in these files.".to_owned()
         }
         _ if !filter.only_codes.is_empty() => format!("{situation} It has none of these problems."),

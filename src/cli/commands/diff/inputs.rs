@@ -118,7 +118,7 @@ impl<'a> DiffInputs<'a> {
     }
 
     /// A warning if the states are from different clusters, or in reverse order.
-    pub(super) fn caveat(&self) -> Option<String> {
+    pub(super) fn all_clear_caveat(&self) -> Option<String> {
         if self.compares_by_name {
             let ids = match [&self.before, &self.after].map(|input| input.state.image().log().side_files().cluster_id())
             {

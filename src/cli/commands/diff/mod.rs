@@ -157,7 +157,9 @@ pub(crate) fn run(args: &DiffArgs, global: &GlobalArgs, console: &mut Console<'_
         inputs.is_damaged() || is_doubtful || (!inputs.is_complete() && !outcome.is_negative_verdict);
 
     let is_listed = args.format == DiffFormat::Text && totals.changes > 0;
-    if let Some(caveat) = inputs.caveat().filter(|_| is_doubtful || !(is_listed || global.quiet || args.by_name)) {
+    if let Some(caveat) =
+        inputs.all_clear_caveat().filter(|_| is_doubtful || !(is_listed || global.quiet || args.by_name))
+    {
         global.queue_note(caveat);
     }
     if is_doubtful && inputs.compares_by_name {

@@ -96,7 +96,7 @@ impl<'a> ChangeTable<'a> {
     /// What to know before reading the rows.
     fn introduction(&self) -> Page {
         let mut page = Page::default();
-        if let Some(caveat) = self.inputs.caveat() {
+        if let Some(caveat) = self.inputs.all_clear_caveat() {
             page.line(caveat, Tone::Warning);
         }
         if self.inputs.compares_by_name {

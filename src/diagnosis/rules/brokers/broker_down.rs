@@ -39,18 +39,12 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     let is_moving = down.iter().any(|(_, placement, _)| placement.reassigning > 0);
     let stalled = if is_moving { find_stalled_reassignments(context) } else { Vec::new() };
+    let waits = stalled.first().map(|first| format!(", and the move of {} waits for it", first.partition));
+    let waits = waits.unwrap_or_default();
     for (broker, placement, (verb, state)) in &down {
-        let waits = stalled.first().map(|first| format!(", and the move of {} waits for it", first.partition));
-        violations.set_summary_and_hide_detail(format!(
-            "broker {} {verb}{state}{}",
-            broker.id,
-            waits.unwrap_or_default()
-        ));
-        violations.add(
-            Id::Broker(broker.id),
-            broker.fencing_record,
-            format!("{state}; {}", describe_impact(placement)),
-        );
+        violations.set_summary_and_hide_detail(format!("broker {} {verb}{state}{waits}", broker.id));
+        let detail = format!("{state}; {}", describe_impact(placement));
+        violations.add(Id::Broker(broker.id), broker.fencing_record, detail);
     }
     let offline = down.iter().filter_map(|(_, placement, _)| placement.first_offline_waiting);
     let offline = offline.min_by_key(|PartitionName(topic, id)| (topic.name(), *id));
@@ -196,7 +190,6 @@ fn is_restarting(
         && (broker.in_controlled_shutdown && has_quorum || is_back || all_restarted)
 }
 
-/// Describes the effect of the broker's absence on partitions.
 fn describe_impact(placement: &BrokerPlacement<'_>) -> String {
     let offline = placement.first_offline_waiting.map(|name| match placement.offline_waiting {
         1 => format!("{name} is offline"),

@@ -20,9 +20,9 @@ struct AddressOwners(BTreeMap<(String, u16), Owner>);
 
 impl AddressOwners {
     /// Claims a node's addresses. Returns the first one that is already taken, with its owner.
-    fn claim(&mut self, node: Owner, addresses: impl Iterator<Item = (String, u16)>) -> Option<(String, Owner)> {
+    fn claim(&mut self, node: Owner, addresses: Vec<(String, u16)>) -> Option<(String, Owner)> {
         let mut shared = None;
-        for (host, port) in addresses.filter(|(host, port)| !host.is_empty() && *port != 0) {
+        for (host, port) in addresses.into_iter().filter(|(host, port)| !host.is_empty() && *port != 0) {
             let owner = *self.0.entry((host.to_lowercase(), port)).or_insert(node);
             if owner.0 != node.0 && shared.is_none() {
                 shared = Some((format!("{host}:{port}"), owner));
@@ -43,9 +43,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut owners = AddressOwners::default();
     let mut sharing = BTreeSet::new();
     for broker in brokers {
-        let addresses = image.records().listener_addresses(broker.registration).into_iter();
-        let node = (broker.id, broker.registration);
-        if let Some((address, (other, since))) = owners.claim(node, addresses) {
+        let addresses = image.records().listener_addresses(broker.registration);
+        if let Some((address, (other, since))) = owners.claim((broker.id, broker.registration), addresses) {
             let since = context.format_since(since);
             let detail = format!("at {address}, where broker {other} is registered {since}");
             violations.add(Id::Broker(broker.id), broker.registration, detail);
@@ -57,7 +56,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if let Some(set) = image.quorum().voters() {
         let mut shared = None;
         for voter in &set.voters {
-            let addresses = voter.endpoints.iter().map(|e| (e.host.to_string(), e.port));
+            let addresses = voter.endpoints.iter().map(|e| (e.host.to_string(), e.port)).collect();
             if let Some((address, (other, _))) = owners.claim((voter.id.0, set.record), addresses) {
                 let detail = format!("at {address}, as voter {other}");
                 violations.add(Id::Voter(voter.id.0), set.record, detail);
@@ -77,16 +76,13 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     // In a static quorum, only registrations contain addresses. Those of former voters do not matter.
     let voters = image.quorum().voter_ids();
     for controller in image.cluster().controllers().values().filter(|node| voters.contains(&NodeId(node.id))) {
-        let addresses = image.records().listener_addresses(controller.registration).into_iter();
-        let node = (controller.id, controller.registration);
-        if let Some((address, (other, since))) = owners.claim(node, addresses) {
+        let (id, registration) = (controller.id, controller.registration);
+        let addresses = image.records().listener_addresses(registration);
+        if let Some((address, (other, since))) = owners.claim((id, registration), addresses) {
             let since = context.format_since(since);
             let detail = format!("at {address}, where controller {other} is registered {since}");
-            violations.add(Id::Controller(controller.id), controller.registration, detail);
-            violations.add_fix(format!(
-                "if tools must reach controller {}, give it its own address in listeners",
-                controller.id
-            ));
+            violations.add(Id::Controller(id), registration, detail);
+            violations.add_fix(format!("if tools must reach controller {id}, give it its own address in listeners"));
         }
     }
 }

@@ -48,7 +48,6 @@ pub(super) fn is_stale_broker(context: &Context<'_>, broker: &Broker, placement:
     broker.fenced && !placement.is_in_isr_or_elr() && downtime() >= MIN_DOWNTIME_MS
 }
 
-/// Describes the replicas still assigned to the broker.
 fn describe_replicas(placement: &BrokerPlacement<'_>) -> String {
     match placement.first_partition {
         None => "safe to unregister: it has no replicas".to_owned(),

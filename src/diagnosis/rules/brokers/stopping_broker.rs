@@ -18,12 +18,10 @@ pub(super) fn ms_in_shutdown(context: &Context<'_>, broker: &Broker) -> Option<i
     (broker.in_controlled_shutdown && !broker.fenced).then(|| context.uptime_ms_since(broker.shutdown_record))
 }
 
-/// Describes how many partitions the broker still leads.
 pub(super) fn describe_leaderships(placement: &BrokerPlacement<'_>) -> String {
     match placement.leaderships {
         0 => "no longer leads any partition".to_owned(),
-        1 => "still leads 1 partition".to_owned(),
-        many => format!("still leads {} partitions", Thousands(many)),
+        count => format!("still leads {}", counted(Thousands(count), "partition", "partitions")),
     }
 }
 

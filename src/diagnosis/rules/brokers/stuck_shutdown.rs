@@ -21,8 +21,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let placement = context.placement(broker.id);
         let in_sync = match placement.in_sync {
             0 => String::new(),
-            1 => "; in sync with 1 partition".to_owned(),
-            many => format!("; in sync with {} partitions", Thousands(many)),
+            count => format!("; in sync with {}", counted(Thousands(count), "partition", "partitions")),
         };
         let (since, leads) = (context.format_since(broker.shutdown_record), describe_leaderships(&placement));
         let detail = format!("{since}, for {}; {leads}{in_sync}", HumanDuration(duration));

@@ -13,8 +13,7 @@ pub(crate) const RULE: Rule = rule!("early-decommission", Severity::Warning, Che
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (id, decommission) in context.decommissions.iter() {
-        let early = decommission.metadata_version.filter(|level| *level < CONTROLLER_REGISTRATION);
-        if let Some(level) = early {
+        if let Some(level) = decommission.metadata_version.filter(|level| *level < CONTROLLER_REGISTRATION) {
             let detail = format!("{}, at {}", context.describe_decommission(decommission), MetadataVersionText(level));
             violations.add(Id::Controller(id), decommission.first_record, detail);
         }

@@ -17,12 +17,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         else {
             continue;
         };
-        let detail = format!(
-            "{}, cleared {} by its registration",
-            context.describe_decommission(decommission),
-            context.format_at(end)
-        );
-        violations.add(Id::Controller(id), end, detail);
+        let (began, cleared) = (context.describe_decommission(decommission), context.format_at(end));
+        violations.add(Id::Controller(id), end, format!("{began}, cleared {cleared} by its registration"));
     }
     let when = "if that was not intended";
     violations.add_fix_when(when, "stop it, and take its id out of controller.quorum.voters");

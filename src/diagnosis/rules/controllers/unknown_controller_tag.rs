@@ -21,11 +21,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let Some(record) = image.records().controller_record(controller.registration) else {
             continue;
         };
-        let tags = record.unknown_tags.iter();
-        let tags: Vec<String> = tags.map(|(tag, bytes)| format!("tag {tag} of {} bytes", bytes.len())).collect();
+        let tags =
+            record.unknown_tags.iter().map(|(tag, bytes)| format!("tag {tag} of {} bytes", bytes.len())).join(", ");
         if !tags.is_empty() {
-            let key = Id::Controller(controller.id);
-            violations.add(key, controller.registration, tags.join(", "));
+            violations.add(Id::Controller(controller.id), controller.registration, tags);
         }
     }
 }

@@ -12,11 +12,8 @@ pub(crate) const RULE: Rule = rule!("old-metadata-version", Severity::Warning, C
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let level = context.image().features().metadata_version();
     if let Some((level, record)) = level.filter(|(level, _)| *level < levels::MIN_LEVEL_FOR_4X) {
-        if context
-            .overrides
-            .active_controller_release
-            .is_some_and(|release| level < levels::lowest_supported_level(release))
-        {
+        let release = context.overrides.active_controller_release;
+        if release.is_some_and(|release| level < levels::lowest_supported_level(release)) {
             violations.set_severity(Severity::Error);
         }
         let version = MetadataVersionText(level);

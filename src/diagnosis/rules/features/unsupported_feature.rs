@@ -27,8 +27,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return violations.add_fix(format!("start the nodes with Kafka {needed} or later"));
     }
     let brokers = nodes.brokers.values().map(|m| (Id::Broker(m.id), m));
-    let controllers = nodes.controllers.values();
-    let controllers = controllers.filter(|m| nodes.checks_controller_ranges() && !m.decommissioned);
+    let controllers = nodes.controllers.values().filter(|m| nodes.checks_controller_ranges() && !m.decommissioned);
     let controllers = controllers.map(|m| (Id::Controller(m.id), m));
     for (id, node) in brokers.chain(controllers) {
         // kraft.version is decided by the voters, not by registrations.

@@ -121,13 +121,8 @@ impl Acl<'_> {
 #[derive(Clone, Debug, Default)]
 pub struct Acls<'a>(Vec<Acl<'a>>);
 
-/// An ACL that has little or no effect.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct RedundantAcl<'a, 'l> {
-    pub acl: &'l Acl<'a>,
-    /// The ACL that overrides or covers it.
-    pub covered_by: &'l Acl<'a>,
-}
+/// An ACL that has little or no effect, and the one that overrides or covers it.
+type RedundantAcl<'a, 'l> = (&'l Acl<'a>, &'l Acl<'a>);
 
 /// The maximum number of prefixes checked per name: the length limit of a topic name.
 const MAX_PREFIXES: usize = 249;
@@ -194,7 +189,7 @@ impl<'a> Acls<'a> {
     /// Returns the ACLs that duplicate an older one, each paired with the original.
     pub(crate) fn duplicates(&self) -> impl Iterator<Item = RedundantAcl<'a, '_>> {
         let groups = self.0.chunk_by(Acl::is_equivalent);
-        groups.flat_map(|same| same[1..].iter().map(|acl| RedundantAcl { acl, covered_by: &same[0] }))
+        groups.flat_map(|same| same[1..].iter().map(|acl| (acl, &same[0])))
     }
 
     /// Returns the ACLs that have no effect because of a wider ACL or a DENY.
@@ -223,7 +218,7 @@ impl<'a> Acls<'a> {
             }
             patterns.retain(|resource_pattern| index.pattern_ids.contains_key(resource_pattern));
             for acl in group {
-                found.extend(index.find_covering(acl, &patterns).map(|by| RedundantAcl { acl, covered_by: by }));
+                found.extend(index.find_covering(acl, &patterns).map(|by| (acl, by)));
             }
         }
         found

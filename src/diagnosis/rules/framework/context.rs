@@ -177,12 +177,8 @@ impl<'a> Context<'a> {
     /// Our own command that shows the history of an object in this log.
     pub(crate) fn history_command(&self, object: &Id) -> Command {
         let path = self.log().dir().unwrap_or(self.log().path()).to_string_lossy();
-        Command::without_cluster([
-            "kraftlens",
-            "history",
-            &path,
-            &object.selector_text(object.topic_name(self.image())),
-        ])
+        let selector = object.selector_text(object.topic_name(self.image()));
+        Command::without_cluster(["kraftlens", "history", &path, &selector])
     }
 
     /// Whether any broker is fenced. If so, the rule that reports it also counts the partitions in

@@ -12,7 +12,7 @@ mod placement;
 mod rule;
 mod violations;
 
-pub(crate) use acls::{Acl, Acls, RedundantAcl};
+pub(crate) use acls::{Acl, Acls};
 pub(crate) use broker_index::DirectoryStatus;
 pub(crate) use broker_map::BrokerMap;
 pub(crate) use context::Context;

@@ -179,7 +179,6 @@ impl<'a> PartitionContext<'a> {
         first.filter(|id| self.context.elr_enabled && ReplicaSet::new(self.view.elr).contains(*id))
     }
 
-    /// How many replicas are in sync.
     pub(crate) fn isr_count(&self) -> i32 {
         i32::try_from(self.state.isr_count()).unwrap_or(i32::MAX)
     }

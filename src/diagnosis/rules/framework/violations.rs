@@ -65,7 +65,6 @@ pub struct Violations<'a> {
     summary_if_one: Option<String>,
     summary_template: Summary,
     kafka_behavior: Option<&'static str>,
-    /// The first objects.
     first_ids: Vec<Id>,
 }
 
@@ -195,7 +194,6 @@ impl<'a> Violations<'a> {
         self.fixes.push(fix.into().when(condition));
     }
 
-    /// Adds the rule's general advice as a fix.
     pub(crate) fn add_general_advice(&mut self) {
         self.add_fix(Fix::new(self.rule.advice));
     }
@@ -231,7 +229,6 @@ impl<'a> Violations<'a> {
         self.affected.is_described_by_summary = true;
     }
 
-    /// Sets what Kafka does about it.
     pub(crate) fn set_kafka_behavior(&mut self, behavior: &'static str) {
         self.kafka_behavior = Some(behavior);
     }
@@ -242,7 +239,6 @@ impl<'a> Violations<'a> {
         self.add_consequence(ConsequenceKind::UnderReplicated, impact.under_replicated, None);
     }
 
-    /// The first few objects.
     pub(crate) fn first_ids(&self) -> &[Id] {
         &self.first_ids
     }

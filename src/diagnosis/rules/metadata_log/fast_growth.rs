@@ -11,7 +11,6 @@ pub(crate) const RULE: Rule = rule!("fast-growth", Severity::Warning, Check::Sta
     kafka_references: "QuorumController, KIP-876",
 });
 
-/// The threshold, in bytes per day.
 const MAX_BYTES_PER_DAY: u64 = 1 << 30;
 /// The minimum time that the log must cover: an hour, in milliseconds.
 const MIN_LOG_SPAN_MS: i64 = 3_600_000;
@@ -34,10 +33,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let share = tally.bytes as f64 * 100.0 / activity.bytes().max(1) as f64;
         format!("; {share:.0} % are {}", name.unwrap_or("other records"))
     });
-    let detail = format!(
-        "{:#} a day, based on {} of log{largest}",
-        ByteSize(per_day),
-        HumanDuration(activity.total_uptime_ms())
-    );
+    let span = HumanDuration(activity.total_uptime_ms());
+    let detail = format!("{:#} a day, based on {span} of log{largest}", ByteSize(per_day));
     violations.add_file(&segment.path, None, detail);
 }

@@ -34,8 +34,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     };
     let topics = match image.topics().len() {
         0 => "no topic is here".to_owned(),
-        1 => "1 topic is here".to_owned(),
-        many => format!("{} topics are here", Thousands(many as u64)),
+        count => format!("{} here", counted(Thousands(count as u64), "topic is", "topics are")),
     };
     for broker in image.cluster().brokers().values() {
         if is_zk_broker(context, broker) {

@@ -20,7 +20,6 @@ const CHECK: Check =
 /// The highest level of the releases that can migrate. Later ones do not record the migration state.
 pub(super) const LAST_MIGRATION_LEVEL: i16 = 21;
 
-/// Reports a migration that is in this state.
 pub(crate) fn report_migration_state(context: &Context<'_>, violations: &mut Violations<'_>, wanted: ZkMigrationState) {
     let image = context.image();
     let level = context.metadata_version();
@@ -66,10 +65,9 @@ pub(crate) fn report_migration_state(context: &Context<'_>, violations: &mut Vio
         violations
             .set_summary_if_one(format!("the migration from ZooKeeper is not finished: {}", reasons.join(", and ")));
     }
-    let in_zk_mode = brokers.values().filter(|broker| is_zk_broker(context, broker));
-    let in_zk_mode: Vec<String> = in_zk_mode.map(|broker| broker.id.to_string()).collect();
+    let in_zk_mode = brokers.values().filter(|broker| is_zk_broker(context, broker)).map(|broker| broker.id).join(", ");
     if !in_zk_mode.is_empty() {
-        detail.push_str(&format!("; brokers in ZooKeeper mode: {}", in_zk_mode.join(", ")));
+        detail.push_str(&format!("; brokers in ZooKeeper mode: {in_zk_mode}"));
     }
     if level <= levels::ZK_MIGRATION {
         detail.push_str("; if 3.4 wrote this, PRE_MIGRATION and MIGRATION are swapped");

@@ -33,8 +33,5 @@ fn describe_decrease(PartitionEvent { before, after, .. }: &PartitionEvent<'_>) 
         is_same_epoch.then(|| format!("another leader in the same epoch {new}"))
     });
     let partition = describe("partition", before.partition_epoch(), after.partition_epoch());
-    match (leader, partition) {
-        (Some(leader), Some(partition)) => Some(format!("{leader}, {partition}")),
-        (one, other) => one.or(other),
-    }
+    leader.into_iter().chain(partition).reduce(|leader, partition| format!("{leader}, {partition}"))
 }

@@ -16,13 +16,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             continue;
         };
         let record = batch.records().next().and_then(Result::ok);
-        let detail = format!(
-            "nothing after offset {} from {} to {}, for {}",
-            gap.after,
-            Utc(gap.from),
-            Utc(gap.to),
-            HumanDuration(gap.to.0.saturating_sub(gap.from.0))
-        );
+        let (from, to, duration) = (Utc(gap.from), Utc(gap.to), HumanDuration(gap.to.0.saturating_sub(gap.from.0)));
+        let detail = format!("nothing after offset {} from {from} to {to}, for {duration}", gap.after);
         violations.add_file(&batch.file.path, record.map(|record| record.reference), detail);
     }
 }

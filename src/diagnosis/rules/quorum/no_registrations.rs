@@ -19,7 +19,7 @@ const REGISTRATION_GRACE_MS: i64 = 300_000;
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let cluster = context.image().cluster();
     let level = context.metadata_version();
-    let has_beginning = context.log().segments().first().is_some_and(|_| context.log().snapshot().is_none());
+    let has_beginning = !context.log().segments().is_empty() && context.log().snapshot().is_none();
     if level < levels::CONTROLLER_REGISTRATION || !has_beginning || context.missing_records_defect.is_some() {
         return;
     }
@@ -30,13 +30,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     {
         return;
     }
-    if let Some(leader) = context
-        .image()
-        .quorum()
-        .leader_history()
-        .last()
-        .filter(|_| failed_starts::failed_start_elections(context).is_empty())
-    {
+    let leader = context.image().quorum().leader_history().last();
+    if let Some(leader) = leader.filter(|_| failed_starts::failed_start_elections(context).is_empty()) {
         let duration = HumanDuration(activity.total_uptime_ms());
         violations.set_summary_if_one(format!("no controller and no broker has registered in {duration}"));
         let detail = format!("leads as node {}, for {duration}", leader.leader);

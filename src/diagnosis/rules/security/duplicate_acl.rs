@@ -11,7 +11,7 @@ pub(crate) const RULE: Rule = rule!("duplicate-acl", Severity::Info, Check::Stat
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for RedundantAcl { acl, covered_by: by } in context.acls.duplicates() {
+    for (acl, by) in context.acls.duplicates() {
         violations.add_lazy(|| {
             let detail = format!("{}, as {} does", acl.describe(), by.id);
             (Id::Acl(acl.id), Some(acl.record), detail)

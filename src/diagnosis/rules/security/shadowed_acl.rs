@@ -11,7 +11,7 @@ pub(crate) const RULE: Rule = rule!("shadowed-acl", Severity::Info, Check::State
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for RedundantAcl { acl, covered_by: by } in context.acls.shadowed() {
+    for (acl, by) in context.acls.shadowed() {
         violations.add_lazy(|| {
             let verb = match (acl.permission, by.permission) {
                 (AclPermissionType::ALLOW, AclPermissionType::DENY) => "but",

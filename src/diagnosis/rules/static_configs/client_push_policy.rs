@@ -28,11 +28,8 @@ pub(super) fn report_outliers(
     violations: &mut Violations<'_>,
     values: &[(i32, Option<String>)],
 ) {
-    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-    for value in values.iter().filter_map(|(_, value)| value.as_deref()) {
-        *counts.entry(value).or_default() += 1;
-    }
-    let Some((common, count)) = counts.into_iter().max_by_key(|(_, count)| *count) else { return };
+    let counts = values.iter().filter_map(|(_, value)| value.as_deref()).sorted().dedup_with_count();
+    let Some((count, common)) = counts.max() else { return };
     for (broker, value) in values.iter().filter(|(_, value)| value.as_deref() != Some(common)) {
         let detail = format!("{}; {} {common}", value.as_deref().unwrap_or("not set"), format_others_have(count));
         violations.add(Id::Broker(*broker), context.broker_registration(*broker), detail);

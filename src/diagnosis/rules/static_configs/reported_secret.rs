@@ -18,11 +18,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             // A bundle also masks values that only might be secret, so then the key alone decides.
             let is_secret = |value: &str| is_secret_static_config(key, if setting.is_masked() { "" } else { value });
             if setting.value.as_ref().is_some_and(|value| !value.is_empty() && is_secret(value)) {
-                violations.add(
-                    Id::StaticConfig(broker.id, key.clone()),
-                    broker.registration,
-                    "reported with its value",
-                );
+                let id = Id::StaticConfig(broker.id, key.clone());
+                violations.add(id, broker.registration, "reported with its value");
             }
         }
     }

@@ -53,7 +53,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
 }
 
-/// A mistake in the file, and its fix.
 struct Misconfiguration {
     detail: String,
     fix: String,
@@ -146,11 +145,10 @@ fn check_voter_hosts_in_file(context: &Context<'_>, file: &ServerProperties) -> 
     if listed.is_empty() || hosts().next().is_none() || hosts().any(|host| is_known(host)) {
         return None;
     }
-    let names: Vec<String> = hosts().map(ToString::to_string).collect();
     Some(Misconfiguration {
         detail: format!(
             "the voters look for each other at the addresses in the log, and none of these is in the file: {}",
-            names.join(", ")
+            hosts().join(", ")
         ),
         fix: "make these names resolve to the controllers (DNS or /etc/hosts) until there is a leader: then each \
               controller writes its new address by itself. If that is impossible, use `kraftlens recover`"

@@ -24,10 +24,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let colliding: BTreeMap<_, _> = unified.into_iter().filter(|(_, alike)| alike.len() > 1).collect();
     for mut alike in colliding.into_values() {
         alike.sort_by(|a, b| a.name().cmp(b.name()));
-        let first = alike.first().map(|topic| Arc::clone(topic.name()));
-        for topic in alike.iter().skip(1) {
-            let detail = format!("collides with {}", first.as_deref().unwrap_or_default());
-            violations.add(Id::Topic(topic.id()), topic.record(), detail);
+        for topic in &alike[1..] {
+            violations.add(Id::Topic(topic.id()), topic.record(), format!("collides with {}", alike[0].name()));
         }
     }
 }

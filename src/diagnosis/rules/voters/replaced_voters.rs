@@ -14,11 +14,8 @@ pub(crate) const RULE: Rule = rule!("replaced-voters", Severity::Warning, Check:
 
 /// The voters in `one` but not in `other`, compared by node id and directory id.
 fn subtract_voters<'a>(one: &'a VoterSet, other: &VoterSet) -> Vec<&'a Voter> {
-    let is_in = |voter: &Voter| {
-        let mut others = other.voters.iter();
-        others.any(|o| o.id == voter.id && o.directory_id == voter.directory_id)
-    };
-    one.voters.iter().filter(|voter| !is_in(voter)).collect()
+    let key = |voter: &Voter| (voter.id, voter.directory_id);
+    one.voters.iter().filter(|voter| !other.voters.iter().map(key).contains(&key(voter))).collect()
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
@@ -26,8 +23,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if context.missing_records_defect.is_some() {
         return;
     }
-    for pair in context.image().quorum().voter_history().windows(2) {
-        let [before, after] = pair else { continue };
+    for (before, after) in context.image().quorum().voter_history().iter().tuple_windows() {
         let (gone, new) = (subtract_voters(before, after), subtract_voters(after, before));
         if gone.len() <= 1 && new.len() <= 1 {
             continue;

@@ -23,7 +23,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
     let quorum = context.image().quorum();
-    let (voters, record): (Vec<i32>, _) = match (quorum.voters(), quorum.leader_history().last()) {
+    let (voters, record): (BTreeSet<i32>, _) = match (quorum.voters(), quorum.leader_history().last()) {
         (Some(set), _) => (set.voters.iter().map(|v| v.id.0).collect(), set.record),
         (None, Some(last)) => (last.voters.iter().map(|id| id.0).collect(), last.record),
         (None, None) => return,
@@ -35,18 +35,14 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.add_fix(fix);
     }
     let in_list: BTreeSet<i32> = configured.ids.iter().copied().collect();
-    let voters: BTreeSet<i32> = voters.into_iter().collect();
     if quorum.voters().is_none() && in_list != voters {
         violations.set_severity(Severity::Error);
         violations.set_summary(Summary::WithCount(
             "voter(s) {differs|differ} between controller.quorum.voters and the log: older releases refuse to \
              {start|start, and newer ones can elect two leaders}",
         ));
-        let old: Vec<i32> = voters.iter().copied().collect();
-        violations.add_fix_when(
-            "to go back",
-            format!("list {} in controller.quorum.voters of every node, and nobody else", join_and(&old)),
-        );
+        let restore = format!("list {} in controller.quorum.voters of every node, and nobody else", join_and(&voters));
+        violations.add_fix_when("to go back", restore);
         let change = "stop all controllers, and give every node the same controller.quorum.voters. Delete the file \
                       quorum-state where it has the old voters, and nothing else. Then start them all";
         violations.add_fix_when("to change the voters", change);

@@ -290,10 +290,7 @@ fn parse_meta_properties(path: Arc<Path>, bytes: &[u8]) -> ParseResult<MetaPrope
     if properties.is_empty() {
         return Err("it has no keys".into());
     }
-    let version = match properties.get("version") {
-        None => 0,
-        Some(text) => parse_number(text.trim(), "version")?,
-    };
+    let version = properties.get("version").map_or(Ok(0), |text| parse_number(text.trim(), "version"))?;
     if !(0..=1).contains(&version) {
         return Err(format!("version {version} is unknown"));
     }
@@ -306,10 +303,8 @@ fn parse_meta_properties(path: Arc<Path>, bytes: &[u8]) -> ParseResult<MetaPrope
     if version == 1 && cluster_id.is_none() {
         return Err("cluster.id is missing".into());
     }
-    let directory_id = match properties.get("directory.id") {
-        None => None,
-        Some(text) => Some(text.parse().map_err(|e| format!("directory.id: {e}"))?),
-    };
+    let directory_id = properties.get("directory.id").map(|text| text.parse::<Uuid>());
+    let directory_id = directory_id.transpose().map_err(|e| format!("directory.id: {e}"))?;
     Ok(MetaProperties { path, version, node_id, cluster_id, directory_id, properties })
 }
 
