@@ -52,10 +52,8 @@ fn check_replica(cluster: &Cluster, own: &Replica<'_>, image: &Image) -> Option<
     let config_has = |key: &str, text: &str| {
         let settings =
             EffectiveConfigs::new(image, own.node.config.as_ref()).topic_settings(own.dir.topic(), broker.0, key);
-        settings
-            .first()
-            .and_then(|setting| setting.value.as_deref())
-            .is_some_and(|value| value.to_lowercase().contains(text))
+        let effective = settings.first().and_then(|setting| setting.value.as_deref());
+        effective.is_some_and(|value| value.to_lowercase().contains(text))
     };
     // With tiered storage, the list of epochs also covers the remote segments.
     let prefix = log.lost_prefix().filter(|_| !config_has("remote.storage.enable", "true"));

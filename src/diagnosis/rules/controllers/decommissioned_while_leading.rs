@@ -16,7 +16,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (id, decommission) in context.decommissions.iter() {
         let epoch = context.log().origin(decommission.first_record).map(|o| o.epoch);
         if epoch.and_then(|epoch| leaders.get(&epoch)) == Some(&id) {
-            violations.add(Id::Controller(id), decommission.first_record, context.describe_decommission(decommission));
+            violations.add_lazy(|| {
+                (Id::Controller(id), Some(decommission.first_record), context.describe_decommission(decommission))
+            });
         }
     }
 }

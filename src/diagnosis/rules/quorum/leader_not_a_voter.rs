@@ -12,9 +12,12 @@ pub(crate) const RULE: Rule = rule!("leader-not-a-voter", Severity::Warning, Che
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for led in context.image().quorum().leader_history() {
-        if !led.voters.is_empty() && !led.voters.contains(&led.leader) {
-            let detail = format!("led by {}; voters are {}", led.leader, led.voters.iter().join(", "));
-            violations.add(Id::EpochLeader(led.epoch), led.record, detail);
+        if led.voters.is_empty() || led.voters.contains(&led.leader) {
+            continue;
         }
+        violations.add_lazy(|| {
+            let detail = format!("led by {}; voters are {}", led.leader, led.voters.iter().join(", "));
+            (Id::EpochLeader(led.epoch), Some(led.record), detail)
+        });
     }
 }
