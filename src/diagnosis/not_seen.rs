@@ -48,9 +48,9 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
     if cluster.log_dirs().any(|dir| dir.is_copy_without_segments) {
         phrases.push("the segments of some partitions".to_owned());
     } else if with_messages().any(|dir| dir.loaded_summary().is_none()) {
-        phrases.push("the segments of some partitions, which `verify` reads if it may".to_owned());
+        phrases.push("the segments of some partitions (run `verify` with read access to them)".to_owned());
     } else if with_messages().next().is_some() {
-        phrases.push("damage to all but the last messages of a partition".to_owned());
+        phrases.push("the topics' messages, except the last few of each partition".to_owned());
     }
     if cluster.nodes.iter().any(|node| node.log.dir().is_some() && node.meta_properties().is_none()) {
         phrases.push("meta.properties".to_owned());

@@ -97,7 +97,9 @@ fn report_missing<'a>(broker: NodeId, missing: impl IntoIterator<Item = &'a Miss
         if matches!(recovery, ReplicaRecovery::DependsOnStartOrder(..) | ReplicaRecovery::Lost) {
             problem.severity = Severity::Error;
         }
-        if let ReplicaRecovery::DependsOnStartOrder(_, risk) = recovery {
+        if has_directory && *recovery == ReplicaRecovery::Lost {
+            problem.fixes.push(Fix::new("restore the segments from a backup before the broker starts"));
+        } else if let ReplicaRecovery::DependsOnStartOrder(_, risk) = recovery {
             let forget = "delete .kafka_cleanshutdown in its log directories, so that it does not count as complete";
             problem.fixes.extend((*risk == ElectionRisk::CleanShutdown).then(|| Fix::new(forget)));
             problem.fixes.push(Fix::new("start the brokers that have the data first, and this one once they lead"));

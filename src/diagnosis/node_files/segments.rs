@@ -77,15 +77,13 @@ fn check_replica(cluster: &Cluster, own: &Replica<'_>, image: &Image) -> Option<
     let problem =
         Problem::new(code, Location::file(own.log_dir.path.join(&*own.dir.name)), summary).kafka_behavior(kafka);
 
-    let has_them = |other: &&Replica<'_>| ranges.iter().all(|range| other.log_summary.has_all_in(range));
-    let is_complete = |other: &&Replica<'_>| {
-        let end = log.end_offset.max(log.end_behind_damage.unwrap_or_default());
-        !other.dir.ends_too_early
-            && other.log_summary.last_epoch >= log.last_epoch
-            && other.log_summary.end_behind_damage.is_none()
-            && other.log_summary.has_all_in(&(log.start_offset.max(compacted_below.unwrap_or_default())..end))
+    let end = log.end_offset.max(log.end_behind_damage.unwrap_or_default());
+    let kept = log.start_offset.max(compacted_below.unwrap_or_default())..end;
+    let is_complete = |Replica { dir, log_summary: other, .. }: &&Replica<'_>| {
+        let is_intact = !dir.ends_too_early && other.end_behind_damage.is_none() && other.last_epoch >= log.last_epoch;
+        is_intact && ranges.iter().chain([&kept]).all(|range| other.has_all_in(range))
     };
-    let source = all.iter().filter(has_them).find(is_complete).and_then(|other| other.node.id());
+    let source = all.iter().find(is_complete).and_then(|other| other.node.id());
     Some(match source {
         Some(id) => problem.severity(Severity::Error).fix(Fix::new(format!(
             "if kafka-dump-log finds no invalid batch in {0} of broker {id}: stop brokers {broker} and {id}, move {0} out \

@@ -15,7 +15,7 @@ const MAX_CRC_CHECKED_BYTES: u64 = 24 << 10;
 /// More than a million producers.
 const MAX_PRODUCER_SNAPSHOT_BYTES: u64 = 64 << 20;
 
-/// What diagnosis and recovery need to know about one partition directory. It is the same for the directory and for its bundle.
+/// What diagnosis and recovery need to know about one partition directory, the same on disk and in a bundle.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct PartitionSummary {
@@ -68,8 +68,8 @@ impl PartitionSummary {
     }
 
     pub(crate) fn has_all_in(&self, range: &Range<Offset>) -> bool {
-        let is_outside = |gap: &Range<Offset>| gap.end <= range.start || range.end <= gap.start;
-        self.start_offset <= range.start && range.end <= self.end_offset && self.gaps.iter().all(is_outside)
+        let gap = self.gaps.get(self.gaps.partition_point(|gap| gap.start >= range.end));
+        self.start_offset <= range.start && range.end <= self.end_offset && gap.is_none_or(|gap| gap.end <= range.start)
     }
 
     pub(super) fn load(files: &Storage, dir: &Path) -> Result<Self, String> {

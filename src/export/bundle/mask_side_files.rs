@@ -89,6 +89,7 @@ fn find_comment_start(key: &str, kind: Option<Type>, value: &str) -> Option<usiz
         match kind.filter(|_| !value.starts_with("${")) {
             Some(Type::Int | Type::Short | Type::Long) => !(c.is_ascii_digit() || index == 0 && "+-".contains(c)),
             Some(Type::Double | Type::Boolean) => !is_word_char(c),
+            _ if c.is_whitespace() => false,
             _ if c == '#' || is_after_space && (c == '!' || c == '/' && after.starts_with('/')) => true,
             _ if c == '=' => before[before.trim_end_matches(is_word_char).len()..].contains('.'),
             _ => is_after_space && !may_have_spaces && c != ',' && !before.trim_end().ends_with(','),
@@ -141,7 +142,7 @@ mod tests {
         let defaults = configs::all().iter().filter(|config| config.scope == configs::Scope::Broker);
         let defaults = defaults.filter_map(|config| Some((config.name, config.default_value()?)));
         let others = [
-            ("listeners", "A://:9092 , B://:9093 "),
+            ("listeners", "A://:9092  , B://:9093 "),
             ("num.io.threads", "${env:THREADS}"),
             ("super.users", "User:CN=John Doe,O=x; User:b"),
             ("my.plugin.threads", "-1"),

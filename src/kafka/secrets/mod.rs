@@ -196,6 +196,7 @@ mod tests {
             "cloud.credentials",
             "x.jaas",
             "db.pwd",
+            "hsm.pin",
             "passwd",
             "privateThing",
             "encryption.KEY",

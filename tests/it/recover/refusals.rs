@@ -121,6 +121,18 @@ fn messages_need_a_topic_id() {
 }
 
 #[test]
+fn topic_name_that_kafka_rejects_is_refused() {
+    for (name, is_legal) in [("..", false), ("...", true)] {
+        let drill = Drill::new("metadata-lost");
+        let (from, to) = (drill.path("node-1/data/orders-1"), drill.path(&format!("node-1/data/{name}-0")));
+        copy_dir(&from, &to);
+        fs::write(to.join("partition.metadata"), "version: 0\ntopic_id: BwcHBwcHBwcHBwcHBwcHBw").unwrap();
+        let reason = drill.try_recover(&super::with_release("4.4")).err().map(|refusal| refusal.reason);
+        assert_eq!(reason, (!is_legal).then_some(Reason::Inconsistent), "{name}");
+    }
+}
+
+#[test]
 fn directory_that_stops_a_broker_is_refused() {
     let drill = Drill::healthy();
     fs::create_dir(drill.path("controller-1/data/lost+found")).unwrap();
