@@ -62,7 +62,9 @@ fn names_that_mean_something_to_a_reader_are_not_misread() {
     fs::rename(&data, &odd).unwrap();
     let expected = only_cluster(&["audit", arg(&odd)]);
     for name in ["lost+found", "meta.properties", "quorum-state", "plain"] {
-        let found = only_cluster(&["audit", arg(&pack(&odd, &temp.path().join(format!("{name}.tgz")), true))]);
+        let out = temp.path().join(format!("{name}.tgz"));
+        assert_eq!(kraftlens(["bundle", arg(&odd), "--reveal", "--out", arg(&out)]).status, 0, "{name}");
+        let found = only_cluster(&["audit", arg(&out)]);
         assert_eq!(crate::cli::codes(&found), crate::cli::codes(&expected), "{name}");
         assert_eq!(found["nodes"].as_array().unwrap().len(), 1, "{name}");
     }
