@@ -64,6 +64,8 @@ fn names_that_mean_something_to_a_reader_are_not_misread() {
     for name in ["lost+found", "meta.properties", "quorum-state", "plain"] {
         let out = temp.path().join(format!("{name}.tgz"));
         assert_eq!(kraftlens(["bundle", arg(&odd), "--reveal", "--out", arg(&out)]).status, 0, "{name}");
+        // This fails if the manifest has the path of a directory.
+        unpack(&out, tempfile::tempdir().unwrap().path());
         let found = only_cluster(&["audit", arg(&out)]);
         assert_eq!(crate::cli::codes(&found), crate::cli::codes(&expected), "{name}");
         assert_eq!(found["nodes"].as_array().unwrap().len(), 1, "{name}");
