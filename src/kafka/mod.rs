@@ -13,9 +13,11 @@ pub mod levels;
 pub mod releases;
 pub(crate) mod secrets;
 
+pub(crate) const MAX_TOPIC_NAME_LEN: usize = 249;
+
 // Kafka: Topic.validate.
 pub(crate) fn is_legal_topic_name(name: &str) -> bool {
     !matches!(name, "" | "." | "..")
-        && name.len() <= 249
+        && name.len() <= MAX_TOPIC_NAME_LEN
         && name.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'_' | b'-'))
 }

@@ -8,7 +8,7 @@ use crate::base::text::{Quoted, counted, java_cmp};
 use crate::image::change::Change;
 use crate::image::conflict::Conflict;
 use crate::image::record_resolver::RecordResolver;
-use crate::kafka::codes::MirrorState;
+use crate::kafka::{MAX_TOPIC_NAME_LEN, codes::MirrorState};
 use crate::record::{
     self, ClearElrRecord, MirrorTopicStateChangeRecord, PartitionChangeRecord, RemoveTopicRecord, TopicRecord,
 };
@@ -217,10 +217,11 @@ impl Topics {
             let slots = (0..).zip(&self.topics.slots);
             let named = slots.filter_map(|(slot, topic)| topic.as_ref().map(|topic| (&*topic.name, topic.id, slot)));
             let mut all: Vec<_> = named.collect();
-            // Comparisons are faster on copies that lie side by side.
-            let names: String = all.iter().map(|(name, ..)| *name).collect();
+            // Comparisons are faster on copies that lie side by side. Overlong names are not worth the memory.
+            let is_short = |name: &str| name.len() <= MAX_TOPIC_NAME_LEN;
+            let names: String = all.iter().map(|(name, ..)| *name).filter(|name| is_short(name)).collect();
             let mut rest = names.as_str();
-            for (name, ..) in &mut all {
+            for (name, ..) in all.iter_mut().filter(|(name, ..)| is_short(name)) {
                 (*name, rest) = rest.split_at(name.len());
             }
             all.par_sort_unstable_by(|(a, x, _), (b, y, _)| java_cmp(a, b).then_with(|| x.java_cmp(y)));

@@ -64,7 +64,7 @@ impl Tree<'_> {
     pub(super) fn kafka_children(&self, node: &Node) -> Vec<(String, Option<Node>)> {
         if *node != Node::Quotas {
             let children = self.children(node).into_iter().filter(|child| is_known_to_kafka(&child.node));
-            return children.map(|child| (child.name, Some(child.node))).collect();
+            return children.map(|child| (child.name.into(), Some(child.node))).collect();
         }
         // Kafka: a listed name resolves to the entity without its default parts. That may be a different entity, which
         // is listed too, or may not exist.

@@ -29,6 +29,7 @@ use crate::model::{
 };
 use crate::source::RecordRef;
 use itertools::Itertools;
+use std::borrow::Cow;
 use std::path::Path;
 
 /// Whether secrets are shown.
@@ -50,9 +51,9 @@ pub struct Tree<'a> {
 
 /// A child node and its unescaped name.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Child {
+pub struct Child<'a> {
     /// The last component of its path.
-    pub name: String,
+    pub name: Cow<'a, str>,
     /// The child itself.
     pub node: Node,
 }
@@ -108,9 +109,9 @@ impl<'a> Tree<'a> {
 
     /// The children of a directory, sorted by name in Java string order as in MetadataShell. The root lists `image`
     /// first, and problems, transactions and epoch leaders stay in numeric order.
-    pub fn children(&self, node: &Node) -> Vec<Child> {
+    pub fn children(&self, node: &Node) -> Vec<Child<'a>> {
         let named = |node| Child { name: self.name(&node), node };
-        let mut children: Vec<Child> = self.child_nodes(node).into_iter().map(named).collect();
+        let mut children: Vec<_> = self.child_nodes(node).into_iter().map(named).collect();
         if !matches!(node, Node::Root | Node::Objects(Kind::Problem | Kind::Transaction | Kind::EpochLeader)) {
             children.sort_by(|a, b| java_cmp(&a.name, &b.name));
         }
@@ -206,16 +207,17 @@ impl<'a> Tree<'a> {
     }
 
     /// The last component of a node's path, unescaped.
-    pub(crate) fn name(&self, node: &Node) -> String {
+    pub(crate) fn name(&self, node: &Node) -> Cow<'a, str> {
         let log = self.state.image().log();
         let file_name = |path: &Path| path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
-        match node {
+        if let Node::Topic(TopicsBy::Name, id) = node
+            && let Some(topic) = self.state.image().topics().by_id(*id)
+        {
+            return Cow::Borrowed(topic.name());
+        }
+        Cow::Owned(match node {
             Node::Root => "/".to_owned(),
-            Node::Topic(TopicsBy::Name, id) => {
-                let topic = self.state.image().topics().by_id(*id);
-                topic.map_or_else(|| id.to_string(), |topic| topic.name().to_string())
-            }
-            Node::Topic(TopicsBy::Id, id) => id.to_string(),
+            Node::Topic(_, id) => id.to_string(),
             Node::TopicField(_, _, field) => (*field).to_owned(),
             Node::Partition(_, _, id) | Node::BrokerStaticConfigs(id) | Node::DecommissionedController(id) => {
                 id.to_string()
@@ -229,7 +231,7 @@ impl<'a> Tree<'a> {
             }
             Node::Object(id) => id.last_path_component(),
             _ => FIXED_NODES.iter().find(|(.., child)| child == node).map_or("", |(_, name, _)| name).to_owned(),
-        }
+        })
     }
 
     /// The parent directory. The root is its own parent.
@@ -327,7 +329,7 @@ impl<'a> Tree<'a> {
             Node::Object(Id::SideFile(file)) => file.content(self.state.image().log().side_files()).unwrap_or_default(),
             Node::ConfigResource(_) | Node::QuotaEntity(_) | Node::BrokerStaticConfigs(_) => {
                 let entry = |Child { name, node }| {
-                    Some(NamedValue { name: name.into(), value: self.object(&node)?.get("value")? })
+                    Some(NamedValue { name: name.into_owned().into(), value: self.object(&node)?.get("value")? })
                 };
                 self.children(node).into_iter().filter_map(entry).collect()
             }

@@ -15,7 +15,7 @@ use std::ops::Range;
 
 /// Limits, in rows and bytes, on a batch of text rows that share column widths.
 const MAX_BUFFERED_ROWS: usize = 1 << 14;
-const MAX_BUFFERED_BYTES: usize = 8 << 20;
+const MAX_BUFFERED_BYTES: usize = 2 << 20;
 /// The width below which a column is not shrunk on a narrow terminal.
 const MIN_COLUMN_WIDTH: usize = 8;
 const COLUMN_GAP: usize = 2;

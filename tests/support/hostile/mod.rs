@@ -45,6 +45,7 @@ const COMMANDS: &[&[&str]] = &[
     &["list", "configs", "--format", "json"],
     &["list", "quotas", "--sort", "name"],
     &["list", "problems"],
+    &["list", "topics"],
     &["list", "topics", "--where", "partitions >= 0", "--format", "csv"],
     &["info", "--untrusted"],
     &["info", "--as-kafka"],

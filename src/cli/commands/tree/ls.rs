@@ -13,9 +13,12 @@ pub(super) fn show(args: &ListingArgs, cwd: WorkingDir<'_>, console: &mut Consol
     if args.format == RowFormat::Text {
         let entry = |name, node: &Node| ListingEntry { name, note: listing_note(tree, node) };
         let (dirs, leaves): (Vec<_>, Vec<_>) = nodes.iter().partition(|node| node.is_directory());
-        let leaves: Vec<_> = leaves.into_iter().map(|node| entry(tree.name(node), node)).collect();
+        let leaves: Vec<_> = leaves.into_iter().map(|node| entry(tree.name(node).into(), node)).collect();
         let dirs = dirs.into_iter().map(|dir| {
-            (tree.name(dir), tree.children(dir).into_iter().map(|child| entry(child.name, &child.node)).collect())
+            (
+                tree.name(dir).into(),
+                tree.children(dir).into_iter().map(|child| entry(child.name.into(), &child.node)).collect(),
+            )
         });
         // Names are shown as they can be typed after their directory's path.
         write_listing(&leaves, dirs, |name| if name == "/" { name.into() } else { quote(name) }, console)?;

@@ -155,7 +155,7 @@ impl<'a> TextWriter<'a> {
         })
     }
 
-    fn write_heading(&self, child: &Child, depth: usize, out: &mut String) {
+    fn write_heading(&self, child: &Child<'_>, depth: usize, out: &mut String) {
         indent(depth, out);
         if self.paint.is_enabled() {
             out.push_str(&self.paint.colorize(Tone::Heading, quote(&child.name)));
@@ -171,7 +171,7 @@ impl<'a> TextWriter<'a> {
         }
     }
 
-    fn write_child(&self, child: &Child, depth: usize, out: &mut String) {
+    fn write_child(&self, child: &Child<'_>, depth: usize, out: &mut String) {
         let line_start = out.len();
         self.write_heading(child, depth, out);
         let depth = depth + 1;
@@ -215,7 +215,7 @@ impl<'a> TextWriter<'a> {
         }
         for field in topic_field_names(topic) {
             let node = Node::TopicField(by, topic.id(), field);
-            self.write_child(&Child { name: (*field).to_owned(), node }, depth, out);
+            self.write_child(&Child { name: (*field).into(), node }, depth, out);
         }
     }
 

@@ -5,6 +5,7 @@
 
 use crate::base::ids::Uuid;
 use crate::image::Image;
+use crate::kafka::MAX_TOPIC_NAME_LEN;
 use crate::kafka::codes::{
     AclOperation as Operation, AclPatternType, AclPermissionType as Permission, AclResourceType,
 };
@@ -124,9 +125,6 @@ pub struct Acls<'a>(Vec<Acl<'a>>);
 /// An ACL that has little or no effect, and the one that overrides or covers it.
 type RedundantAcl<'a, 'l> = (&'l Acl<'a>, &'l Acl<'a>);
 
-/// The maximum number of prefixes checked per name: the length limit of a topic name.
-const MAX_PREFIXES: usize = 249;
-
 impl<'a> Acls<'a> {
     pub(crate) fn from_image(image: &'a Image) -> Self {
         let records = image.records();
@@ -206,7 +204,7 @@ impl<'a> Acls<'a> {
             }) {
                 prefixes.pop();
             }
-            if first.pattern_type == AclPatternType::PREFIXED && prefixes.len() < MAX_PREFIXES {
+            if first.pattern_type == AclPatternType::PREFIXED && prefixes.len() < MAX_TOPIC_NAME_LEN {
                 prefixes.push(first);
             }
             let all = (first.resource_type.0, AclPatternType::LITERAL.0, Text::new(WILDCARD));

@@ -76,7 +76,7 @@ impl TreeQuery {
         let show_children = show_all || self.unfiltered_dirs.contains(&node);
         rows.push(TreeRow { depth, name, node, is_open, is_match, is_shown: show_all || is_match || depth == 0 });
         for child in children {
-            let is_shown = self.add_subtree(tree, (child.name, child.node), depth + 1, show_children, rows);
+            let is_shown = self.add_subtree(tree, (child.name.into(), child.node), depth + 1, show_children, rows);
             rows[index].is_shown |= is_shown;
         }
         rows[index].is_shown
