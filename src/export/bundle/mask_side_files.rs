@@ -62,8 +62,8 @@ pub(super) fn mask_server_properties<'a>(properties: impl Iterator<Item = (&'a s
     let lines = properties.filter_map(|(key, value)| {
         let kind = configs::definition(ConfigResourceType::BROKER, key).map(|config| config.kind);
         let remark = find_comment_start(key, kind, value);
-        // What looks like the start of a remark may be in the middle of a password.
-        let word_end = remark.and_then(|start| {
+        // What looks like the start of a remark may be in the middle of a password, which in a URL ends at an `@`.
+        let word_end = remark.map(|start| start.max(value.rfind('@').unwrap_or(0))).and_then(|start| {
             value.match_indices(char::is_whitespace).map(|(index, space)| index + space.len()).find(|end| *end >= start)
         });
         let judged = &value[..word_end.unwrap_or(value.len())];
@@ -131,6 +131,7 @@ mod tests {
             ("log.dirs", "/amy.setting=hunter2", "/amy.setting#"),
             ("super.users", "User:CN=a b # password=hunter2", "User:CN=a b #"),
             ("sasl.oauthbearer.token.endpoint.url", "https://user:hunter#2@host", REDACTED),
+            ("sasl.oauthbearer.token.endpoint.url", "https://user:hunter 2 or 3@host", REDACTED),
         ] {
             assert_eq!(mask(key, value).as_deref(), Some(kept), "{value}");
         }

@@ -14,15 +14,14 @@ pub(super) fn has_secret(value: &str) -> bool {
         || has_sensitive_pair(value)
 }
 
-/// `https://user:password@host`. Nothing else that Kafka knows has an `@` in an address.
+/// `https://user:password@host`. Nothing else that Kafka knows has an `@` in an address. The password may have spaces.
 fn has_url_userinfo(value: &str) -> bool {
-    let mut after_scheme = value.split("://").skip(1);
-    after_scheme.any(|rest| rest.split(char::is_whitespace).next().unwrap_or(rest).contains('@'))
+    value.split_once("://").is_some_and(|(_, rest)| rest.contains('@'))
 }
 
 /// `user:password@host:2181`. A voter (`1@host:9093`) has no password, and a principal (`User:a@REALM`) no port.
 fn has_address_userinfo(value: &str) -> bool {
-    value.split([',', ';', ' ']).filter_map(|address| address.rsplit_once('@')).any(|(user, host)| {
+    value.split([',', ';']).filter_map(|address| address.rsplit_once('@')).any(|(user, host)| {
         user.contains(':')
             && host.split_once(':').is_some_and(|(_, port)| port.starts_with(|c: char| c.is_ascii_digit()))
     })
@@ -75,6 +74,8 @@ mod tests {
             "https://user:hunter2@host/x",
             "a, jdbc:postgresql://u:p@db:5432/x",
             "zk1:2181,u:hunter2@zk2:2181/kafka",
+            "https://user:12 hunter2@host/x",
+            "u:my hunter2@zk2:2181",
             "Bearer hunter2",
             "Authorization: Basic aHVudGVyMg==",
             "authorization=bearer hunter2",
