@@ -4,4 +4,5 @@ pub mod bytes;
 pub mod error;
 pub mod ids;
 pub mod problem;
+pub(crate) mod sort;
 pub mod text;

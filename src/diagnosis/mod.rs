@@ -23,13 +23,13 @@ pub use situation::Situation;
 
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Code, Problems, Severity};
+use crate::base::sort::{sort_by_key, sorted_by_key};
 use crate::evidence::checks::{check_snapshot_content, log_and_snapshots_size};
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::image::{Progress, State};
 use crate::predict::partition_dirs::ReplicaInventory;
 use crate::predict::{Election, StartupPrediction};
 use causes::{cause, links, ranking};
-use itertools::Itertools as _;
 use node_files::metadata_files;
 use rule_runner::{Audit, AuditOptions};
 use serde::Serialize;
@@ -107,7 +107,7 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
     causes.splice(0..0, cross_node::check_quorum(&election));
     causes.iter_mut().for_each(|cause| ranking::adjust_severity(cause, cluster, &situation));
     let mut causes = links::link_causes(causes);
-    causes.sort_by_key(|cause| (Reverse(ranking::urgency(cause)), ranking::rank_within_urgency(cause)));
+    sort_by_key(&mut causes, |cause| (Reverse(ranking::urgency(cause)), ranking::rank_within_urgency(cause)));
     let mut evidence_gaps = not_seen::find_evidence_gaps(cluster, &audit, &causes);
     if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
         evidence_gaps.push("the records that Kafka does not load, which `verify` reads".to_owned());
@@ -160,7 +160,7 @@ fn node_causes(
     dir_problems: &Problems,
 ) -> Vec<Cause> {
     let in_files = metadata_files::apply_startup_effects(file_problems, election, node);
-    let in_dirs = dir_problems.stored().iter().cloned().sorted_by_key(|problem| Reverse(problem.severity));
+    let in_dirs = sorted_by_key(dir_problems.stored().to_vec(), |problem| Reverse(problem.severity)).into_iter();
     let file_causes = in_files.into_iter().map(|p| Cause::new(p, Scope::Files, [node]));
     let mut causes = cause::group_by_cause(file_causes.chain(in_dirs.map(|p| Cause::new(p, Scope::Node, [node]))));
     for problems in [file_problems, dir_problems] {

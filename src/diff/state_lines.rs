@@ -3,6 +3,7 @@
 use super::matching::is_unset_kraft_version;
 use super::selection::compared_kinds;
 use super::{Action, Difference, Selection};
+use crate::base::sort::sorted_by_key;
 use crate::base::text::escape;
 use crate::image::Image;
 use crate::model::{
@@ -27,8 +28,7 @@ pub fn write_state_lines<E>(
     write: &mut dyn FnMut(&str) -> Result<(), E>,
 ) -> Result<(), E> {
     const OBJECTS_PER_ROUND: usize = 1 << 12;
-    let mut kinds: Vec<Kind> = compared_kinds().filter(|kind| selection.can_select(*kind)).collect();
-    kinds.sort_by_key(|kind| kind.name());
+    let kinds = sorted_by_key(compared_kinds().filter(|kind| selection.can_select(*kind)), |kind| kind.name());
     for kind in kinds {
         // Labels have no spaces or control characters, so their order is that of their lines.
         let mut objects: Vec<(Box<str>, Id)> =

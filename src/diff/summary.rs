@@ -2,6 +2,7 @@
 
 use super::describe::{Describer, PARTITION_LOSS_RISKS, format_ids, format_subject, kind_nouns, object_name};
 use super::{Action, AssessedDifference, Difference, RiskCode, RiskLevel};
+use crate::base::sort::sort_by_key;
 use crate::base::text::Thousands;
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::{Id, Kind};
@@ -212,7 +213,7 @@ impl<'a> SummaryBuilder<'a> {
     /// The rows, ordered by kind. Partitions come worst first, and then the largest groups.
     pub(super) fn finish(mut self) -> Vec<SummaryRow> {
         self.flush_resize();
-        self.groups.sort_by_key(|Group { class, message, count, .. }| {
+        sort_by_key(&mut self.groups, |Group { class, message, count, .. }| {
             let rank = (class.risk.is_none(), class.risk, message.is_none(), Reverse(*count));
             (class.kind, (class.kind == Kind::Partition).then_some(rank))
         });

@@ -3,6 +3,7 @@
 
 use super::{Cluster, Node, normalize_cluster_id};
 use crate::base::ids::{NodeId, Offset};
+use crate::base::sort::{sort_by, sort_by_key};
 use crate::evidence::copies::split_lineages;
 use crate::evidence::divergence::fork::are_clones;
 use crate::evidence::divergence::overlap::overlap;
@@ -56,7 +57,7 @@ pub(super) fn group_by_cluster(mut nodes: NodeGroup) -> Vec<NodeGroup> {
         return nodes.into_iter().map(|node| vec![node]).collect();
     }
     // Empty disks come last, when the clusters that they might belong to are known.
-    nodes.sort_by_key(|node| (cluster_id(node).is_none(), !node.has_records()));
+    sort_by_key(&mut nodes, |node| (cluster_id(node).is_none(), !node.has_records()));
     let mut groups: Vec<NodeGroup> = Vec::new();
     for node in nodes {
         let named = groups.iter().filter(|group| group.iter().any(|other| cluster_id(other).is_some())).count();
@@ -81,9 +82,9 @@ pub(super) fn group_by_cluster(mut nodes: NodeGroup) -> Vec<NodeGroup> {
         }
     }
     for group in &mut groups {
-        group.sort_by(|a, b| (a.id(), a.path()).cmp(&(b.id(), b.path())));
+        sort_by(group, |a, b| (a.id(), a.path()).cmp(&(b.id(), b.path())));
     }
-    groups.sort_by_cached_key(|group| {
+    sort_by_key(&mut groups, |group| {
         let id = group.iter().find_map(|node| cluster_id(node)).map(str::to_owned);
         (id.is_none(), id, group[0].path().to_owned())
     });

@@ -5,12 +5,13 @@ use super::cluster_membership::{IdCollision, find_id_collisions, group_by_cluste
 use super::{Cluster, Node};
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::problem::{Code, Defect};
+use crate::base::sort::{sort_by, sort_by_key};
 use crate::evidence::log_dirs::{LogDir, registered_dirs};
 use crate::log::{BUNDLE_MANIFEST, BUNDLED_CONFIG_FILE, DiscoveredPaths, Log, LogOptions, ServerProperties, discover};
 use crate::source::Storage;
 use itertools::Itertools as _;
 use rayon::prelude::*;
-use std::collections::BTreeSet;
+use std::collections::HashSet;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -59,7 +60,7 @@ pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOpt
     }
     assign_configs(&mut nodes, configs);
     nodes.iter_mut().for_each(|node| collector.add_configured_blank_dirs(node));
-    nodes.sort_by(|a, b| (a.id(), a.path()).cmp(&(b.id(), b.path())));
+    sort_by(&mut nodes, |a, b| (a.id(), a.path()).cmp(&(b.id(), b.path())));
     let mut evidence = collector.evidence;
     evidence.clusters =
         group_by_cluster(nodes.into_iter().map(Arc::new).collect()).into_iter().map(Cluster::new).collect();
@@ -159,7 +160,7 @@ impl Collector<'_> {
             self.load_node(Some(path), log_dir.into_iter().collect(), &mut nodes);
         }
         dirs.retain(|dir| dir.properties().is_some() || dir.metadata_dir.is_none());
-        dirs.sort_by_key(|dir| dir.properties().is_none());
+        sort_by_key(&mut dirs, |dir| dir.properties().is_none());
         for dir in dirs {
             match find_owner(&nodes, &dir) {
                 Some(owner) => nodes[owner].log_dirs.push(dir),
@@ -220,7 +221,7 @@ impl Collector<'_> {
 
     /// Sorts paths, and keeps one of those that lead to the same place.
     fn deduplicate(&self, mut paths: Vec<PathBuf>) -> Vec<PathBuf> {
-        let mut seen = BTreeSet::new();
+        let mut seen = HashSet::new();
         paths.retain(|path| seen.insert(self.storage_for(path).canonical(path)));
         paths.sort();
         paths

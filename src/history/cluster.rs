@@ -3,6 +3,7 @@
 use super::{ClusterEvent, Elapsed, HistoryBounds, LogPoint};
 use crate::base::ids::{Epoch, NodeId, Offset};
 use crate::base::problem::Severity;
+use crate::base::sort::sort_by_key;
 use crate::base::text::named;
 use crate::diff::Selection;
 
@@ -146,7 +147,7 @@ impl ClusterHistory {
                 all.push(event);
             }
         }
-        all.sort_by_key(|event| event.start.offset);
+        sort_by_key(&mut all, |event| event.start.offset);
         all
     }
 

@@ -3,8 +3,8 @@
 use super::object_event::{ObjectEvent, ObjectEventKind};
 use crate::base::ids::Offset;
 use crate::base::problem::Code;
+use crate::base::sort::sorted_by_key;
 use crate::log::{FileKind, IgnoredFile, Log};
-use itertools::Itertools as _;
 
 /// Returns events for the snapshots among the ignored `files` and for offsets missing after `after`, sorted by offset.
 pub(super) fn log_events<'a>(log: &Log, files: &[IgnoredFile], after: Offset) -> Vec<ObjectEvent<'a>> {
@@ -19,7 +19,7 @@ pub(super) fn log_events<'a>(log: &Log, files: &[IgnoredFile], after: Offset) ->
         let text = format!("offsets {first} to {last} are missing: what changed there is unknown [{code}]");
         ObjectEvent::log_event(ObjectEventKind::MissingOffsets, first, text)
     });
-    files.iter().filter_map(snapshot).chain(missing).sorted_by_key(|event| event.offset).collect()
+    sorted_by_key(files.iter().filter_map(snapshot).chain(missing), |event| event.offset)
 }
 
 /// The inclusive ranges of offsets that should be replayed but cannot, in order, each with the code of its defect.
@@ -28,5 +28,5 @@ pub(super) fn missing_offsets(log: &Log) -> impl Iterator<Item = (Offset, Offset
         let (first, last) = defect.lost.as_ref()?.first_and_last_offset?;
         (log.is_within_cutoff(first) && last >= log.first_applied_offset()).then_some((first, last, defect.code))
     });
-    lost.sorted_by_key(|(first, ..)| *first)
+    sorted_by_key(lost, |(first, ..)| *first).into_iter()
 }

@@ -14,7 +14,7 @@ use crate::model::{
 use crate::record::schema::Schemas;
 use crate::record::{self, MetadataRecord};
 use crate::source::RecordRef;
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::iter::Peekable;
 use std::ops::Range;
 use std::sync::Arc;
@@ -25,7 +25,7 @@ pub struct ObjectHistory<'a, S> {
     selector: Selector,
     bounds: HistoryBounds,
     topic_names: TopicNames<'a>,
-    leaders: BTreeMap<Epoch, NodeId>,
+    leaders: HashMap<Epoch, NodeId>,
     /// Events about the log itself that are not yet reported, oldest first.
     log_events: Peekable<std::vec::IntoIter<ObjectEvent<'a>>>,
     sink: S,
@@ -41,7 +41,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
             selector,
             bounds,
             topic_names: TopicNames::default(),
-            leaders: BTreeMap::new(),
+            leaders: HashMap::new(),
             log_events: log_events(log, log.ignored_files(), Offset(i64::MIN)).into_iter().peekable(),
             sink,
             skips_unselected_partitions: false,

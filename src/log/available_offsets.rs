@@ -4,6 +4,7 @@
 use super::directory::snapshot_probe::{ends_with_footer, read_last_contained_time};
 use super::{FileKind, Log};
 use crate::base::ids::{Offset, Timestamp};
+use crate::base::sort::sort_by_key;
 
 /// An inclusive range of offsets at which the state is known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,7 +36,7 @@ impl Log {
             let log = ranges.iter().find(|range| (range.first..=range.last).contains(&end));
             all.push(log.map_or(point, |log| OffsetRange { last: log.last, last_time: log.last_time, ..point }));
         }
-        all.sort_by_key(|range| (range.first, std::cmp::Reverse(range.last)));
+        sort_by_key(&mut all, |range| (range.first, std::cmp::Reverse(range.last)));
         let mut merged: Vec<OffsetRange> = Vec::new();
         for range in all {
             match merged.last_mut() {

@@ -2,6 +2,7 @@
 
 use super::{FileEdit, Simulation};
 use crate::base::problem::{Code, Problem, Severity, StartupEffect};
+use crate::base::sort::sort_by_key;
 use crate::diagnosis::Cause;
 use crate::evidence::{Node, NodeIndex};
 use crate::log::FileKind;
@@ -21,7 +22,7 @@ pub(super) fn repair_node(mut simulation: Simulation, node: NodeIndex, causes: &
         }
     }
     // A file that is in the wrong place may be the one that another problem misses.
-    edits.sort_by_key(|edit| !matches!(edit, FileEdit::Rename { .. }));
+    sort_by_key(&mut edits, |edit| !matches!(edit, FileEdit::Rename { .. }));
     for edit in edits {
         let next =
             simulation.with_edit(node, edit).filter(|next| loses_nothing(simulation.node(node), next.node(node)));

@@ -5,6 +5,7 @@ use super::node_repair::{fall_back_to_snapshot, repair_node};
 use super::{Action, Condition, FileEdit, Plan, Safety, Simulation, Step};
 use crate::base::ids::{NodeId, Offset};
 use crate::base::problem::{Code, Fix, Severity};
+use crate::base::sort::sort_by_key;
 use crate::base::text::sentence_to_clause;
 use crate::diagnosis::rule_runner::means_no_quorum_leader;
 use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
@@ -354,7 +355,7 @@ impl Planner<'_> {
             let mut first = intact;
             if !election.possible_leaders(&first).iter().all(is_complete) {
                 // A bare majority cannot elect a leader without the vote of its newest log.
-                first.sort_by_key(|&node| std::cmp::Reverse(election.startups[node].log_end));
+                sort_by_key(&mut first, |&node| std::cmp::Reverse(election.startups[node].log_end));
                 first.truncate(majority);
                 first.sort_unstable();
             }

@@ -2,6 +2,7 @@
 
 use crate::base::ids::Offset;
 use crate::base::problem::{Code, Severity};
+use crate::base::sort::sort_by_key;
 use crate::evidence::log_dirs::{DirSuffix, StateWithDeletedTopics};
 use crate::evidence::{Cluster, ForkKind, Node, NodeIndex, first_difference, state_changing_records};
 use crate::image::{DecodedRecord, State};
@@ -11,7 +12,7 @@ use crate::predict::partition_dirs::{DirClass, DirStartupAction, ReplicaInventor
 use crate::record::MetadataRecord;
 use rayon::prelude::*;
 use serde::Serialize;
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashSet};
 use std::path::PathBuf;
 
 /// How many lost objects are named.
@@ -119,7 +120,7 @@ impl Loss {
             touches
         });
         self.objects = objects.into_iter().collect();
-        self.objects.sort_by_key(|object| !object.starts_with("topic:"));
+        sort_by_key(&mut self.objects, |object| !object.starts_with("topic:"));
     }
 
     /// Compares the partition directories of the current nodes with `surviving`. `is_behind` says that this metadata is known
@@ -138,7 +139,7 @@ impl Loss {
         let nodes = cluster.one_copy_per_node().into_par_iter().filter(|&node| is_in_kraft(&cluster.nodes[node]));
         let reports: Vec<_> = nodes.map(|i| (i, ReplicaInventory::new(&cluster.nodes[i], Some(image)))).collect();
         let empty_leaders = reports.iter().filter(|(node, _)| emptied_nodes.contains(node));
-        let last_copies: BTreeSet<_> = empty_leaders.flat_map(|(_, report)| &report.lost_last_replicas).collect();
+        let last_copies: HashSet<_> = empty_leaders.flat_map(|(_, report)| &report.lost_last_replicas).collect();
         for &(node, ref report) in &reports {
             for (log_dir, dir, classification) in report.classified_dirs(&cluster.nodes[node].log_dirs) {
                 let (id, partition) = (dir.valid_topic_id(), dir.partition);

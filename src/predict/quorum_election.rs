@@ -4,6 +4,7 @@
 
 use super::StartupPrediction;
 use crate::base::ids::Offset;
+use crate::base::sort::sort_by_key;
 use crate::evidence::{Cluster, NodeIndex, Voters, first_difference, state_changing_records};
 use crate::history::activity::Shutdown;
 use crate::image::DecodedRecord;
@@ -57,7 +58,7 @@ impl<'a> Election<'a> {
     pub(crate) fn possible_leaders(&self, running: &[NodeIndex]) -> Vec<NodeIndex> {
         let log_end = |node: NodeIndex| self.startups[node].log_end;
         let mut nodes = running.to_vec();
-        nodes.sort_by_key(|&node| Reverse(log_end(node)));
+        sort_by_key(&mut nodes, |&node| Reverse(log_end(node)));
         // The majority with the oldest logs elects the newest of these.
         let worst = nodes.len().checked_sub(self.voters.majority()).map(|index| log_end(nodes[index]));
         nodes.retain(|&node| worst.is_some_and(|worst| log_end(node) >= worst));

@@ -6,7 +6,7 @@ use crate::image::{DecodedRecord, type_name};
 use crate::log::Log;
 use crate::model::Id;
 use crate::record::MetadataRecord;
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 
 /// What a record does to its object, which determines whether the object must already exist.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -53,7 +53,7 @@ pub(super) fn find_reapplied_record(log: &Log) -> Option<StartupEvent> {
         })
     };
     // Which objects exist in the snapshot, inferred from these records.
-    let mut existing: BTreeMap<Id, bool> = BTreeMap::new();
+    let mut existing: HashMap<Id, bool> = HashMap::new();
     for (_, (key, effect), _) in records() {
         if effect == ObjectEffect::RequiresExisting {
             existing.entry(key).or_insert(true);

@@ -5,6 +5,7 @@ use super::dynamic::{self, List, Struct, Value};
 use super::frame::Frame;
 use super::value::{Field, SpanSink};
 use crate::base::bytes::{Cursor, CursorError, CursorResult};
+use crate::base::sort::sort_by_key;
 use crate::record::schema::Schemas;
 use std::ops::Range;
 
@@ -205,7 +206,7 @@ impl<'a> Labeler<'a> {
             let bytes = Value::Bytes(data.bytes(range.clone()));
             parts.push((range, format!("{path}.(unknown tag {tag})"), bytes, None));
         });
-        parts.sort_by_key(|part| part.0.start);
+        sort_by_key(&mut parts, |part| part.0.start);
         let tags_start = data.tags_start();
         let mut position = span.start;
         for (part, name, value, field) in parts {

@@ -3,6 +3,7 @@
 use super::{NoteCode, Notes, Reason, Refusal};
 use crate::base::bytes::crc32c;
 use crate::base::ids::{Epoch, Offset, Uuid};
+use crate::base::sort::sort_by_key;
 use crate::evidence::log_dirs::{
     LogDir, MetaPropertiesError, PartitionDir, PartitionSummary, TopicIdFile, UNFINISHED_REPAIR_MARKER,
 };
@@ -112,7 +113,7 @@ pub(super) fn read_disks(evidence: &Evidence) -> Result<Vec<Disk<'_>>, Refusal> 
             disks.push(Disk { node_id, node, dir, summaries: summarize_partitions(dir)? });
         }
     }
-    disks.sort_by_key(|disk| (disk.node_id, disk.dir.path.file_name(), disk.dir.directory_id()));
+    sort_by_key(&mut disks, |disk| (disk.node_id, disk.dir.path.file_name(), disk.dir.directory_id()));
     Ok(disks)
 }
 

@@ -13,7 +13,7 @@ use crate::image::Image;
 use crate::kafka::levels;
 use crate::log::{METADATA_DIR, STATIC_VOTERS_KEY, ServerProperties, file_name};
 use itertools::Itertools as _;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::ops::Range;
 use std::path::Path;
 
@@ -172,7 +172,7 @@ impl<'a> NodePlanner<'a> {
             let message = format!("{paths} cannot all be the present disks of node {id}");
             return Err(Reason::Inconsistent.refuse(message, "give each node once, and older copies with --backup"));
         }
-        let configured: BTreeSet<&Path> = config.into_iter().flat_map(ServerProperties::log_dirs).collect();
+        let configured: HashSet<&Path> = config.into_iter().flat_map(ServerProperties::log_dirs).collect();
         let registered = image.map_or(0, |image| registered_dirs(image, id).len());
         let expected = if configured.is_empty() { registered } else { configured.len() };
         if disks.len() < expected || disks.len() > configured.len() && !configured.is_empty() {
@@ -328,7 +328,7 @@ impl<'a> NodePlanner<'a> {
 
 /// Where one directory takes the place of another, Kafka must not apply the other's log start offset to it.
 fn remove_checkpoints_of_replaced_dirs(disk: &Disk<'_>, plan: &mut DiskPlan) -> Result<(), Refusal> {
-    let set_aside: BTreeSet<&String> = plan.set_aside.iter().collect();
+    let set_aside: HashSet<&String> = plan.set_aside.iter().collect();
     let replaced: BTreeSet<String> =
         plan.renames().map(|(_, name)| name).filter(|name| set_aside.contains(name)).collect();
     for name in OFFSET_CHECKPOINT_FILES.into_iter().filter(|_| !replaced.is_empty()) {

@@ -5,6 +5,7 @@ use super::topics::TopicDefinition;
 use super::{NoteCode, Notes, Reason, RecoverOptions, Refusal, SourceCopy};
 use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::base::problem::{Code, Defect, Severity};
+use crate::base::sort::sort_by_key;
 use crate::diff::{Action, Selection, diff};
 use crate::evidence::{Cluster, Evidence, ForkKind, IncompleteState, LogEnd, Node, first_difference, overlap};
 use crate::image::{Change, Image, RecordResolver, State};
@@ -191,7 +192,7 @@ impl<'a> MetadataCopies<'a> {
                 branch_tips.push(copy);
             }
         }
-        branch_tips.sort_by_key(|copy| Reverse((is_chosen(copy), copy.known_disk_topic_count)));
+        sort_by_key(&mut branch_tips, |copy| Reverse((is_chosen(copy), copy.known_disk_topic_count)));
         let split_brain = evidence.clusters.iter().find_map(|cluster| {
             let forks = cluster.forks.iter().filter(|fork| matches!(fork.kind, ForkKind::SplitBrain | ForkKind::Reset));
             let last = forks.map(|fork| fork.last_common).min()?;

@@ -6,6 +6,7 @@ use super::replica_placement::{Assignment, ReplicaPlacer};
 use super::source_selection::MetadataCopies;
 use super::{NoteCode, Notes, Reason, RecoverOptions, Refusal};
 use crate::base::ids::{Epoch, Uuid};
+use crate::base::sort::sort_by_key;
 use crate::base::text::{Thousands, counted};
 use crate::evidence::log_dirs::DirSuffix;
 use crate::image::{ConfigResource, Image, RecordResolver, Topic};
@@ -324,7 +325,7 @@ fn resolve_name_conflicts<'a>(
                 u8::from(own.replicas().any(Replica::has_messages))
             }
         };
-        same_name_topics.sort_by_cached_key(|own| (name_priority(own), own.origin == TopicOrigin::SourceCopy));
+        sort_by_key(&mut same_name_topics, |own| (name_priority(own), own.origin == TopicOrigin::SourceCopy));
         if let [.., second, first] = same_name_topics.as_slice()
             && name_priority(second) > 0
             && name_priority(second) == name_priority(first)

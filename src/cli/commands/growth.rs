@@ -1,6 +1,7 @@
 //! `growth`: how fast the log grows, and by what.
 
 use crate::base::ids::Timestamp;
+use crate::base::sort::sort_by;
 use crate::base::text::{ByteSize, HumanDuration, Thousands, Utc, counted};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{CommandResult, Outcome};
@@ -124,7 +125,7 @@ fn types_by_size(log: &Log, types: &BTreeMap<RecordType, TypeTally>) -> Vec<(Str
     };
     let mut named: Vec<_> =
         types.iter().map(|(record_type, tally)| (name(*record_type), *record_type, *tally)).collect();
-    named.sort_unstable_by(|a, b| b.2.bytes.cmp(&a.2.bytes).then_with(|| a.0.cmp(&b.0)));
+    sort_by(&mut named, |a, b| b.2.bytes.cmp(&a.2.bytes).then_with(|| a.0.cmp(&b.0)));
     named
 }
 

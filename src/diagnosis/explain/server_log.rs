@@ -1,6 +1,7 @@
 //! Recognizes Kafka's own error messages, for people who have a server log but not yet the files.
 
 use crate::base::problem::Code;
+use crate::base::sort::sorted_by_key;
 use crate::diagnosis::rules::{RULES, means_no_quorum_leader};
 use regex::bytes::{Regex, RegexBuilder};
 use std::cmp::Reverse;
@@ -80,7 +81,6 @@ pub fn find_known_messages(mut input: impl BufRead) -> io::Result<Vec<KnownMessa
         line += u64::from(bytes.ends_with(b"\n"));
         bytes.clear();
     }
-    let mut found: Vec<KnownMessage> = found.into_values().collect();
-    found.sort_by_key(|message| (message.codes.len(), Reverse(message.line)));
+    let found = sorted_by_key(found.into_values(), |message| (message.codes.len(), Reverse(message.line)));
     Ok(found)
 }

@@ -11,7 +11,7 @@ use crate::image::{Image, State};
 use crate::kafka::levels;
 use crate::predict::partition_dirs::ReplicaInventory;
 use itertools::Itertools as _;
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 
 /// A problem in the `meta.properties` of a log directory.
 fn meta_properties_problem(code: Code, dir: &LogDir, summary: impl Into<String>) -> Problem {
@@ -27,7 +27,7 @@ fn metadata_version(image: &Image) -> Option<i16> {
 pub(super) fn check_dir_identities(node: &Node, image: Option<&Image>, problems: &mut Problems) {
     let first = node.log_dirs.iter().find_map(|dir| dir.properties()?.cluster_id.as_deref());
     let cluster_id = node.cluster_id().or(first);
-    let mut by_id: BTreeMap<Uuid, &LogDir> = BTreeMap::new();
+    let mut by_id: HashMap<Uuid, &LogDir> = HashMap::new();
     for dir in &node.log_dirs {
         let Some(properties) = dir.properties() else {
             problems.push(no_identity_problem(dir));

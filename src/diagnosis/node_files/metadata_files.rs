@@ -3,6 +3,7 @@
 use crate::base::error::Location;
 use crate::base::ids::Offset;
 use crate::base::problem::{Code, DataLoss, Defect, Defects, Fix, Problem, Problems, Severity, StartupEffect};
+use crate::base::sort::{sort_by, sort_by_key};
 use crate::base::text::join_and;
 use crate::diagnosis::DiagnoseOptions;
 use crate::evidence::checks::{check_every_record, check_snapshot_content};
@@ -73,7 +74,7 @@ fn check_file_owners(log: &Log) -> Option<Defect> {
     let user = files.permissions(dir).filter(|user| user.uid != 0)?;
     let mut entries = files.entries(dir).ok()?;
     entries.retain(|entry| entry.kind == EntryKind::File);
-    entries.sort_by(|a, b| a.path.cmp(&b.path));
+    sort_by(&mut entries, |a, b| a.path.cmp(&b.path));
     let (path, access) = entries.into_iter().find_map(|entry| {
         let access = files.permissions(&entry.path).filter(|access| access.uid != user.uid)?;
         let granted = if access.gid == user.gid { access.mode >> 3 } else { access.mode };
@@ -95,7 +96,7 @@ fn check_file_owners(log: &Log) -> Option<Defect> {
 /// Orders a node's problems, and gives those that affect its start their effect and their final severity.
 pub(crate) fn apply_startup_effects(problems: &Problems, election: &Election<'_>, node: NodeIndex) -> Vec<Problem> {
     let mut all = problems.stored().to_vec();
-    all.sort_by_key(|problem| Reverse(problem.severity));
+    sort_by_key(&mut all, |problem| Reverse(problem.severity));
     // A file that is damaged in the archive may be fine on the node.
     let in_archive: Vec<Problem> = all.iter().filter(|problem| problem.code == Code::BadArchive).cloned().collect();
     let mut first: Vec<Problem> = Vec::new();
@@ -136,7 +137,7 @@ pub(crate) fn apply_startup_effects(problems: &Problems, election: &Election<'_>
             problem.labeled_facts.extend(lost_objects_detail(&election.cluster.nodes[node], from, None));
         }
     }
-    first.sort_by_key(|problem| problem.code != Code::BadArchive);
+    sort_by_key(&mut first, |problem| problem.code != Code::BadArchive);
     first
 }
 

@@ -9,7 +9,7 @@ use crate::evidence::log_dirs::{LogDir, PartitionDir, StateWithDeletedTopics, To
 use crate::image::record_location;
 use crate::log::Origin;
 use crate::predict::partition_dirs::{DirClass, DirClassification, DirStartupAction, ReplicaInventory};
-use std::collections::BTreeSet;
+use std::collections::HashSet;
 
 const STRAY_BEHAVIOR: &str = "renames it to -stray at start and does not serve it (releases before 3.7 may delete it): \
                             copy it first if its data matters";
@@ -176,7 +176,7 @@ pub(super) fn check_foreign_metadata(
         dir.valid_topic_id().filter(|id| is_unknown && !metadata.deleted_topics.contains_key(id))
     });
     let ids = unknown_ids.collect::<Option<Vec<_>>>()?;
-    let topics = ids.iter().collect::<BTreeSet<_>>().len();
+    let topics = ids.iter().collect::<HashSet<_>>().len();
     if topics < 2 || metadata.missing_records_error().is_some() {
         return None;
     }

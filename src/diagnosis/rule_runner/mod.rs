@@ -18,6 +18,7 @@ use super::rules::framework::{Check, CollectedChanges, Context, DecommissionHist
 use super::rules::{LOG_DIR_RULES, RULES_RELYING_ON_ABSENCE, SERVER_PROPERTIES_RULE};
 use crate::base::ids::{NodeId, Timestamp, Uuid};
 use crate::base::problem::{Code, ConsequenceKind, Defect, Fix, Problem, Problems, Severity};
+use crate::base::sort::sort_by_key;
 use crate::evidence::checks::check_epochs;
 use crate::history::activity::Shutdown;
 use crate::image::{Change, EventFilter, Observer, Progress, ReplayPass, State};
@@ -212,7 +213,7 @@ fn run_rules(state: &State, now: Timestamp, observer: LogRuleObserver, options: 
         }
     }
     let rank = |code| RULES.iter().position(|rule| rule.code() == code);
-    rule_problems.sort_by_key(|problem| rank(problem.code));
+    sort_by_key(&mut rule_problems, |problem| rank(problem.code));
     (link_rule_problems(rule_problems, state.defects()), accepted)
 }
 

@@ -11,6 +11,7 @@ mod security;
 pub use code::{RiskCode, RiskLevel};
 
 use super::{Action, Difference};
+use crate::base::sort::sort_by_key;
 use crate::image::{Image, State};
 use crate::model::availability::MinIsr;
 use crate::model::{Id, Value};
@@ -96,7 +97,7 @@ impl<'a> RiskAssessor<'a> {
             _ => {}
         }
         let mut risks = found.0;
-        risks.sort_by_key(|risk| risk.code);
+        sort_by_key(&mut risks, |risk| risk.code);
         risks.dedup_by_key(|risk| risk.code);
         AssessedDifference { difference, risks }
     }

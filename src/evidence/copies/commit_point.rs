@@ -5,6 +5,7 @@
 //! it). Anything else is only a possibility.
 
 use crate::base::ids::{NodeId, Offset};
+use crate::base::sort::sorted_by_key;
 use crate::evidence::copies::{Cluster, CommitProof, LogLineage, NodeIndex, Voters};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -27,8 +28,7 @@ impl Cluster {
             }
             ends.entry(node.id()).and_modify(|known| *known = end.max(*known)).or_insert(end);
         }
-        let mut ends: Vec<Offset> = ends.into_values().collect();
-        ends.sort_by_key(|end| Reverse(*end));
+        let ends = sorted_by_key(ends.into_values(), |end| Reverse(*end));
         if ends.len() == voters.ids.len() && ends.len() > 1 {
             proofs.extend(ends.last().map(|end| (*end, CommitProof::AllVoters)));
         }

@@ -6,7 +6,7 @@ use crate::evidence::divergence::overlap::{RecordDifference, overlap};
 use crate::evidence::{Node, NodeIndex};
 use crate::image::EpochLeader;
 use serde::Serialize;
-use std::collections::BTreeSet;
+use std::collections::HashSet;
 use std::sync::Arc;
 
 /// Two histories that diverge.
@@ -49,7 +49,7 @@ pub(crate) fn are_clones(left: &[Arc<Node>], right: &[Arc<Node>]) -> bool {
     const MAX_RESIGNATION_MS: i64 = 60_000;
     let (left_node, right_node) = (&left[0], &right[0]);
     let Some(difference) = overlap(&left_node.log, &right_node.log).first_difference else { return false };
-    let ids = |side: &[Arc<Node>]| -> BTreeSet<Option<NodeId>> {
+    let ids = |side: &[Arc<Node>]| -> HashSet<Option<NodeId>> {
         side.iter().filter(|node| node.log_end().1 > difference.offset).map(|node| node.id()).collect()
     };
     let shared: Vec<_> = ids(left).intersection(&ids(right)).copied().collect();
@@ -187,7 +187,7 @@ fn static_voters_before(node: &Node, offset: Offset) -> Option<&[NodeId]> {
 
 /// Whether no node voted in both elections, so that they cannot belong to one quorum.
 fn have_disjoint_votes(one: &EpochLeader, other: &EpochLeader) -> bool {
-    let voted: BTreeSet<NodeId> = one.granting_voters.iter().copied().collect();
+    let voted: HashSet<NodeId> = one.granting_voters.iter().copied().collect();
     !voted.is_empty()
         && !other.granting_voters.is_empty()
         && !other.granting_voters.iter().any(|node| voted.contains(node))

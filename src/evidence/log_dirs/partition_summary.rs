@@ -3,6 +3,7 @@
 
 use crate::base::bytes::{Cursor, crc32c};
 use crate::base::ids::{Epoch, Offset};
+use crate::base::sort::sort_by;
 use crate::log::{BatchHeader, HEADER_SIZE, LeaderEpochs, LogOptions, SideFileError, parse_log_file_offset};
 use crate::source::{FileReader, Storage};
 use serde::{Deserialize, Serialize};
@@ -186,7 +187,7 @@ fn files_newest_first<'a>(paths: &'a [PathBuf], extension: &str) -> Vec<(Offset,
     let paths = paths.iter().filter(|path| path.extension().is_some_and(|own| own == extension));
     let with_offset = |path: &'a PathBuf| Some((parse_log_file_offset(path.file_name()?.to_str()?)?.ok()?, &**path));
     let mut found: Vec<_> = paths.filter_map(with_offset).collect();
-    found.sort_unstable_by(|a, b| b.cmp(a));
+    sort_by(&mut found, |a, b| b.cmp(a));
     found
 }
 

@@ -15,6 +15,7 @@ pub use shutdown::StopKind;
 pub(crate) use shutdown::{Shutdown, stopped_voter_majority};
 
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp};
+use crate::base::sort::sorted_by_key;
 use crate::image::TypeTally;
 use crate::log::{Batch, FileKind, Log};
 use crate::record::{self, ControlRecord, NoOpRecord};
@@ -256,7 +257,7 @@ fn snapshots(log: &Log) -> Vec<SnapshotInfo> {
         let is_listed = !kind.is_bootstrap() && log.is_within_cutoff(end.plus(-1));
         is_listed.then(|| SnapshotInfo { end, epoch, bytes: log.storage().size(path).unwrap_or(0), time })
     };
-    let mut all: Vec<_> = used.into_iter().chain(others).filter_map(snapshot).collect();
-    all.sort_by_key(|snapshot| (snapshot.end, snapshot.epoch));
+    let all =
+        sorted_by_key(used.into_iter().chain(others).filter_map(snapshot), |snapshot| (snapshot.end, snapshot.epoch));
     all
 }

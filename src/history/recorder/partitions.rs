@@ -6,6 +6,7 @@
 
 use super::HistoryRecorder;
 use crate::base::ids::{NodeId, Uuid};
+use crate::base::sort::sort_by_key;
 use crate::history::cluster_event::MAX_LISTED_NAMES;
 use crate::history::{BrokerChange, ClusterEventKind, Elapsed, IntervalKind, LogPoint, TopicChange};
 use crate::image::{Change, Partition, Topic};
@@ -234,7 +235,7 @@ impl HistoryRecorder {
         });
         let mut causes: Vec<CandidateCause> = causes.collect();
         // The fencing that ends a controlled shutdown finds the work done.
-        causes.sort_by_key(|cause| cause.change != BrokerChange::ShuttingDown);
+        sort_by_key(&mut causes, |cause| cause.change != BrokerChange::ShuttingDown);
         let cause_of = |change: &PartitionTransition| {
             causes.iter().find(|cause| cause.explains(change)).map(|cause| cause.event_index)
         };

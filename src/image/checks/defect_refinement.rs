@@ -4,12 +4,13 @@
 use crate::base::error::Location;
 use crate::base::ids::{Offset, Position, Uuid};
 use crate::base::problem::{Code, DataLoss, Defect, Defects, Severity};
+use crate::base::sort::sort_by_key;
 use crate::image::Image;
 use crate::image::decoded::{DecodedRecord, type_name};
 use crate::log::{FileKind, Log, Record, TrustMode};
 use crate::record::{self, MetadataRecord};
 use crate::source::RecordRef;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 /// Finalizes the defects of one pass.
@@ -37,8 +38,8 @@ fn annotate_removed_topics(defects: &mut Defects, log: &Log) {
     if wanted.is_empty() {
         return;
     }
-    let mut names: BTreeMap<Uuid, String> = BTreeMap::new();
-    let mut removals: BTreeMap<Uuid, (Location, Offset)> = BTreeMap::new();
+    let mut names: HashMap<Uuid, String> = HashMap::new();
+    let mut removals: HashMap<Uuid, (Location, Offset)> = HashMap::new();
     for batch in log.batches().filter(|batch| batch.may_be_applied() && !batch.header.is_control()) {
         for record in batch.records().filter_map(Result::ok) {
             let decoded = DecodedRecord::decode(log, &record);
@@ -280,7 +281,7 @@ fn link_conflicts_to_damage(defects: &mut Defects, log: &Log) {
     if skipped.is_empty() {
         return;
     }
-    skipped.sort_by_key(|range| range.position);
+    sort_by_key(&mut skipped, |range| range.position);
     let objects_in_skipped_batches = objects_in_skipped_batches(log);
     let mut left = MAX_LINKED_DEFECTS;
     defects.update_each(|defect| {

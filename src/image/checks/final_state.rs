@@ -4,6 +4,7 @@ use super::unsupported_by_level;
 use crate::base::error::Location;
 use crate::base::ids::Uuid;
 use crate::base::problem::{Code, Defect, Defects, Severity};
+use crate::base::sort::sorted_by_key;
 use crate::base::text::{Quoted, counted};
 use crate::image::Image;
 use crate::image::conflict::record_location;
@@ -75,8 +76,7 @@ fn no_metadata_version_defect(image: &Image, in_transaction: bool) -> Defect {
 /// Reports each broker that registers a directory that belongs to another broker. A controller stops at such a record.
 // Kafka: ClusterControlManager tracks the owner of each directory and throws if another broker claims it.
 fn check_shared_directories(log: &Log, image: &Image, defects: &mut Defects) {
-    let mut brokers: Vec<_> = image.cluster().brokers().values().collect();
-    brokers.sort_by_key(|broker| broker.log_dirs_record);
+    let brokers = sorted_by_key(image.cluster().brokers().values(), |broker| broker.log_dirs_record);
     let mut owners: HashMap<Uuid, (i32, RecordRef)> = HashMap::new();
     for broker in brokers {
         let Some(view) = image.broker_view(broker) else {

@@ -8,7 +8,7 @@ use crate::base::problem::{Code, Defect, Defects, Severity};
 use crate::image::conflict::Conflict;
 use crate::log::{Batch, Log};
 use crate::record::ParsedRecord;
-use std::collections::BTreeSet;
+use std::collections::HashSet;
 
 /// The log that a pass reads, and everything that it reports to.
 pub(crate) struct ReplayContext<'a> {
@@ -33,7 +33,7 @@ pub(crate) struct ReplayResult {
     /// Whether a record that may set that level was not understood.
     pub(super) may_have_missed_level: bool,
     /// The (type, version, level) combinations already reported as too new for the level.
-    pub(super) reported_too_new_versions: BTreeSet<(i16, i16, i16)>,
+    pub(super) reported_too_new_versions: HashSet<(i16, i16, i16)>,
     /// Decides whether a decoded record is applied.
     pub(crate) record_filter: fn(&ParsedRecord<'_>) -> bool,
 }
@@ -49,7 +49,7 @@ impl ReplayResult {
             history_missing_before: history_missing_before(log),
             metadata_version: None,
             may_have_missed_level: damage_may_hide_metadata_version(log),
-            reported_too_new_versions: BTreeSet::new(),
+            reported_too_new_versions: HashSet::new(),
             record_filter: filter,
         }
     }

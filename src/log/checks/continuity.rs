@@ -9,7 +9,7 @@ use crate::log::batch::entry::BatchEntry;
 use crate::log::batch::scan::{ScannedFile, Tail};
 use crate::log::damage::tail::tail_defect;
 use std::cmp::Ordering;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{HashMap, HashSet};
 use std::path::Path;
 
 /// A segment of more zeros than this, one disk block, is taken to have held records.
@@ -34,9 +34,9 @@ struct ContinuityChecker<'a> {
     /// An untrusted batch at the expected offset. The next batch shows which offsets it contained.
     pending_untrusted: Option<FileBatch<'a>>,
     /// The inferred offset ranges of untrusted batches, by file and position.
-    inferred_ranges: BTreeMap<(&'a Path, Position), (Offset, Offset)>,
+    inferred_ranges: HashMap<(&'a Path, Position), (Offset, Offset)>,
     /// Files whose first batch has a wrong base offset.
-    misnumbered_files: BTreeSet<&'a Path>,
+    misnumbered_files: HashSet<&'a Path>,
 }
 
 /// A batch at an unexpected offset.
@@ -53,7 +53,7 @@ pub(crate) fn check_continuity<'a>(
     previous_batch: Option<&BatchEntry>,
     files: &'a [ScannedFile],
     defects: &mut Defects,
-) -> BTreeSet<&'a Path> {
+) -> HashSet<&'a Path> {
     let previous_batch = previous_batch.filter(|entry| entry.is_trusted());
     let mut checker = ContinuityChecker {
         next_offset: previous_batch.map(BatchEntry::next_offset),

@@ -12,7 +12,7 @@ use crate::log::directory::side_files::{LeaderEpochs, SideFileError};
 use crate::log::file::{FileKind, file_name, parse_log_file_offset, parse_snapshot_id, segment_name};
 use crate::log::{Log, LogOptions};
 use crate::source::{SourceBuffers, Storage};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, HashSet};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -144,7 +144,7 @@ impl RecoveredLog {
         dir: &Path,
         summarize: impl Fn(&Path, Offset) -> SegmentSummary,
     ) -> Result<Self, RecoveryFailure> {
-        let (mut segments, mut indexed_bases, mut snapshots) = (BTreeMap::new(), BTreeSet::new(), Vec::new());
+        let (mut segments, mut indexed_bases, mut snapshots) = (BTreeMap::new(), HashSet::new(), Vec::new());
         for path in storage.list(dir).unwrap_or_default() {
             let name = file_name(&path);
             if let Some(id) = parse_snapshot_id(&name) {
@@ -176,7 +176,7 @@ impl RecoveredLog {
     /// Recovers the segments. `indexed_bases` are the base offsets of those that have an index.
     fn from_segments(
         mut segments: BTreeMap<Offset, SegmentSummary>,
-        indexed_bases: &BTreeSet<Offset>,
+        indexed_bases: &HashSet<Offset>,
         mut epochs: EpochCache,
     ) -> Result<Self, RecoveryFailure> {
         // A segment without an index is recovered on load, and truncating it does not delete later ones.

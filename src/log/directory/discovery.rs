@@ -4,9 +4,10 @@ use super::file_type::{FileContent, sniff_content};
 use super::listing::DirListing;
 use super::side_files::is_data_partition;
 use crate::base::error::{Error, Result};
+use crate::base::sort::sort_by;
 use crate::log::file::{FileKind, METADATA_DIR, file_name, has_metadata_dir_name, has_partition_dir_name};
 use crate::source::{DirEntry, EntryKind, Storage};
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{HashSet, VecDeque};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
@@ -173,7 +174,7 @@ impl DiscoveredPaths {
 pub(crate) fn discover(storage: &Storage, path: &Path) -> Result<DiscoveredPaths> {
     let mut found = DiscoveredPaths::default();
     let (mut direct, mut links) = (VecDeque::from([(path.to_owned(), 0u32)]), VecDeque::new());
-    let mut seen = BTreeSet::new();
+    let mut seen = HashSet::new();
     while let Some((dir, depth)) = direct.pop_front().or_else(|| links.pop_front()) {
         if depth > MAX_DEPTH || seen.len() >= MAX_DIRECTORIES || !seen.insert(storage.canonical(&dir)) {
             continue;
@@ -181,7 +182,7 @@ pub(crate) fn discover(storage: &Storage, path: &Path) -> Result<DiscoveredPaths
         match storage.entries(&dir) {
             Ok(entries) => {
                 let mut subdirs = found.visit_dir(storage, &dir, entries);
-                subdirs.sort_by(|a, b| a.path.cmp(&b.path));
+                sort_by(&mut subdirs, |a, b| a.path.cmp(&b.path));
                 for entry in subdirs {
                     let queue = if entry.kind == EntryKind::Link { &mut links } else { &mut direct };
                     queue.push_back((entry.path, depth.saturating_add(1)));

@@ -2,6 +2,7 @@
 
 use crate::base::error::{Error, Result};
 use crate::base::ids::{Epoch, Offset};
+use crate::base::sort::sort_by;
 use crate::log::file::{FileKind, file_name};
 use crate::source::Storage;
 use std::path::{Path, PathBuf};
@@ -58,10 +59,10 @@ pub(crate) struct DirListing {
 impl DirListing {
     pub(crate) fn load(storage: &Storage, dir: &Path) -> Result<Self> {
         let mut paths = storage.list(dir).map_err(|error| Error::io(error, dir))?;
-        paths.sort_unstable_by(|a, b| a.as_os_str().cmp(b.as_os_str()));
+        sort_by(&mut paths, |a, b| a.as_os_str().cmp(b.as_os_str()));
         let mut listing = Self::default();
         paths.iter().for_each(|path| listing.add_file(storage, path));
-        listing.snapshots.sort_unstable_by(|a, b| b.cmp(a));
+        sort_by(&mut listing.snapshots, |a, b| b.cmp(a));
         Ok(Self { paths, ..listing })
     }
 

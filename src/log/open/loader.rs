@@ -3,6 +3,7 @@
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::{Epoch, Offset, Position};
 use crate::base::problem::{Code, DataLoss, Defect, DefectDetail, StartupEffect};
+use crate::base::sort::sort_by_key;
 use crate::log::batch::chunked_list::ChunkedList;
 use crate::log::batch::decompression_limits::DecompressionLimits;
 use crate::log::batch::entry::BatchEntry;
@@ -269,7 +270,7 @@ impl Log {
             entries.extend(added.into_iter().map(|entry| BatchEntry { file_index: file, ..entry }));
         }
         // Buffer ids increase, so these sort after all existing ones.
-        owners.sort_unstable_by_key(|owner| owner.0);
+        sort_by_key(&mut owners, |owner| owner.0);
         self.batch_entries.append(entries);
         self.buffer_owners.append(owners);
     }

@@ -1,5 +1,6 @@
 //! The configs of all brokers side by side: what differs between them, and where each value comes from.
 
+use crate::base::sort::sorted_by_key;
 use crate::base::text::{join_and, named};
 use crate::image::{ConfigResource, Image};
 use crate::kafka::codes::ConfigResourceType;
@@ -194,7 +195,7 @@ impl<'a> BrokerConfigs<'a> {
     /// Compares every key that is set on any broker: those that differ first, and then by name.
     pub(crate) fn compare_all(&self) -> Vec<KeyComparison> {
         let keys: BTreeSet<_> = self.brokers.keys().flat_map(|broker| self.keys(*broker)).collect();
-        keys.into_iter().map(|key| self.compare(key)).sorted_by_key(|comparison| comparison.agreement).collect()
+        sorted_by_key(keys.into_iter().map(|key| self.compare(key)), |comparison| comparison.agreement)
     }
 
     /// Compares one key between all brokers.
@@ -255,11 +256,14 @@ fn group_by_value(key: &str, values: Vec<(i32, ConfigValue)>) -> Vec<ValueGroup>
     for (broker, value) in values {
         by_value.entry(value).or_default().push(broker);
     }
-    let mut groups: Vec<_> = by_value.into_iter().map(|(value, brokers)| ValueGroup { value, brokers }).collect();
-    groups.sort_by_key(|ValueGroup { value, brokers }| {
-        let is_default = matches!((value, definition(key)), (ConfigValue::Text(text), Some(d)) if d.is_default(text));
-        (*value == ConfigValue::Unknown, Reverse(brokers.len()), !is_default, brokers.first().copied())
-    });
+    let groups = sorted_by_key(
+        by_value.into_iter().map(|(value, brokers)| ValueGroup { value, brokers }),
+        |ValueGroup { value, brokers }| {
+            let is_default =
+                matches!((value, definition(key)), (ConfigValue::Text(text), Some(d)) if d.is_default(text));
+            (*value == ConfigValue::Unknown, Reverse(brokers.len()), !is_default, brokers.first().copied())
+        },
+    );
     groups
 }
 

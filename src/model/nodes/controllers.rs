@@ -1,6 +1,7 @@
 //! Each controller's role, its history, and the upgrades that its registration blocks.
 
 use crate::base::ids::NodeId;
+use crate::base::sort::sorted_by_key;
 use crate::base::text::named;
 use crate::image::Image;
 use crate::kafka::decommission_marker::DECOMMISSIONED_FEATURE;
@@ -9,7 +10,6 @@ use crate::kafka::releases::Release;
 use crate::model::nodes::node_history::max_metadata_version;
 use crate::model::nodes::{ControllerEvent, EventTime, NodeHistory};
 use crate::record::RegisterControllerRecord;
-use itertools::Itertools;
 use std::collections::BTreeSet;
 
 named! {
@@ -116,7 +116,7 @@ impl ControllerLifecycle {
                 can_unregister: level >= Some(CONTROLLER_UNREGISTRATION),
             }
         };
-        ids.into_iter().map(lifecycle).sorted_by_key(|lifecycle| lifecycle.state).collect()
+        sorted_by_key(ids.into_iter().map(lifecycle), |lifecycle| lifecycle.state)
     }
 
     /// The oldest release that supports [`Self::max_metadata_version`].

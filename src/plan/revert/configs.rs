@@ -2,6 +2,7 @@
 
 use super::RevertPhase::{Configs, Quotas};
 use super::{Difference, RevertCommand, RevertPhase, RevertPlanner, RevertStep, TEMP_FILE_VARIABLE};
+use crate::base::sort::sort_by;
 use crate::base::text::JavaDouble;
 use crate::image::{ConfigResource, QuotaEntity};
 use crate::kafka::admin_commands::{AdminCommand, ConfigChange};
@@ -172,7 +173,7 @@ fn quota_entity(entity: &QuotaEntity) -> Option<ConfigEntity> {
         parts.push((kind, name.map(str::to_owned)));
     }
     // Users before clients, by convention.
-    parts.sort_by(|a, b| b.0.cmp(a.0));
+    sort_by(&mut parts, |a, b| b.0.cmp(a.0));
     let ip = parts.iter().any(|(kind, _)| *kind == "ips");
     // Kafka: an IP entity cannot be combined with other entity types.
     let valid = if ip { parts.len() == 1 } else { !parts.is_empty() };

@@ -3,6 +3,7 @@
 use super::validate::MAX_SCHEMA_BYTES;
 use super::{Record, SchemaFile, Schemas, load};
 use crate::base::error::{Error, ErrorKind, Location, Result};
+use crate::base::sort::sort_by_key;
 use crate::source::{ArchiveCache, ArchiveOptions, RetainDecision, Storage};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -140,7 +141,7 @@ fn read_schema_text(files: &Storage, path: &Path) -> Result<String> {
 impl Schemas {
     /// Returns these schemas plus the `supplied` metadata schemas, which take precedence. Keeps one per apiKey.
     pub fn with_supplied(&self, mut supplied: Vec<Arc<Record>>) -> Self {
-        supplied.sort_by_key(|record| record.type_id);
+        sort_by_key(&mut supplied, |record| record.type_id);
         supplied.dedup_by_key(|record| record.type_id);
         let mut overridden = Vec::new();
         for record in &supplied {

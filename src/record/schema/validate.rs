@@ -5,6 +5,7 @@ use super::parse::{self, RawField, RawRecord, RawScalar, RawStruct, SchemaError,
 use super::{DefaultValue, Field, Record, Struct, Type, Versions, upper_snake_case};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Uuid;
+use crate::base::sort::sort_by_key;
 use std::sync::Arc;
 
 /// Structs may be nested this deep. Kafka's deepest is three.
@@ -58,7 +59,7 @@ fn load_text(text: &str) -> SchemaResult<SchemaFile> {
         }
         records.push(Arc::new(record));
     }
-    records.sort_by_key(|r| r.type_id);
+    sort_by_key(&mut records, |r| r.type_id);
     Ok(SchemaFile::Records(records))
 }
 

@@ -1,5 +1,6 @@
 //! An object as a person wants to see it, for `cat` and the browser.
 
+use crate::base::sort::{sort_by, sort_by_key};
 use crate::base::text::{Thousands, Utc, counted};
 use crate::diff::format_setting_value;
 use crate::image::{ConfigResource, Image, Partition, Topic};
@@ -158,7 +159,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
         };
         let mut listed: Vec<&Partition> = topic.partitions().iter().collect();
         if listed.len() > self.row_limit() {
-            listed.sort_by_key(|partition| Reverse((partition.is_offline(), partition.is_under_replicated())));
+            sort_by_key(&mut listed, |partition| Reverse((partition.is_offline(), partition.is_under_replicated())));
         }
         listed.truncate(self.row_limit());
         let rows = listed.into_iter().map(|partition| self.partition_row(&object(partition), partition)).collect();
@@ -220,14 +221,14 @@ impl<'a> DetailsBuilder<'_, 'a> {
                 self.link(Row::new(principal, rule).with_tone(is_denied.then_some(Tone::Warning)), acl.id().clone()),
             );
         }
-        rows.sort_by(|a, b| (&a.label, &a.text).cmp(&(&b.label, &b.text)));
+        sort_by(&mut rows, |a, b| (&a.label, &a.text).cmp(&(&b.label, &b.text)));
         self.add_section("ACLs", rows, count);
     }
 
     /// The newest changes whose results are still there. Those that a snapshot hides share one row.
     fn add_last_changes(&mut self) {
         let (mut exact, hidden): (Vec<_>, Vec<_>) = self.last_changes.drain(..).partition(|(since, _)| since.is_exact);
-        exact.sort_by_key(|(since, _)| Reverse(since.offset));
+        sort_by_key(&mut exact, |(since, _)| Reverse(since.offset));
         let row = |(since, what): (EventTime, String)| {
             Row::new(if since.is_exact { Utc(since.time).to_string() } else { since.to_string() }, what)
         };

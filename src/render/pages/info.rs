@@ -3,6 +3,7 @@
 use super::plan::{fix_rows, loss_rows, step_rows};
 use super::problem::evidence_rows;
 use crate::base::problem::Severity;
+use crate::base::sort::sorted_by_key;
 use crate::base::text::{Thousands, counted, join_and, join_with_noun, sentence};
 use crate::diagnosis::{Situation, format_voters};
 use crate::evidence::log_dirs::is_controller;
@@ -78,8 +79,7 @@ impl Page {
         mut notes: Vec<Row>,
         max_lines: usize,
     ) {
-        let mut sorted: Vec<&Assessment> = all.iter().collect();
-        sorted.sort_by_key(|assessment| Reverse(assessment.diagnosis.worst_severity()));
+        let sorted = sorted_by_key(all.iter(), |assessment| Reverse(assessment.diagnosis.worst_severity()));
         let count = counted(all.len(), "cluster", "clusters");
         match (all.iter().filter(|assessment| assessment.diagnosis.worst_severity().is_some()).count(), sorted.first())
         {

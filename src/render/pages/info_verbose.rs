@@ -3,6 +3,7 @@
 use super::info::bootstrap_metadata_version;
 use crate::base::ids::Timestamp;
 use crate::base::problem::Code;
+use crate::base::sort::sorted_by_key;
 use crate::base::text::{ByteSize, Thousands, Utc, counted, join_and};
 use crate::diagnosis::BackupStatus;
 use crate::evidence::Node;
@@ -288,8 +289,7 @@ fn record_type_table(state: &State) -> Vec<Vec<String>> {
         }
     }
     let total = types.values().map(|[_, log]| log.bytes).sum::<u64>().max(1);
-    let mut types: Vec<_> = types.into_iter().collect();
-    types.sort_by_key(|(_, [snapshot, log])| std::cmp::Reverse(snapshot.bytes + log.bytes));
+    let types = sorted_by_key(types, |(_, [snapshot, log])| std::cmp::Reverse(snapshot.bytes + log.bytes));
     let row = |(name, tallies): (String, [TypeTally; 2])| {
         let cells = |tally: TypeTally| [Thousands(tally.records).to_string(), format!("{:#}", ByteSize(tally.bytes))];
         let share = (tallies[1].records > 0).then(|| format!("{:.1}%", 100.0 * tallies[1].bytes as f64 / total as f64));

@@ -1,10 +1,10 @@
 //! The page of `whatif`.
 
+use crate::base::sort::sorted_by_key;
 use crate::base::text::{Thousands, Utc, counted, join_and};
 use crate::diagnosis::rule_runner::Audit;
 use crate::predict::outage::{AffectedPartition, Impact, Outage, QuorumOutcome};
 use crate::render::{Page, Row, Tone};
-use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
 /// How many brokers or partitions are shown; JSON has them all.
@@ -111,7 +111,7 @@ pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
         rows.push(Row::new("unknown", text).with_tone(Tone::Warning));
     }
     if !outage.new_leaders_by_broker.is_empty() {
-        let leaders = outage.new_leaders_by_broker.iter().sorted_by_key(|(_, count)| std::cmp::Reverse(**count));
+        let leaders = sorted_by_key(&outage.new_leaders_by_broker, |(_, count)| std::cmp::Reverse(**count)).into_iter();
         let leaders = leaders.map(|(broker, count)| format!("{} on broker {broker}", Thousands(*count)));
         rows.push(Row::new("new leaders", join_and(leaders)));
     }

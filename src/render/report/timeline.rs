@@ -3,6 +3,7 @@
 use super::is_access_change;
 use super::markup::{MAX_ROWS, table, text_to_html, truncation_note};
 use crate::base::ids::{Offset, Timestamp};
+use crate::base::sort::{sort_by_key, sorted_by_key};
 use crate::base::text::{DAY_MS, ShortUtc, capitalize, counted, escape, named};
 use crate::history::{BrokerPhase, ClusterHistory, HistoryBounds, Interval, IntervalKind};
 use crate::log::{Log, Moment};
@@ -149,10 +150,10 @@ impl Timeline {
 
     pub(super) fn to_svg_figure(&self) -> Markup {
         let worst = |spans: &[LaneInterval]| spans.iter().map(|span| span.severity).max();
-        let mut lanes: Vec<_> = self.lanes.iter().collect();
-        lanes.sort_by_key(|(lane, spans)| (matches!(lane, Lane::Broker(_)), Reverse(worst(spans))));
+        let mut lanes =
+            sorted_by_key(self.lanes.iter(), |(lane, spans)| (matches!(lane, Lane::Broker(_)), Reverse(worst(spans))));
         let omitted = lanes.split_off(lanes.len().min(MAX_LANES)).len();
-        lanes.sort_by_key(|(lane, _)| **lane);
+        sort_by_key(&mut lanes, |(lane, _)| **lane);
         let lane_height = if lanes.len() > 20 { 17 } else { 28 };
         let height = AXIS_HEIGHT + lane_height * lanes.len() as i64;
         let is_used =
@@ -269,9 +270,9 @@ impl Timeline {
             self.lanes.values().flatten().filter(|span| span.severity > BarSeverity::AccessChange).collect();
         outages.retain(|span| Some(span.interval.end.offset) >= fork_offset);
         let count = outages.len();
-        outages.sort_by_key(|span| Reverse((span.severity, span.interval.duration())));
+        sort_by_key(&mut outages, |span| Reverse((span.severity, span.interval.duration())));
         outages.truncate(MAX_ROWS);
-        outages.sort_by_key(|span| (span.interval.start.offset, span.cause.is_some()));
+        sort_by_key(&mut outages, |span| (span.interval.start.offset, span.cause.is_some()));
         let rows = outages.iter().map(|span| {
             html! { tr.(span.severity.name()) {
                 td.time { @if span.interval.began_before_log { "before " } (ShortUtc(span.interval.start.time)) }

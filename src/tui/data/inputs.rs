@@ -2,6 +2,7 @@
 
 use crate::base::error::Error;
 use crate::base::ids::{Offset, Timestamp};
+use crate::base::sort::sorted_by_key;
 use crate::evidence::{Cluster, Evidence, Node, collect};
 use crate::image::{State, Timeline, TimelinePoint};
 use crate::log::{LogOptions, ServerProperties};
@@ -68,9 +69,10 @@ impl Inputs {
         }
         let mut copies = Vec::new();
         for cluster in &evidence.clusters {
-            let mut nodes: Vec<_> =
-                cluster.nodes.iter().enumerate().filter(|(_, node)| !node.log.files().is_empty()).collect();
-            nodes.sort_by_key(|(index, node)| Reverse((*index == cluster.best_node_index, node.log_end())));
+            let nodes = sorted_by_key(
+                cluster.nodes.iter().enumerate().filter(|(_, node)| !node.log.files().is_empty()),
+                |(index, node)| Reverse((*index == cluster.best_node_index, node.log_end())),
+            );
             copies.extend(nodes.into_iter().map(|(_, node)| NodeCopy::new(node)));
         }
         copies.extend(evidence.unreadable.iter().filter_map(|error| {

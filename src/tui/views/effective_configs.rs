@@ -10,6 +10,7 @@
 use super::View;
 use super::broker_configs::{ConfigLayerRenderer, setting_node};
 use super::list_view::{ListRow, ListView, Listing};
+use crate::base::sort::sort_by_key;
 use crate::base::text::join_with_noun;
 use crate::image::ConfigResource;
 use crate::kafka::codes::ConfigResourceType;
@@ -50,7 +51,7 @@ pub(crate) fn open(node: &Node, ctx: &Context) -> Option<Box<dyn View>> {
 }
 
 fn listing(mut rows: Vec<ListRow>, kind: &str, condition: &str) -> Listing {
-    rows.sort_by_key(|row| row.grid_row.status == Status::Inactive);
+    sort_by_key(&mut rows, |row| row.grid_row.status == Status::Inactive);
     let listing = Listing::new(rows, "The log sets none, and this broker did not report its static configs.");
     Listing { command_line: ["list", kind, "--where", condition].map(str::to_owned).into(), ..listing }
 }

@@ -3,6 +3,7 @@
 use super::list_view::{ListRow, ListView, Listing};
 use super::{ScreenId, Target, View, bar, controllers, problems, round_duration, timeline};
 use crate::base::problem::Severity;
+use crate::base::sort::sort_by_key;
 use crate::base::text::{ByteSize, Quoted, Thousands, counted};
 use crate::history::{BrokerPhase, IntervalKind};
 use crate::image::{Broker, BrokerState, Topic};
@@ -174,7 +175,7 @@ fn list_topics(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listin
         ranked.select_nth_unstable_by_key(MAX_TOPICS, |(rank, topic)| (*rank, topic.name()));
         ranked.truncate(MAX_TOPICS);
     }
-    ranked.sort_unstable_by_key(|(rank, topic)| (*rank, topic.name()));
+    sort_by_key(&mut ranked, |(rank, topic)| (*rank, topic.name()));
     let rows = ranked.into_iter().map(|(Reverse([offline, lagging, size]), topic)| {
         let count = |n: usize| Thousands(n as u64);
         let (status, note) = match (offline, lagging) {

@@ -87,7 +87,7 @@ impl Case {
     /// The names below a node, sorted.
     fn names(&self, path: &str) -> Vec<String> {
         let children = self.tree().children(&self.node(path));
-        let mut names: Vec<_> = children.into_iter().map(|c| c.name).collect();
+        let mut names: Vec<_> = children.into_iter().map(|c| c.name.into()).collect();
         names.sort();
         names
     }

@@ -2,6 +2,7 @@
 
 use crate::base::ids::{Epoch, Offset, Timestamp};
 use crate::base::problem::Severity;
+use crate::base::sort::sort_by_key;
 use crate::export::tables::RowField;
 use crate::history::{ClusterEvent, ClusterEventKind, Interval, IntervalKind, ObjectEvent, ObjectEventKind};
 use crate::log::Log;
@@ -149,7 +150,7 @@ pub(crate) fn event_rows<'a>(events: &'a [ClusterEvent], next_id: &mut usize) ->
         }
         pending.extend(event.children.iter().rev().map(|child| (child, parent)));
     }
-    rows.sort_by_key(|row| row.offset);
+    sort_by_key(&mut rows, |row| row.offset);
     rows
 }
 

@@ -1,6 +1,7 @@
 //! `report`: one HTML page for somebody who will never run the tool.
 
 use super::check_outside_kafka_files;
+use crate::base::sort::sort_by_key;
 use crate::base::text::Escaped;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::moment::FromToArgs;
@@ -107,8 +108,8 @@ fn replay_histories(
     global: &GlobalArgs,
 ) -> Result<Vec<(Vec<NodeIndex>, ClusterHistory)>, Failure> {
     let mut groups: Vec<Vec<NodeIndex>> = cluster.lineages.iter().map(|history| history.nodes.clone()).collect();
-    groups.iter_mut().for_each(|nodes| nodes.sort_by_key(|node| *node != cluster.best_node_index));
-    groups.sort_by_key(|nodes| !nodes.contains(&cluster.best_node_index));
+    groups.iter_mut().for_each(|nodes| sort_by_key(nodes, |node| *node != cluster.best_node_index));
+    sort_by_key(&mut groups, |nodes| !nodes.contains(&cluster.best_node_index));
     let progress = TerminalProgress::new("reading the history", &global.interrupted);
     let replay = |nodes: Vec<NodeIndex>| {
         let history = ClusterHistory::replay_longest(&cluster.nodes[nodes[0]].log, options, &progress);

@@ -1,6 +1,7 @@
 use super::stale_broker::is_stale_broker;
 use super::stalled_reassignments::find_stalled_reassignments;
 use super::stopping_broker::is_shutdown_an_outage;
+use crate::base::sort::sorted_by_key;
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("broker-down", Severity::Warning, Check::State(check), {
@@ -154,11 +155,10 @@ fn is_starting(context: &Context<'_>, broker: &Broker) -> bool {
 /// restarted, so have the others, and a cluster with many brokers is not searched once for each.
 fn longest_up_broker_by_epoch<'a>(context: &Context<'a>) -> BTreeMap<Option<Epoch>, &'a Broker> {
     let origin = |record| context.log().origin(record);
-    let mut up: Vec<&Broker> =
-        context.registered_brokers().filter(|broker| !broker.fenced).map(|broker| &**broker).collect();
-    up.sort_by_cached_key(|broker| {
-        (context.is_recent(broker.fencing_record), origin(broker.fencing_record).map(|o| o.offset))
-    });
+    let up =
+        sorted_by_key(context.registered_brokers().filter(|broker| !broker.fenced).map(|broker| &**broker), |broker| {
+            (context.is_recent(broker.fencing_record), origin(broker.fencing_record).map(|o| o.offset))
+        });
     let mut first = BTreeMap::new();
     for broker in up {
         first.entry(origin(broker.registration).map(|o| o.epoch)).or_insert(broker);

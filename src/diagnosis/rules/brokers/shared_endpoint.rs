@@ -1,3 +1,4 @@
+use crate::base::sort::sorted_by_key;
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("shared-endpoint", Severity::Warning, Check::State(check), {
@@ -38,8 +39,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if context.shared_address_impact.under_replicated > 0 {
         violations.set_severity(Severity::Error);
     }
-    let mut brokers: Vec<_> = image.cluster().brokers().values().collect();
-    brokers.sort_by_key(|broker| broker.registration);
+    let brokers = sorted_by_key(image.cluster().brokers().values(), |broker| broker.registration);
     let mut owners = AddressOwners::default();
     let mut sharing = BTreeSet::new();
     for broker in brokers {

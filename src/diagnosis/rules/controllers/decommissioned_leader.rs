@@ -12,7 +12,7 @@ pub(crate) const RULE: Rule = rule!("decommissioned-leader", Severity::Error, Ch
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let mut led: BTreeMap<i32, Vec<&EpochLeader>> = BTreeMap::new();
+    let mut led: HashMap<i32, Vec<&EpochLeader>> = HashMap::new();
     for leader in context.image().quorum().leader_history() {
         led.entry(leader.leader.0).or_default().push(leader);
     }

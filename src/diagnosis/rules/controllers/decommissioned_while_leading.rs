@@ -12,7 +12,7 @@ pub(crate) const RULE: Rule = rule!("decommissioned-while-leading", Severity::Er
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let leaders = context.image().quorum().leader_history().iter();
-    let leaders: BTreeMap<_, _> = leaders.map(|l| (l.epoch, l.leader.0)).collect();
+    let leaders: HashMap<_, _> = leaders.map(|l| (l.epoch, l.leader.0)).collect();
     for (id, decommission) in context.decommissions.iter() {
         let epoch = context.log().origin(decommission.first_record).map(|o| o.epoch);
         if epoch.and_then(|epoch| leaders.get(&epoch)) == Some(&id) {

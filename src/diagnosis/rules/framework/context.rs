@@ -20,7 +20,7 @@ use crate::model::configs::{BrokerConfigs, EffectiveConfigs};
 use crate::model::nodes::{EventTime, admin_endpoints};
 use crate::predict::upgrade::{ClusterFeatures, ClusterOverrides};
 use crate::source::RecordRef;
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 
 /// A state, plus derived data that the rules share.
@@ -64,7 +64,7 @@ pub struct Context<'a> {
     pub acls: Acls<'a>,
     features: OnceLock<ClusterFeatures>,
     activity: OnceLock<LogActivity>,
-    recently_unfenced: OnceLock<BTreeMap<i32, RecordRef>>,
+    recently_unfenced: OnceLock<HashMap<i32, RecordRef>>,
 }
 
 impl<'a> Context<'a> {

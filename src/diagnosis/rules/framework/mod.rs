@@ -43,5 +43,5 @@ pub(crate) use crate::model::configs::ConfigSource;
 pub(crate) use crate::record::MetadataRecord;
 pub(crate) use crate::source::RecordRef;
 pub(crate) use itertools::Itertools as _;
-pub(crate) use std::collections::{BTreeMap, BTreeSet};
+pub(crate) use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 pub(crate) use std::sync::Arc;

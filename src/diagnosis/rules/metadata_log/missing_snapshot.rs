@@ -31,12 +31,12 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let (mut bytes, mut batches) = (0u64, 0u64);
     // Find the longest time that one process ran. A restart resets the snapshot interval, and a pause stops it.
     let activity = context.activity();
-    let pauses: BTreeSet<Offset> = activity.controller_gaps.iter().map(|gap| gap.after).collect();
+    let pauses: HashSet<Offset> = activity.controller_gaps.iter().map(|gap| gap.after).collect();
     let own = activity
         .registrations
         .iter()
         .filter(|node| context.node_and_directory_id.is_none_or(|(id, _)| id.0 == node.id));
-    let restarts: BTreeSet<Offset> = own.flat_map(|node| &node.registrations).map(|restart| restart.offset).collect();
+    let restarts: HashSet<Offset> = own.flat_map(|node| &node.registrations).map(|restart| restart.offset).collect();
     let (mut longest_run, mut current_run, mut before) = (0i64, 0i64, None);
     for batch in after {
         let header = batch.header;

@@ -1,3 +1,4 @@
+use crate::base::sort::sort_by_key;
 use crate::base::text::named;
 use crate::diagnosis::rules::framework::*;
 use crate::model::availability::LeaderCandidates;
@@ -59,7 +60,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         }
     }
 
-    first.sort_by_key(|(prediction, _)| *prediction);
+    sort_by_key(&mut first, |(prediction, _)| *prediction);
     for (prediction, partition) in first {
         violations.add_fix(fix_for(prediction, &partition));
     }

@@ -18,7 +18,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let keys: BTreeSet<_> = dynamic.flat_map(|(_, configs)| configs.keys()).collect();
     let reports: Vec<_> =
         context.registered_brokers().filter_map(|b| Some((b.id, configs.reported_configs(b.id)?))).collect();
-    let mut per_broker = BTreeSet::new();
+    let mut per_broker = HashSet::new();
     for key in keys {
         let common = LazyCell::new(|| configs.compare(key.clone()).static_groups.into_iter().next());
         for (broker, own) in reports.iter().filter_map(|(broker, report)| Some((*broker, report.get(key)?))) {

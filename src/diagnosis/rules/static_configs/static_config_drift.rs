@@ -1,4 +1,5 @@
 use super::client_push_policy::{PUSH_POLICY_KEY, PUSH_SIZE_KEY, format_others_have};
+use crate::base::sort::sort_by_key;
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::secrets::is_secret_static_config;
 use crate::model::configs::{ConfigAgreement, KeyComparison, ValueGroup};
@@ -43,7 +44,7 @@ pub(super) fn differing_keys(context: &Context<'_>) -> Vec<(Arc<str>, ValuesByRe
 }
 
 fn split_by_release(context: &Context<'_>, comparison: &KeyComparison) -> ValuesByRelease {
-    let overridden: BTreeSet<&i32> = comparison.dynamic_overrides.values().flatten().collect();
+    let overridden: HashSet<&i32> = comparison.dynamic_overrides.values().flatten().collect();
     let mut releases = ValuesByRelease::new();
     for ValueGroup { value, brokers } in &comparison.static_groups {
         for &broker in brokers.iter().filter(|broker| !overridden.contains(broker)) {
@@ -54,7 +55,7 @@ fn split_by_release(context: &Context<'_>, comparison: &KeyComparison) -> Values
             }
         }
     }
-    releases.values_mut().for_each(|groups| groups.sort_by_key(|group| Reverse(group.brokers.len())));
+    releases.values_mut().for_each(|groups| sort_by_key(groups, |group| Reverse(group.brokers.len())));
     releases
 }
 

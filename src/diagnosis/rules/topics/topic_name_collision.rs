@@ -1,3 +1,4 @@
+use crate::base::sort::sort_by;
 use crate::diagnosis::rules::framework::*;
 use std::collections::HashMap;
 
@@ -23,7 +24,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     let colliding: BTreeMap<_, _> = unified.into_iter().filter(|(_, alike)| alike.len() > 1).collect();
     for mut alike in colliding.into_values() {
-        alike.sort_by(|a, b| a.name().cmp(b.name()));
+        sort_by(&mut alike, |a, b| a.name().cmp(b.name()));
         for topic in &alike[1..] {
             violations.add(Id::Topic(topic.id()), topic.record(), format!("collides with {}", alike[0].name()));
         }

@@ -6,6 +6,7 @@ use super::formatter::{LineCache, RecordFormatter};
 use crate::base::error::Location;
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Defect, Defects};
+use crate::base::sort::sort_by_key;
 use crate::log::{Batch, Log, LogFile, Record};
 use crate::model::TopicNames;
 use crate::record::TopicRecord;
@@ -133,7 +134,7 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
 
     fn walk_file(&mut self, log: &'l Log, file: &'l LogFile, mut defects: Vec<&Defect>) -> io::Result<()> {
         self.printer.emit(|formatter, out| formatter.begin_file(file, out))?;
-        defects.sort_by_key(|defect| defect.location.position);
+        sort_by_key(&mut defects, |defect| defect.location.position);
         let mut defects = defects.into_iter().peekable();
         for batch in log.file_batches(file) {
             while let Some(defect) = defects.next_if(|defect| defect.location.position <= Some(batch.position())) {
