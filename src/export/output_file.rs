@@ -62,6 +62,18 @@ impl OutputFile {
             Err(failed) => Err(write_error(failed.error, &path)),
         }
     }
+
+    /// Commits files of which the last marks all as complete. An old marker goes first, or a kill would leave it on a
+    /// mix of old and new files.
+    pub fn commit_all(files: Vec<Self>) -> Result<()> {
+        if let Some(marker) = files.last().filter(|marker| marker.replace)
+            && let Err(error) = std::fs::remove_file(&marker.path)
+            && error.kind() != io::ErrorKind::NotFound
+        {
+            return Err(marker.error(error));
+        }
+        files.into_iter().try_for_each(Self::commit)
+    }
 }
 
 impl Write for OutputFile {

@@ -46,6 +46,8 @@ def export(kraftlens, count):
     # An export that was killed before its last file must not show in any answer.
     subprocess.run([kraftlens, "export", "-q", ROOT / "sample-snapshots/demo", "--out", "fleet", "--cluster-id", "killed"], check=True)
     next(Path("fleet/clusters/cluster_id=killed").glob("*/data.parquet")).unlink()
+    # The directory may be a mount point.
+    Path("fleet/lost+found").mkdir()
 
 
 def cell(value):

@@ -297,7 +297,8 @@ fn nothing_is_replaced_without_force() {
     assert_eq!(run(&demo(), out.path(), &["--cluster-id", "c"]).status, 2);
     // Also if the export is incomplete.
     fs::remove_dir_all(out.path().join("clusters")).unwrap();
-    assert_eq!(run(&demo(), out.path(), &["--cluster-id", "c"]).status, 2);
+    let refused = run(&demo(), out.path(), &["--cluster-id", "c"]);
+    assert!(refused.status == 2 && refused.err.contains("not finished"), "{}", refused.err);
     assert_eq!(fs::read(&file).unwrap(), b"mine");
     assert_eq!(run(&demo(), out.path(), &["--cluster-id", "c", "--force"]).status, 0);
     assert_eq!((walk(out.path()), fs::read(&file).unwrap()), (all, content));
@@ -327,6 +328,22 @@ fn full_disk_or_kill_leaves_no_table() {
         assert_eq!(left.len() > 1, is_killed);
         assert_eq!(run(&demo(), out.path(), &["-o", format]).status, 0);
     }
+}
+
+#[test]
+fn interrupted_replacement_is_not_marked_complete() {
+    use kraftlens::internal::export::{OutputFile, OutputOptions};
+    let out = tempdir().unwrap();
+    let paths = ["topics", "acls", "clusters"].map(|table| out.path().join(table));
+    let files = paths.iter().map(|path| {
+        fs::write(path, "old").unwrap();
+        OutputFile::create(path, OutputOptions { replace: true, has_secrets: false }).unwrap()
+    });
+    let files = files.collect();
+    // The second rename fails.
+    fs::remove_file(&paths[1]).and_then(|()| fs::create_dir(&paths[1])).unwrap();
+    assert!(OutputFile::commit_all(files).is_err());
+    assert_eq!((fs::read(&paths[0]).unwrap().len(), paths[2].exists()), (0, false));
 }
 
 #[test]

@@ -20,6 +20,7 @@ use crate::model::{DerivedState, Kind};
 use crate::plan::Assessment;
 use crate::render::formats::rows::RowFormat;
 use crate::render::formats::table::TableWriter;
+use crate::source::Storage;
 use clap::{Args, ValueEnum};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -126,8 +127,13 @@ fn export_cluster(
         ExportFormat::Csv => "data.csv",
         ExportFormat::Jsonl => "data.jsonl",
     };
+    let exists = |table: &str| Storage::Disk.is_file(&args.out.join(table_dir(table, id, offset)).join(file_name));
     let create = |table: &str| {
         let dir = args.out.join(table_dir(table, id, offset));
+        if !args.force && exists(table) && !exists("clusters") {
+            let reason = "is from an export that has not finished; if that was killed, add --force";
+            return Err(Error::new(ErrorKind::Usage(reason.to_owned()), Location::file(dir.join(file_name))));
+        }
         std::fs::create_dir_all(&dir).map_err(|error| Error::new(ErrorKind::Io(error), Location::file(&*dir)))?;
         OutputFile::create(&dir.join(file_name), OutputOptions { replace: args.force, has_secrets: global.reveal })
     };
@@ -161,7 +167,7 @@ fn export_cluster(
     write("clusters", marker, ExportTable::from_assessment(assessment, &unread))?;
 
     let (tables, rows) = (files.len(), counted(Thousands(rows), "row", "rows"));
-    files.into_iter().try_for_each(OutputFile::commit)?;
+    OutputFile::commit_all(files)?;
     Ok(format!("cluster {id} up to offset {offset}: {rows} in {tables} tables. {}", assessment.headline()))
 }
 
