@@ -24,6 +24,9 @@ pub(crate) struct Manifest {
     pub masked: bool,
     /// The SHA-256 of each file as packed, by its path from the manifest. Null for a file that could not be read.
     pub files: BTreeMap<String, Option<String>>,
+    /// For each log directory without an identity, the first log directory of its node.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub disk_owners: BTreeMap<String, String>,
 }
 
 /// The SHA-256 of some bytes, as `sha256sum` prints it.
@@ -35,14 +38,14 @@ impl Manifest {
     pub(crate) const VERSION: u32 = 1;
 
     /// Fails with a message if a file beside or below the manifest at `path` was changed, removed or added.
-    pub(super) fn check(files: &Storage, path: &Path) -> Result<(), String> {
-        let changes = Self::load(files, path).and_then(|manifest| manifest.find_changes(files, path));
-        let changes = changes.map_err(|error| format!("the bundle cannot be checked against its manifest: {error}"))?;
-        if changes.is_empty() {
-            Ok(())
-        } else {
-            Err(format!("the bundle differs from its manifest: {}", join_and(&changes)))
+    pub(super) fn load_checked(files: &Storage, path: &Path) -> Result<Self, String> {
+        let unchecked = |error| format!("the bundle cannot be checked against its manifest: {error}");
+        let mut manifest = Self::load(files, path).map_err(unchecked)?;
+        let changes = manifest.find_changes(files, path).map_err(unchecked)?;
+        if !changes.is_empty() {
+            return Err(format!("the bundle differs from its manifest: {}", join_and(&changes)));
         }
+        Ok(manifest)
     }
 
     fn load(files: &Storage, path: &Path) -> io::Result<Self> {
@@ -55,7 +58,7 @@ impl Manifest {
     }
 
     /// Walks the directories instead of opening the listed paths, which could lead anywhere.
-    fn find_changes(mut self, files: &Storage, own_path: &Path) -> io::Result<Vec<String>> {
+    fn find_changes(&mut self, files: &Storage, own_path: &Path) -> io::Result<Vec<String>> {
         let root = own_path.parent().unwrap_or(own_path);
         let (mut changes, mut pending) = (Vec::new(), files.entries(root)?);
         while let Some(entry) = pending.pop() {

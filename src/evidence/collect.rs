@@ -60,6 +60,11 @@ pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOpt
     }
     assign_configs(&mut nodes, configs);
     nodes.iter_mut().for_each(|node| collector.add_configured_blank_dirs(node));
+    // A new disk looks like a node of its own until another node claims it.
+    let place = |path: &Path| collector.storage_for(path).canonical(path);
+    let claimed: HashSet<_> =
+        nodes.iter().flat_map(|node| node.log_dirs.iter().skip(1)).map(|dir| place(&dir.path)).collect();
+    nodes.retain(|node| node.id().is_some() || !claimed.contains(&place(node.path())));
     sort_by(&mut nodes, |a, b| (a.id(), a.path()).cmp(&(b.id(), b.path())));
     let mut evidence = collector.evidence;
     evidence.clusters =
@@ -182,17 +187,38 @@ impl Collector<'_> {
 
     /// What was changed in a bundle could contradict any conclusion, and is the first problem of its nodes.
     fn check_bundles(&mut self, manifests: Vec<PathBuf>, nodes: &mut [Node]) {
-        let check = |manifest: PathBuf| {
-            let manifest =
-                if manifest == Path::new(BUNDLE_MANIFEST) { Path::new(".").join(manifest) } else { manifest };
-            Some((Manifest::check(&self.storage_for(&manifest), &manifest).err()?, manifest))
+        let load = |path: PathBuf| {
+            let path = if path == Path::new(BUNDLE_MANIFEST) { Path::new(".").join(path) } else { path };
+            (Manifest::load_checked(&self.storage_for(&path), &path), path)
         };
-        for (message, manifest) in manifests.into_par_iter().filter_map(check).collect::<Vec<_>>() {
-            let (files, root) = (self.storage_for(&manifest), manifest.parent().unwrap_or(&manifest));
-            let defect = Defect::new(Code::BadArchive, Location::file(&*manifest), message.clone());
-            let own = nodes.iter_mut().filter(|node| files.canonical(node.path()).starts_with(files.canonical(root)));
-            own.for_each(|node| node.bundle_defect = Some(defect.clone()));
-            self.evidence.unreadable.push(Error::io(io::Error::other(message), root));
+        for (manifest, path) in manifests.into_par_iter().map(load).collect::<Vec<_>>() {
+            let (files, root) = (self.storage_for(&path), path.parent().unwrap_or(&path));
+            let is_inside = |path: &Path| files.canonical(path).starts_with(files.canonical(root));
+            let own = nodes.iter_mut().filter(|node| is_inside(node.path()));
+            match manifest {
+                Ok(manifest) => own.for_each(|node| {
+                    let first = node.log_dirs.first().map(|dir| files.canonical(&dir.path));
+                    for (disk, owner) in manifest.disk_owners.iter().take(MAX_NODES) {
+                        if first == Some(files.canonical(&root.join(owner))) && is_inside(&root.join(disk)) {
+                            self.add_disk(node, &root.join(disk));
+                        }
+                    }
+                }),
+                Err(message) => {
+                    let defect = Defect::new(Code::BadArchive, Location::file(&*path), message.clone());
+                    own.for_each(|node| node.bundle_defect = Some(defect.clone()));
+                    self.evidence.unreadable.push(Error::io(io::Error::other(message), root));
+                }
+            }
+        }
+    }
+
+    /// Adds a log directory that has no identity, unless the node has it already.
+    fn add_disk(&mut self, node: &mut Node, path: &Path) {
+        let files = self.storage_for(path);
+        if node.log_dirs.iter().all(|own| files.canonical(&own.path) != files.canonical(path)) {
+            node.log_dirs.extend(LogDir::read(path, self.options));
+            self.evidence.ignored.retain(|error| error.location().file.as_deref() != Some(path));
         }
     }
 
@@ -206,8 +232,7 @@ impl Collector<'_> {
                 && self.storage_for(path).list(path).is_ok_and(|all| all.is_empty() || all.iter().any(is_disk_marker))
                 && registered_dirs(node.state().image(), id.0).len() > node.log_dirs.len()
             {
-                node.log_dirs.extend(LogDir::read(path, self.options));
-                self.evidence.ignored.retain(|error| error.location().file.as_deref() != Some(path));
+                self.add_disk(node, path);
             }
         }
     }
@@ -311,14 +336,12 @@ impl Collector<'_> {
             return;
         };
         let files = self.storage_for(&first);
-        let is_same = |one: &Path, other: &Path| files.canonical(one) == files.canonical(other);
-        let is_in_place = config.log_dirs().iter().any(|dir| dir.is_absolute() && is_same(dir, &first));
-        for dir in config.log_dirs() {
-            let path =
-                if is_in_place { dir.to_owned() } else { first.with_file_name(dir.file_name().unwrap_or_default()) };
-            if self.is_blank_disk(&path) && node.log_dirs.iter().all(|own| !is_same(&own.path, &path)) {
-                node.log_dirs.extend(LogDir::read(&path, self.options));
-                self.evidence.ignored.retain(|error| error.location().file.as_deref() != Some(&path));
+        let dirs: Vec<PathBuf> = config.log_dirs().into_iter().map(Path::to_owned).collect();
+        let is_in_place = dirs.iter().any(|dir| dir.is_absolute() && files.canonical(dir) == files.canonical(&first));
+        for dir in dirs {
+            let path = if is_in_place { dir } else { first.with_file_name(dir.file_name().unwrap_or_default()) };
+            if self.is_blank_disk(&path) {
+                self.add_disk(node, &path);
             }
         }
     }

@@ -17,7 +17,7 @@ pub(super) struct ArchiveWriter<'a> {
     tar: tar::Builder<GzEncoder<DetachableWriter<'a>>>,
     top_dir: PathBuf,
     time: Timestamp,
-    manifest: Manifest,
+    pub(super) manifest: Manifest,
 }
 
 /// The tar and gzip writers finish their output when they are dropped. After an error that would make a stream look
@@ -48,6 +48,7 @@ impl<'a> ArchiveWriter<'a> {
             created: Rfc3339(time).to_string(),
             masked,
             files: BTreeMap::new(),
+            disk_owners: BTreeMap::new(),
         };
         let gzip = GzBuilder::new().comment(BUNDLE_COMMENT).write(DetachableWriter(Some(out)), Compression::fast());
         Self { tar: tar::Builder::new(gzip), top_dir: top_dir.into(), time, manifest }

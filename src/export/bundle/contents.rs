@@ -27,6 +27,8 @@ pub struct BundleContents {
     /// The path to read for each part, by its absolute place. The places keep their relation in the bundle, so that a
     /// reader assigns disks and configs to the same nodes.
     pub(super) source_path_by_part: BTreeMap<(PartKind, PathBuf), PathBuf>,
+    /// The places of each log directory without an identity, and of the first log directory of its node.
+    pub(super) disk_owners: Vec<[PathBuf; 2]>,
     /// The id of each node, if it is known.
     pub node_ids: Vec<Option<NodeId>>,
     /// How many of the nodes have a `server.properties`.
@@ -91,6 +93,9 @@ impl BundleContents {
         self.node_ids.push(node.id());
         self.masked_input = self.masked_input.take().or_else(|| log.is_masked().then(|| node.path().to_owned()));
         node.log_dirs.iter().for_each(|dir| self.add(PartKind::LogDir, &dir.path));
+        for dir in node.log_dirs.iter().skip(1).filter(|dir| dir.properties().is_none()) {
+            self.disk_owners.push([dir, &node.log_dirs[0]].map(|dir| normalize_path(&dir.path)));
+        }
         match (log.dir(), log.files().first()) {
             (Some(dir), _) => self.add(PartKind::MetadataDir, dir),
             (None, Some(file)) if node.log_dirs.is_empty() => {

@@ -37,6 +37,8 @@ fn sanitize_known_file(path: &Path, bytes: &[u8]) -> Option<String> {
                     .to_string(),
             )
         }
+        // The placeholder alone would be a valid properties file.
+        "meta.properties" if !is_valid_side_file(path, bytes) => Some(property_line("version", REDACTED)),
         _ if !is_valid_side_file(path, bytes) => None,
         "meta.properties" => {
             let properties = parse_properties(&text()).ok()?;
@@ -58,6 +60,8 @@ pub(super) fn mask_server_properties<'a>(properties: impl Iterator<Item = (&'a s
         key.split_once('.')
             .is_some_and(|(first, _)| first.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit()))
             && key.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c))
+            // A line that lacks its `=` has the password in its key.
+            && !key.split("password").skip(1).any(|rest| rest.starts_with(char::is_alphanumeric))
     };
     let lines = properties.filter_map(|(key, value)| {
         let kind = configs::definition(ConfigResourceType::BROKER, key).map(|config| config.kind);
@@ -81,7 +85,8 @@ pub(super) fn mask_server_properties<'a>(properties: impl Iterator<Item = (&'a s
 /// Where something begins that cannot belong to a value: a remark, or a line that a stray backslash has joined to it.
 fn find_comment_start(key: &str, kind: Option<Type>, value: &str) -> Option<usize> {
     let is_word_char = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
-    let may_have_spaces = [".dir", ".dirs", ".location", ".rules", "super.users"].iter().any(|end| key.ends_with(end));
+    let is_path = [".dir", ".dirs", ".location"].iter().any(|end| key.ends_with(end));
+    let may_have_spaces = is_path || key.ends_with(".rules") || key.ends_with("super.users");
     let value = value.trim_end();
     let starts_remark = |&(index, c): &(usize, char)| {
         let (before, after) = (&value[..index], &value[index + c.len_utf8()..]);
@@ -91,6 +96,7 @@ fn find_comment_start(key: &str, kind: Option<Type>, value: &str) -> Option<usiz
             Some(Type::Double | Type::Boolean) => !is_word_char(c),
             _ if c.is_whitespace() => false,
             _ if c == '#' || is_after_space && (c == '!' || c == '/' && after.starts_with('/')) => true,
+            _ if is_after_space && is_path && "(;".contains(c) => true,
             _ if c == '=' => before[before.trim_end_matches(is_word_char).len()..].contains('.'),
             _ => is_after_space && !may_have_spaces && c != ',' && !before.trim_end().ends_with(','),
         }
@@ -128,6 +134,9 @@ mod tests {
             ("broker.rack", "a the password is hunter2", "a #"),
             ("num.io.threads", "8;hunter2", "8#"),
             ("log.dirs", "/my disk ! hunter2", "/my disk #"),
+            ("ssl.keystore.location", "/k.jks ; pw hunter2", "/k.jks #"),
+            ("ssl.keystore.location", "/k.jks (password is hunter2)", "/k.jks #"),
+            ("ssl.key.pasword", "123456", REDACTED),
             ("log.dirs", "/amy.setting=hunter2", "/amy.setting#"),
             ("super.users", "User:CN=a b # password=hunter2", "User:CN=a b #"),
             ("sasl.oauthbearer.token.endpoint.url", "https://user:hunter#2@host", REDACTED),
@@ -136,6 +145,7 @@ mod tests {
             assert_eq!(mask(key, value).as_deref(), Some(kept), "{value}");
         }
         assert_eq!(mask("Summer.leak", "2024"), None);
+        assert_eq!(mask("listener.name.a.ssl.key.passwordHunter2", "="), None);
     }
 
     #[test]
@@ -144,6 +154,8 @@ mod tests {
         let defaults = defaults.filter_map(|config| Some((config.name, config.default_value()?)));
         let others = [
             ("listeners", "A://:9092  , B://:9093 "),
+            ("log.dirs", "/my disk/kafka(1)"),
+            ("password.encoder.iterations", "4096"),
             ("num.io.threads", "${env:THREADS}"),
             ("super.users", "User:CN=John Doe,O=x; User:b"),
             ("my.plugin.threads", "-1"),

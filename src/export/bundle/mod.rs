@@ -25,7 +25,7 @@ use crate::record::schema::Schemas;
 use crate::source::{SourceBuffers, Storage};
 use archive::ArchiveWriter;
 use contents::PartKind;
-use mask_side_files::LEFT_OUT_PLACEHOLDER;
+use mask_side_files::{LEFT_OUT_PLACEHOLDER, mask_server_properties};
 use rayon::prelude::*;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -98,13 +98,17 @@ pub fn write_bundle(
             PartKind::Config => packer.pack_config(path, name)?,
         }
     }
+    for places in &contents.disk_owners {
+        let [disk, owner] = places.each_ref().map(|place| place.strip_prefix(&base).unwrap_or(place).to_string_lossy());
+        packer.archive.manifest.disk_owners.insert(disk.into(), owner.into());
+    }
     packer.archive.finish()?;
     Ok(packer.summary)
 }
 
 /// A `server.properties` as a masked bundle has it.
 pub(crate) fn masked_config(config: &ServerProperties) -> ServerProperties {
-    let text = mask_side_files::mask_server_properties(config.keys().filter_map(|key| Some((key, config.get(key)?))));
+    let text = mask_server_properties(config.entries());
     config.with_content(&String::from_utf8_lossy(&text))
 }
 
@@ -242,7 +246,7 @@ impl Packer<'_> {
         let bytes = if self.options.reveal && (config.node_id().is_some() || !self.storage.is_link(path)) {
             self.storage.head_and_size(path, u64::MAX).map_err(|error| Error::io(error, path))?.0
         } else {
-            mask_side_files::mask_server_properties(config.keys().filter_map(|key| Some((key, config.get(key)?))))
+            mask_server_properties(config.entries())
         };
         Ok(self.archive.add_file(name, self.storage.permissions(path), &bytes)?)
     }

@@ -30,6 +30,7 @@ pub(super) fn is_sensitive_name(name: &str) -> bool {
     let joined = joined.to_lowercase();
     name.contains(char::REPLACEMENT_CHARACTER)
         || SENSITIVE_SUBSTRINGS.iter().any(|token| joined.contains(token))
+        || split_name(name).any(|token| (7..=9).contains(&token.len()) && strsim::osa_distance(token, "password") == 1)
         || split_name(name).any(|token| SENSITIVE_TOKENS.iter().any(|sensitive| token.eq_ignore_ascii_case(sensitive)))
 }
 

@@ -66,6 +66,10 @@ impl ServerProperties {
         self.properties.keys().map(String::as_str)
     }
 
+    pub(crate) fn entries(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.properties.iter().map(|(key, value)| (key.as_str(), value.as_str()))
+    }
+
     pub(crate) fn get(&self, key: &str) -> Option<&str> {
         self.properties.get(key).map(String::as_str)
     }

@@ -70,7 +70,7 @@ impl StaticConfigCheck {
             let node = roles.find(|node| cluster.registered_node(*node).is_some());
             let release = release_for(node.and_then(|node| cluster.registered_node(node)));
             let path = file.path.display().to_string();
-            for (key, value) in file.keys().filter_map(|key| Some((key, file.get(key)?))) {
+            for (key, value) in file.entries() {
                 check.check_config(node, Some(&path), release, key, value);
             }
             check.files.push(path);

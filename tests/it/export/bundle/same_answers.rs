@@ -2,7 +2,7 @@
 
 use super::{pack, unpack};
 use crate::assessed::{assess_all, assess_path, assess_paths, codes};
-use crate::support::{all_cases, case, samples, subdirs};
+use crate::support::{all_cases, case, copy_dir, samples, subdirs};
 use kraftlens::internal::evidence::log_dirs::PartitionSummary;
 use kraftlens::{Action, Assessment, DiagnoseOptions, FileEdit, LogOptions, collect};
 use rayon::prelude::*;
@@ -101,4 +101,36 @@ fn summaries_beside_real_partitions_do_not_count() {
     let answer = assess_path(&data);
     let dir = &answer.cluster.nodes[0].log_dirs[0];
     assert_eq!((dir.partitions.len(), &dir.unexpected_dirs[..]), (1, &["kraftlens-partitions".into()][..]));
+}
+
+#[test]
+fn blank_disk_on_another_mount_stays_with_its_node() {
+    for content in [None, Some("lost+found")] {
+        let temp = tempfile::tempdir().unwrap();
+        let [root, data, blank] = ["node", "node/disk1/kafka", "node/disk2/kafka"].map(|dir| temp.path().join(dir));
+        copy_dir(&case("disks/partition-without-topic-id/data"), &data);
+        std::fs::create_dir_all(blank.join(content.unwrap_or_default())).unwrap();
+        let id = assess_path(&data).cluster.nodes[0].id().unwrap();
+        let config = format!("node.id={id}\nlog.dirs={},{}\n", data.display(), blank.display());
+        std::fs::write(root.join("disk1/server.properties"), config).unwrap();
+        let expected = assess(&root);
+        assert_eq!((expected.len(), expected[0].cluster.nodes.len()), (1, 1), "{content:?}");
+        assert!(codes(&expected[0]).contains(&"no-identity"), "{content:?}");
+        let bundle = pack(&root, &temp.path().join("b.tar.gz"), false);
+        unpack(&bundle, temp.path());
+        for path in [bundle, temp.path().join("b")] {
+            assert_eq!(facts(&assess(&path)), facts(&expected), "{content:?}");
+        }
+    }
+}
+
+#[test]
+fn malformed_identity_stays_malformed() {
+    let temp = tempfile::tempdir().unwrap();
+    let data = temp.path().join("data");
+    copy_dir(&case("disks/partition-without-topic-id/data"), &data);
+    std::fs::write(data.join("meta.properties"), "version=1\nx=\\u12").unwrap();
+    let packed = assess(&pack(&data, &temp.path().join("b.tar.gz"), false));
+    assert!(packed[0].cluster.nodes[0].log_dirs[0].meta_properties.is_err());
+    assert_eq!(facts(&packed), facts(&assess(&data)));
 }
