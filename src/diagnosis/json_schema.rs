@@ -2,7 +2,7 @@
 
 use crate::base::ids::{Timestamp, Uuid};
 use crate::base::problem::{Code, Problem};
-use crate::model::configs::ConfigSource;
+use crate::model::effective_configs::ConfigSource;
 use crate::model::{Fields, Value};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use std::borrow::Cow;

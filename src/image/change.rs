@@ -3,12 +3,12 @@
 //! History, follow mode, growth and the browser all consume this stream. A change holds handles and shared data, so it
 //! is cheap to create. Consumers compare fields themselves if they need to.
 
-use super::objects::cluster::{Broker, Controller};
-use super::objects::configs::{ConfigResource, ResourceConfigs};
-use super::objects::partition::Partition;
-use super::objects::quorum::{EpochLeader, VoterSet};
-use super::objects::quotas::{Quota, QuotaEntity};
-use super::objects::topics::Topic;
+use super::state_machine::cluster::{Broker, Controller};
+use super::state_machine::configs::{ConfigResource, ResourceConfigs};
+use super::state_machine::partition::Partition;
+use super::state_machine::quorum::{EpochLeader, VoterSet};
+use super::state_machine::quotas::{Quota, QuotaEntity};
+use super::state_machine::topics::Topic;
 use crate::base::ids::Uuid;
 use crate::source::RecordRef;
 use std::sync::Arc;

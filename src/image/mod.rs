@@ -1,11 +1,10 @@
-//! The cluster image: the only place that knows what a metadata record does (`apply.rs`).
+//! The cluster image: the only place that knows what a metadata record does (`state_machine`).
 //!
 //! An image is self-contained (`Send + Sync + 'static`): it holds an `Arc` of its log, and 8-byte handles into it
 //! instead of copies. Clones share topics and registrations. It has the parts of Kafka's `MetadataImage`, plus what
 //! Kafka keeps elsewhere or not at all: the quorum, the ZooKeeper migration, decommissioned controllers, static configs
 //! and transactions.
 
-mod apply;
 mod change;
 mod checks;
 mod conflict;
@@ -13,10 +12,10 @@ mod decoded;
 pub(crate) mod entity_names;
 mod live;
 mod loader;
-mod objects;
 mod progress;
 mod record_resolver;
 mod retired_records;
+mod state_machine;
 mod timeline;
 
 pub use change::Change;
@@ -25,29 +24,29 @@ pub(crate) use decoded::{DecodedRecord, parse_error_defect, type_name, unknown_t
 pub use live::{LiveState, LiveUpdate};
 pub(crate) use loader::observer::EventFilter;
 pub use loader::observer::{NoObserver, Observer};
-pub use objects::broker_lists::BrokerList;
-pub use objects::cluster::{Broker, Cluster, Controller};
-pub(crate) use objects::cluster::{BrokerState, BrokerView, Decommission};
-pub(crate) use objects::configs::{ConfigResource, Configs};
-pub(crate) use objects::features::KRAFT_VERSION;
-pub use objects::features::{Features, METADATA_VERSION};
-pub(crate) use objects::partition::Directories;
-pub use objects::partition::{Partition, PartitionView};
-pub use objects::partition_counts::PartitionCounts;
-pub(crate) use objects::quorum::{EpochLeader, QuorumKind};
-pub use objects::quorum::{Quorum, Voter, VoterSet};
-pub(crate) use objects::quotas::{Quota, QuotaEntity, Quotas};
-pub(crate) use objects::record_map::RecordMap;
-pub(crate) use objects::static_configs::StaticConfigs;
-pub use objects::topics::{Topic, Topics};
 pub(crate) use record_resolver::RecordResolver;
+pub use state_machine::broker_lists::BrokerList;
+pub use state_machine::cluster::{Broker, Cluster, Controller};
+pub(crate) use state_machine::cluster::{BrokerState, BrokerView, Decommission};
+pub(crate) use state_machine::configs::{ConfigResource, Configs};
+pub(crate) use state_machine::features::KRAFT_VERSION;
+pub use state_machine::features::{Features, METADATA_VERSION};
+pub(crate) use state_machine::partition::Directories;
+pub use state_machine::partition::{Partition, PartitionView};
+pub use state_machine::partition_counts::PartitionCounts;
+pub(crate) use state_machine::quorum::{EpochLeader, QuorumKind};
+pub use state_machine::quorum::{Quorum, Voter, VoterSet};
+pub(crate) use state_machine::quotas::{Quota, QuotaEntity, Quotas};
+pub(crate) use state_machine::record_map::RecordMap;
+pub(crate) use state_machine::static_configs::StaticConfigs;
+pub use state_machine::topics::{Topic, Topics};
 
 pub(crate) use loader::state::ReplayPass;
 pub use loader::state::State;
 pub use loader::tally::TypeTally;
 pub(crate) use loader::transactions::Replay;
-pub(crate) use objects::transaction::{Transaction, TransactionEnd};
 pub use progress::Progress;
+pub(crate) use state_machine::transaction::{Transaction, TransactionEnd};
 pub use timeline::{StepSize, Timeline, TimelinePoint};
 
 use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};

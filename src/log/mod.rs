@@ -10,9 +10,9 @@ mod checks;
 mod damage;
 mod directory;
 mod file;
+mod file_selection;
 mod follow;
 mod moment;
-mod open;
 mod record_at_location;
 mod reencoded;
 pub mod writer;
@@ -44,10 +44,10 @@ pub(crate) use directory::side_files::{
 pub use directory::side_files::{MetaProperties, PartitionMetadata};
 pub(crate) use file::{BACKUP_DIR_PREFIX, MASKED_MARKER_FILE, METADATA_DIR, file_name, parse_log_file_offset};
 pub use file::{FileKind, LogFile};
+pub(crate) use file_selection::scan_file;
 pub use follow::Divergence;
 pub(crate) use follow::{LogFollower, LogUpdate};
 pub use moment::Moment;
-pub(crate) use open::scan_file;
 
 use crate::base::error::Result;
 use crate::base::ids::{Offset, Position};

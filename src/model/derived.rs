@@ -7,7 +7,7 @@ use crate::image::State;
 use crate::kafka::codes::{AclPatternType, AclResourceType};
 use crate::log::{BaseSnapshot, ServerProperties};
 use crate::model::availability::MinIsr;
-use crate::model::configs::BrokerConfigs;
+use crate::model::effective_configs::BrokerConfigs;
 use crate::model::nodes::{ControllerLifecycle, NodeHistory};
 use crate::record::MetadataRecord;
 use std::collections::{HashMap, HashSet};

@@ -1,6 +1,6 @@
 //! Finds objects in a state: one by its id, or all ids of a kind.
 
-use super::configs::{BrokerConfigs, ConfigAgreement};
+use super::effective_configs::{BrokerConfigs, ConfigAgreement};
 use super::{Id, Kind, Object, ObjectData, SideFile};
 use crate::base::ids::NodeId;
 use crate::image::{Image, KRAFT_VERSION, METADATA_VERSION, State};

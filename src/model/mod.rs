@@ -5,8 +5,8 @@
 
 pub mod availability;
 mod changed_objects;
-pub mod configs;
 mod derived;
+pub mod effective_configs;
 mod fields;
 mod id;
 mod kind;

@@ -8,7 +8,7 @@ use crate::cli::output::console::Console;
 use crate::diagnosis::{PointInTime, rule_runner};
 use crate::evidence::CopyIdentity;
 use crate::model::Id;
-use crate::model::configs::{ConfigSource, EffectiveConfigs};
+use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
 use crate::predict::outage::{Component, FailedComponents, Impact, Outage};
 use crate::render::formats::json;
 use crate::render::formats::rows::{RowFormat, RowWriter};

@@ -6,7 +6,7 @@ use crate::base::problem::{Code, Fix, Problem, Severity};
 use crate::evidence::log_dirs::{LogDir, PartitionDir, PartitionSummary};
 use crate::evidence::{Cluster, Node};
 use crate::image::Image;
-use crate::model::configs::EffectiveConfigs;
+use crate::model::effective_configs::EffectiveConfigs;
 use crate::predict::partition_dirs::{DirClass, ReplicaInventory};
 use itertools::Itertools as _;
 use std::ops::Range;

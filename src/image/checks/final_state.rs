@@ -8,7 +8,7 @@ use crate::base::sort::sorted_by_key;
 use crate::base::text::{Quoted, counted};
 use crate::image::Image;
 use crate::image::conflict::record_location;
-use crate::image::objects::transaction::Transaction;
+use crate::image::state_machine::transaction::Transaction;
 use crate::kafka::levels;
 use crate::log::Log;
 use crate::source::RecordRef;

@@ -3,7 +3,7 @@
 use crate::base::problem::{Code, Defect, Defects};
 use crate::base::text::join_and;
 use crate::image::conflict::record_location;
-use crate::image::objects::partition::Directories;
+use crate::image::state_machine::partition::Directories;
 use crate::image::{Image, Partition};
 use crate::kafka::levels::{self, MetadataVersionText};
 use crate::log::Log;

@@ -3,8 +3,8 @@
 use crate::base::ids::Uuid;
 use crate::base::problem::Defect;
 use crate::image::change::Change;
-use crate::image::objects::partition::Partition;
-use crate::image::objects::transaction::Transaction;
+use crate::image::state_machine::partition::Partition;
+use crate::image::state_machine::transaction::Transaction;
 use crate::log::Batch;
 use crate::source::RecordRef;
 

@@ -4,8 +4,8 @@
 
 use super::tally::TypeTally;
 use crate::base::ids::{Offset, Uuid};
-use crate::image::objects::partition::Partition;
-use crate::image::objects::partition_counts::PartitionCounts;
+use crate::image::state_machine::partition::Partition;
+use crate::image::state_machine::partition_counts::PartitionCounts;
 use crate::log::{Batch, Log, Record, RecordError, Records};
 use crate::record::{self, Frame, PartitionChangeRecord, PartitionRecord};
 use crate::source::RecordRef;

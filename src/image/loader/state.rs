@@ -7,7 +7,7 @@ use super::transactions::Replay;
 use super::unapplied::UnappliedRecords;
 use crate::base::problem::{Code, Defects, Problem, Problems};
 use crate::image::checks::{defect_refinement, final_state};
-use crate::image::objects::transaction::{Transaction, TransactionEnd};
+use crate::image::state_machine::transaction::{Transaction, TransactionEnd};
 use crate::image::{Change, Image, Progress, Provenance};
 use crate::log::Log;
 use crate::record::ParsedRecord;

@@ -2,7 +2,7 @@
 
 use crate::image::{Image, Partition, Topic};
 use crate::kafka::codes::ConfigResourceType;
-use crate::model::configs::{ConfigSource, EffectiveConfigs, topic_config_override};
+use crate::model::effective_configs::{ConfigSource, EffectiveConfigs, topic_config_override};
 use rayon::prelude::*;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;

@@ -2,7 +2,7 @@
 
 use crate::image::{Image, Topic};
 use crate::kafka::levels::METADATA_VERSION;
-use crate::model::configs::{ConfigSource, EffectiveConfigs, topic_config_override};
+use crate::model::effective_configs::{ConfigSource, EffectiveConfigs, topic_config_override};
 
 /// The config key, which is the same for topics and brokers.
 const UNCLEAN_ELECTION_KEY: &str = "unclean.leader.election.enable";

@@ -5,7 +5,7 @@ use crate::image::{ConfigResource, QuotaEntity};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Config};
 use crate::kafka::secrets;
-use crate::model::configs::{ConfigAgreement, ConfigLayer, ConfigSource, KeyComparison, Setting, ValueGroup};
+use crate::model::effective_configs::{ConfigAgreement, ConfigLayer, ConfigSource, KeyComparison, Setting, ValueGroup};
 use crate::model::{DerivedState, Id, Object, ObjectData, ValueSink, quota_entity_name};
 use crate::record::MetadataRecord;
 use std::borrow::Cow;

@@ -3,7 +3,7 @@
 use super::{Field, FieldType as T};
 use crate::image::{BrokerList, ConfigResource, Partition, Topic};
 use crate::kafka::codes::{ConfigResourceType, MirrorState};
-use crate::model::configs::ConfigSource;
+use crate::model::effective_configs::ConfigSource;
 use crate::model::{DerivedState, Object, ObjectData, ValueSink};
 use std::borrow::Cow;
 

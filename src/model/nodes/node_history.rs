@@ -6,7 +6,7 @@ use crate::base::text::{Utc, named};
 use crate::image::{Change, EventFilter, Image, Observer, RecordResolver, ReplayPass};
 use crate::kafka::levels::METADATA_VERSION;
 use crate::log::{BaseSnapshot, Log, Origin};
-use crate::model::configs::Setting;
+use crate::model::effective_configs::Setting;
 use crate::record::RegisterControllerRecord;
 use crate::source::RecordRef;
 use serde::Serialize;

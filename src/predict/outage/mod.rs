@@ -11,7 +11,7 @@ pub use component::{Component, FailedComponents};
 use crate::image::{Image, Partition, PartitionView, Topic};
 use crate::kafka::features::ELR_VERSION;
 use crate::model::availability::{LeaderCandidates, MinIsr, ReplicaSet, UncleanElectionPolicy};
-use crate::model::configs::{ConfigSource, EffectiveConfigs};
+use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
 use serde::Serialize;
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};

@@ -4,7 +4,7 @@ use crate::evidence::log_dirs::LogDir;
 use crate::image::{Image, PartitionView, Topic};
 use crate::kafka::features::ELR_VERSION;
 use crate::model::availability::UncleanElectionPolicy;
-use crate::model::configs::EffectiveConfigs;
+use crate::model::effective_configs::EffectiveConfigs;
 use crate::record::Array;
 
 /// What happens to the records of a missing replica. The lists contain broker ids.

@@ -10,7 +10,7 @@ use crate::kafka::levels;
 use crate::kafka::releases::Release;
 use crate::kafka::secrets::{REDACTED, is_secret_static_config};
 use crate::log::ServerProperties;
-use crate::model::configs::BrokerConfigs;
+use crate::model::effective_configs::BrokerConfigs;
 use serde::Serialize;
 
 /// The result of checking static configs.

@@ -4,6 +4,5 @@ pub(crate) mod color;
 pub(crate) mod csv;
 pub(crate) mod json;
 pub(crate) mod parallel;
-pub(crate) mod records;
 pub(crate) mod rows;
 pub(crate) mod table;

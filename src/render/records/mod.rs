@@ -3,6 +3,7 @@
 pub(crate) mod byte_fields;
 mod decoded_record;
 mod fields;
+pub(crate) mod formats;
 mod line;
 pub(crate) mod redaction;
 #[cfg(test)]

@@ -13,7 +13,9 @@ use crate::base::text::{counted, join_and};
 use crate::image::ConfigResource;
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::Id;
-use crate::model::configs::{BrokerConfigs, ConfigAgreement, ConfigLayer, ConfigSource, KeyComparison, Setting};
+use crate::model::effective_configs::{
+    BrokerConfigs, ConfigAgreement, ConfigLayer, ConfigSource, KeyComparison, Setting,
+};
 use crate::model::nodes::{EventTime, NodeHistory};
 use crate::query::tree::Node;
 use crate::render::{self, Page, Tone};

@@ -17,7 +17,7 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Scope};
 use crate::kafka::secrets::{REDACTED, is_secret_config};
 use crate::model::Id;
-use crate::model::configs::{ConfigSource, EffectiveConfigs, Setting};
+use crate::model::effective_configs::{ConfigSource, EffectiveConfigs, Setting};
 use crate::query::tree::Node;
 use crate::render::{self, Page};
 use crate::tui::data::context::Context;

@@ -4,7 +4,7 @@ use super::{Case, contains_all, input};
 use crate::cli::{arg, kraftlens};
 use kraftlens::internal::base::problem::{Code, Severity};
 use kraftlens::internal::model::availability::MinIsr;
-use kraftlens::internal::model::configs::ConfigSource;
+use kraftlens::internal::model::effective_configs::ConfigSource;
 use serde_json::{Value, json};
 
 #[test]

@@ -256,7 +256,7 @@ fn controller_without_meta_properties_is_not_ready() {
 /// orders-3 had an unclean election, and only broker 5 can be elected for orders-2.
 #[test]
 fn advice_is_not_contradictory() {
-    use kraftlens::internal::model::configs::EffectiveConfigs;
+    use kraftlens::internal::model::effective_configs::EffectiveConfigs;
     use kraftlens::internal::predict::outage::Outage;
     let log = open(&case("partitions/offline"));
     let fix = &assess_log(Arc::clone(&log)).diagnosis.causes[0].problem.fixes[0];

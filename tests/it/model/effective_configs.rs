@@ -5,11 +5,11 @@ use crate::support::project;
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::{Log, LogOptions, ServerProperties};
 use kraftlens::internal::model::availability::MinIsr;
-use kraftlens::internal::model::configs::{ConfigSource as S, EffectiveConfigs};
+use kraftlens::internal::model::effective_configs::{ConfigSource as S, EffectiveConfigs};
 use std::sync::Arc;
 
 /// Where a config is set and what for, the strongest first.
-fn sources(settings: Vec<kraftlens::internal::model::configs::Setting>) -> Vec<(S, Option<String>)> {
+fn sources(settings: Vec<kraftlens::internal::model::effective_configs::Setting>) -> Vec<(S, Option<String>)> {
     settings.into_iter().map(|s| (s.source, s.value)).collect()
 }
 

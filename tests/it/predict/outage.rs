@@ -8,7 +8,7 @@ use crate::support::{has_facts, samples};
 use kraftlens::internal::base::ids::{Offset, Uuid};
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::{Log, LogOptions, Moment};
-use kraftlens::internal::model::configs::EffectiveConfigs;
+use kraftlens::internal::model::effective_configs::EffectiveConfigs;
 use kraftlens::internal::predict::outage::{Component, FailedComponents, Impact, Outage};
 use kraftlens::internal::record::RecordBuilder;
 use std::sync::Arc;

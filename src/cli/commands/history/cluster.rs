@@ -14,8 +14,8 @@ use crate::history::{
 use crate::image::{LiveUpdate, ReplayPass};
 use crate::log::{BaseSnapshot, Batch, Log, Moment};
 use crate::model::Selector;
-use crate::render::formats::records::formatter::describe_divergence;
 use crate::render::formats::rows::RowFormat;
+use crate::render::records::formats::formatter::describe_divergence;
 use crate::render::{Page, Tone};
 use std::sync::Arc;
 

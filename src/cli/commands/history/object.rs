@@ -12,8 +12,8 @@ use crate::history::{HistoryOptions, ObjectEvent, ObjectEventKind, ObjectHistory
 use crate::image::LiveUpdate;
 use crate::log::{BaseSnapshot, FileKind, Log};
 use crate::model::{Id, Kind, Selector, Value, suggest_selectors};
-use crate::render::formats::records::formatter::describe_divergence;
 use crate::render::formats::rows::{RowFormat, RowWriter};
+use crate::render::records::formats::formatter::describe_divergence;
 use crate::render::{Page, Tone, UNKNOWN_DELETER_NOTE, event_summary, event_tone};
 use std::collections::HashSet;
 use std::io::{self, Write};

@@ -5,8 +5,8 @@ use crate::cli::exit_status::Failure;
 use crate::cli::follow::FollowSession;
 use crate::image::{LiveUpdate, NoObserver};
 use crate::model::TopicNames;
-use crate::render::formats::records::filter::RecordFilter;
-use crate::render::formats::records::walk::{Printer, RecordWalker};
+use crate::render::records::formats::filter::RecordFilter;
+use crate::render::records::formats::walk::{Printer, RecordWalker};
 use crate::render::records::transactions::Transactions;
 use std::sync::Arc;
 

@@ -16,7 +16,7 @@ use crate::kafka::secrets::{REDACTED, is_secret_config, is_secret_static_config}
 use crate::log::{Log, QuorumState, ServerProperties};
 use crate::model::Id;
 use crate::model::availability::{MinIsr, UncleanElectionPolicy};
-use crate::model::configs::{BrokerConfigs, EffectiveConfigs};
+use crate::model::effective_configs::{BrokerConfigs, EffectiveConfigs};
 use crate::model::nodes::{EventTime, admin_endpoints};
 use crate::predict::upgrade::{ClusterFeatures, ClusterOverrides};
 use crate::source::RecordRef;

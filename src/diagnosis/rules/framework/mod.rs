@@ -39,7 +39,7 @@ pub(crate) use crate::kafka::features::{ELR_VERSION, KRAFT_VERSION};
 pub(crate) use crate::kafka::levels::{self, CONTROLLER_UNREGISTRATION, METADATA_VERSION, MetadataVersionText};
 pub(crate) use crate::model::Id;
 pub(crate) use crate::model::availability::ReplicaSet;
-pub(crate) use crate::model::configs::ConfigSource;
+pub(crate) use crate::model::effective_configs::ConfigSource;
 pub(crate) use crate::record::MetadataRecord;
 pub(crate) use crate::source::RecordRef;
 pub(crate) use itertools::Itertools as _;

@@ -4,7 +4,7 @@ use super::{Context, DirectoryStatus, PartitionName};
 use crate::image::{BrokerState, Partition, PartitionView, Topic};
 use crate::kafka::levels;
 use crate::model::availability::{LeaderCandidates, ReplicaSet};
-use crate::model::configs::ConfigSource;
+use crate::model::effective_configs::ConfigSource;
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,6 +1,6 @@
 use super::static_config_drift::differing_keys;
 use crate::diagnosis::rules::framework::*;
-use crate::model::configs::ConfigValue;
+use crate::model::effective_configs::ConfigValue;
 
 pub(crate) const RULE: Rule = rule!("static-config-by-release", Severity::Info, Check::State(check), {
     title: "Static configs that differ between Kafka releases",

@@ -2,7 +2,7 @@ use super::client_push_policy::{PUSH_POLICY_KEY, PUSH_SIZE_KEY, format_others_ha
 use crate::base::sort::sort_by_key;
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::secrets::is_secret_static_config;
-use crate::model::configs::{ConfigAgreement, KeyComparison, ValueGroup};
+use crate::model::effective_configs::{ConfigAgreement, KeyComparison, ValueGroup};
 use std::cmp::Reverse;
 
 pub(crate) const RULE: Rule = rule!("static-config-drift", Severity::Warning, Check::State(check), {

@@ -7,7 +7,7 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Config};
 use crate::kafka::secrets::{REDACTED, is_secret_static_config};
 use crate::log::ServerProperties;
-use crate::model::configs::{ConfigSource, EffectiveConfigs, Setting};
+use crate::model::effective_configs::{ConfigSource, EffectiveConfigs, Setting};
 use itertools::Itertools;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,5 +1,6 @@
 //! The parts of an image, each with the code that applies its records.
 
+pub(crate) mod apply;
 pub(crate) mod broker_lists;
 pub(crate) mod cluster;
 pub(crate) mod configs;

@@ -1,9 +1,9 @@
 //! Which value of a config is in effect, and where brokers differ.
 
 mod broker_configs;
-mod effective_configs;
 mod invalid_topic_configs;
+mod resolution;
 
 pub(crate) use broker_configs::{BrokerConfigs, ConfigAgreement, ConfigLayer, ConfigValue, KeyComparison, ValueGroup};
-pub(super) use effective_configs::topic_config_override;
-pub use effective_configs::{ConfigSource, EffectiveConfigs, Setting};
+pub(super) use resolution::topic_config_override;
+pub use resolution::{ConfigSource, EffectiveConfigs, Setting};
