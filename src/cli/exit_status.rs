@@ -37,9 +37,8 @@ impl Outcome {
         Self { is_negative_verdict: negative, is_unanswered, ..Self::new(defects) }
     }
 
-    /// Not answered.
-    pub(crate) fn unanswered() -> Self {
-        Self { is_unanswered: true, ..Self::default() }
+    pub(crate) fn unanswered_if(is_unanswered: bool) -> Self {
+        Self { is_unanswered, ..Self::default() }
     }
 }
 

@@ -5,20 +5,18 @@
 //! set. Open the log with [`crate::log::BaseSnapshot::EarliestWithDeleted`] for the longest history. Records that had
 //! no effect, later snapshots and missing offsets are also events.
 
-pub mod activity;
 mod cluster;
-mod cluster_event;
-mod describe;
-mod fold;
+mod events;
 mod last_healthy;
+pub mod log_activity;
 mod log_events;
 mod object;
 mod object_event;
-mod recorder;
 
 pub(crate) use cluster::{BrokerPhase, Interval};
 pub use cluster::{ClusterHistory, HistoryOptions, IntervalKind};
-pub(crate) use cluster_event::{
+pub(crate) use events::HistoryRecorder;
+pub(crate) use events::event::{
     BrokerChange, ClusterEvent, ClusterEventKind, ControllerChange, Elapsed, LogPoint, PartitionEffects, ReleaseChange,
     TopicChange,
 };
@@ -28,7 +26,6 @@ pub use object::ObjectHistory;
 pub(crate) use object::record_type_name;
 pub use object_event::ObjectEvent;
 pub(crate) use object_event::ObjectEventKind;
-pub(crate) use recorder::HistoryRecorder;
 
 use crate::base::ids::{Offset, Timestamp};
 use crate::log::Moment;

@@ -276,6 +276,19 @@ pub(crate) fn level_writes_record(number: i16, api_key: i16, version: i16) -> bo
     first_level_writing(api_key, version).is_none_or(|first| first.level <= number)
 }
 
+/// The release whose highest metadata.version is `max`.
+pub(crate) fn infer_release(max: i16) -> Option<String> {
+    if let Some((release, _)) = releases().find(|(_, latest)| *latest == max) {
+        return Some(release.to_string());
+    }
+    // No release ends at this level: it is a development build, or unstable versions are enabled.
+    let (level, first) = (level(max)?, first_release_knowing(max)?.to_string());
+    Some(match level.name.split_once("-IV") {
+        Some((level_release, _)) if level_release != first => format!("{first} unstable or {level_release}"),
+        _ => first,
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -15,7 +15,6 @@ pub mod nodes;
 mod object;
 mod selector;
 mod side_file;
-mod subject;
 mod value;
 
 pub(crate) use changed_objects::{ObjectChange, for_each_change};
@@ -34,9 +33,9 @@ pub(crate) use lookup::{find_data, find_data_in_image, ids_in_image, static_conf
 pub use object::Object;
 pub(crate) use object::ObjectData;
 pub use selector::Selector;
+pub(crate) use selector::subject::{ObjectKey, RecordSubject, TopicNames};
 pub(crate) use selector::{SELECTOR_HELP, selected_paths, suggest_selectors};
 pub(crate) use side_file::SideFile;
-pub(crate) use subject::{ObjectKey, RecordSubject, TopicNames};
 pub use value::Value;
 pub(crate) use value::writer::{ValueFormat, ValueWriter};
 pub(crate) use value::{Fields, NamedValue, ValueSink, WriteValue, format_version_range, reserved_directory_name};

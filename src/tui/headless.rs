@@ -3,7 +3,6 @@
 use super::app::{Action, LoadingState, Mode, Model};
 use super::data::context::{LoadedState, Settings};
 use super::data::inputs::ReadOptions;
-use super::layout::content_area;
 use super::task::{Executor, TaskProgress};
 use super::theme::Theme;
 use super::{Event, frame};
@@ -11,6 +10,7 @@ use crate::base::error::Result;
 use crate::image::State;
 use crate::query::tree::Secrets;
 use crate::tui::app::keymap::{BINDINGS, Command, Key};
+use crate::tui::frame::layout::content_area;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::{Buffer, Cell};

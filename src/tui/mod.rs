@@ -9,7 +9,6 @@ mod data;
 mod detail;
 mod frame;
 mod headless;
-mod layout;
 mod task;
 mod terminal;
 mod theme;

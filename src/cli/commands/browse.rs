@@ -49,7 +49,7 @@ pub(crate) fn run(args: BrowseArgs, global: &GlobalArgs, console: &mut Console<'
             };
             console.out.flush()?;
             signal_hook::low_level::emulate_default_handler(signal)?;
-            Ok(Outcome::unanswered())
+            Ok(Outcome::unanswered_if(true))
         }
         Err(tui::BrowseError::Load(error)) => Err(Failure::Error(error)),
         Err(tui::BrowseError::Terminal(error)) => Err(Failure::Write(error)),

@@ -6,7 +6,7 @@ use crate::base::text::{ByteSize, HumanDuration, Thousands, Utc, counted};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::{Console, Tone};
-use crate::history::activity::{
+use crate::history::log_activity::{
     ControllerGap, Flapping, LeaderElection, LogActivity, LogSpan, NodeProcess, RecordType, SnapshotInfo, TimeBucket,
 };
 use crate::image::TypeTally;

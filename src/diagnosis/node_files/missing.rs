@@ -12,14 +12,14 @@ use std::path::Path;
 /// Reports replicas without a directory, unless the partitions were simply left out of this copy.
 pub(super) fn check_missing_replicas(
     node: &Node,
-    report: &ReplicaInventory,
+    inventory: &ReplicaInventory,
     registered: &[Uuid],
     problems: &mut Problems,
 ) {
     let (dirs, Some(id)) = (&node.log_dirs, node.id()) else { return };
     let is_used = |dir: &LogDir| node.log.storage().is_file(&dir.path.join(".lock"));
     if dirs.iter().all(|dir| dir.partitions.is_empty()) {
-        if report.missing.iter().any(|replica| replica.is_in_offset_checkpoints) {
+        if inventory.missing.iter().any(|replica| replica.is_in_offset_checkpoints) {
             let summary = format!("all partition directories of broker {id} are missing");
             let fix = Fix::new("unless they were left out of this copy, restore them before the broker starts");
             let problem = Problem::new(Code::MissingReplica, Location::file(node.path()), summary);
@@ -27,7 +27,7 @@ pub(super) fn check_missing_replicas(
         } else if node.log.dir().is_none() && (node.config.is_some() || dirs.iter().any(is_used)) {
             // Nobody collects evidence and leaves out the metadata log too: this disk was wiped, or is not mounted.
             if !problems.counts().any(|(code, ..)| code == Code::MissingLogDir) {
-                report_missing(id, &report.missing, problems);
+                report_missing(id, &inventory.missing, problems);
             }
         } else if node.log.dir().is_some() && node.has_records() {
             problems.retain_codes(|code| code != Code::MissingLogDir);
@@ -38,8 +38,10 @@ pub(super) fn check_missing_replicas(
     let dir_with = |id: Uuid| dirs.iter().find(|dir| dir.directory_id() == Some(id));
     let are_all_here = !registered.is_empty() && registered.iter().all(|id| dir_with(*id).is_some());
     let belongs_here = |id: Uuid| dir_with(id).map_or(are_all_here, |dir: &LogDir| !dir.partitions.is_empty());
-    let (lost, elsewhere): (Vec<_>, Vec<_>) =
-        report.missing.iter().partition(|replica| belongs_here(replica.directory) || replica.is_in_offset_checkpoints);
+    let (lost, elsewhere): (Vec<_>, Vec<_>) = inventory
+        .missing
+        .iter()
+        .partition(|replica| belongs_here(replica.directory) || replica.is_in_offset_checkpoints);
     report_missing(id, lost, problems);
     if !elsewhere.is_empty() {
         let summary = format!("some replicas of broker {id} are not here; it may have more log directories");

@@ -20,7 +20,7 @@ use crate::base::ids::{NodeId, Timestamp, Uuid};
 use crate::base::problem::{Code, ConsequenceKind, Defect, Fix, Problem, Problems, Severity};
 use crate::base::sort::sort_by_key;
 use crate::evidence::checks::check_epochs;
-use crate::history::activity::Shutdown;
+use crate::history::log_activity::Shutdown;
 use crate::image::{Change, EventFilter, Observer, Progress, ReplayPass, State};
 use crate::log::{BaseSnapshot, Log};
 use crate::source::RecordRef;

@@ -21,7 +21,7 @@ const FEATURE_RANGES: Field =
         .read(write_features);
 
 const RELEASE: Field = Field::text("release", "Kafka release, inferred from the supported metadata.version range")
-    .compute(|o, to| to.put(metadata_version_range(o).and_then(|(_, max)| infer_release(max))));
+    .compute(|o, to| to.put(metadata_version_range(o).and_then(|(_, max)| levels::infer_release(max))));
 
 const METADATA_VERSION_MIN: Field = Field::number("metadataVersionMin", "level", "lowest metadata.version it supports")
     .compute(|o, to| to.put(metadata_version_range(o).map(|(min, _)| min)));
@@ -172,17 +172,4 @@ fn write_features(object: &Object<'_>, to: &mut dyn ValueSink) {
 /// The levels of metadata.version that a node supports.
 fn metadata_version_range(object: &Object<'_>) -> Option<(i16, i16)> {
     object.feature_ranges().into_iter().find(|(name, ..)| *name == *METADATA_VERSION).map(|(_, min, max)| (min, max))
-}
-
-/// The release whose highest metadata.version is `max`.
-fn infer_release(max: i16) -> Option<String> {
-    if let Some((release, _)) = levels::releases().find(|(_, latest)| *latest == max) {
-        return Some(release.to_string());
-    }
-    // No release ends at this level: it is a development build, or unstable versions are enabled.
-    let (level, first) = (levels::level(max)?, levels::first_release_knowing(max)?.to_string());
-    Some(match level.name.split_once("-IV") {
-        Some((level_release, _)) if level_release != first => format!("{first} unstable or {level_release}"),
-        _ => first,
-    })
 }

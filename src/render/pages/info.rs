@@ -8,7 +8,7 @@ use crate::base::text::{Thousands, counted, join_and, join_with_noun, sentence};
 use crate::diagnosis::{Situation, format_voters};
 use crate::evidence::log_dirs::is_controller;
 use crate::evidence::{ClusterRelation, IdCollision, Node, short_path};
-use crate::history::activity::StopKind;
+use crate::history::log_activity::StopKind;
 use crate::image::{Image, State};
 use crate::plan::Assessment;
 use crate::query::tree::metadata_version_name;

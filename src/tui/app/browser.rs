@@ -13,7 +13,7 @@ use crate::tui::data::event_history::EventHistory;
 use crate::tui::data::log_position::MarkedState;
 use crate::tui::data::time_travel::{Destination, StateUpdate, TimeTravel};
 use crate::tui::detail::{DetailPane, Section};
-use crate::tui::layout::{Layout, LayoutRequest, content_area};
+use crate::tui::frame::layout::{Layout, LayoutRequest, content_area};
 use crate::tui::task::{Task, take_result};
 use crate::tui::views::records::{is_at_offset, record_at_or_after};
 use crate::tui::views::table::TableView;

@@ -4,7 +4,7 @@ use crate::base::text::{display_width, escape, truncate_start};
 use crate::tui::app::browser::Browser;
 use crate::tui::app::keymap::{Command, non_typing_binding};
 use crate::tui::app::{Mode, Model};
-use crate::tui::layout::Layout;
+use crate::tui::frame::layout::Layout;
 use crate::tui::theme;
 use crate::tui::widgets::canvas::LineWriter;
 use ratatui::buffer::Buffer;

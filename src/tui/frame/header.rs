@@ -12,7 +12,7 @@ use crate::log::TrustMode;
 use crate::tui::app::browser::Browser;
 use crate::tui::data::context::Context;
 use crate::tui::file_name;
-use crate::tui::layout::Layout;
+use crate::tui::frame::layout::Layout;
 use crate::tui::theme::{self, Status};
 use crate::tui::views::{SCREENS, ScreenId, TAB_COUNT, round_duration};
 use crate::tui::widgets::canvas::LineWriter;
@@ -128,7 +128,7 @@ pub(crate) fn tab_at(current: ScreenId, width: u16, column: u16) -> Option<Scree
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::tui::layout::MIN_WIDTH;
+    use crate::tui::frame::layout::MIN_WIDTH;
 
     /// Whatever the width, each main view can be seen and clicked; at 80 columns all have their names.
     #[test]

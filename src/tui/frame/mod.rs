@@ -3,17 +3,18 @@
 pub(super) mod footer;
 pub(super) mod header;
 pub(super) mod help;
+pub(crate) mod layout;
 mod loading;
 pub(super) mod time_bar;
 
 use super::app::browser::Browser;
 use super::app::{Focus, Mode, Model};
 use super::data::context::Context;
-use super::layout::{Layout, MIN_HEIGHT, MIN_WIDTH, content_area};
 use super::theme::{self, PaneFocus, Theme};
 use super::views::View;
 use super::widgets::canvas::{Canvas, LineWriter};
 use crate::base::text::{display_width, truncate_end, truncate_start};
+use crate::tui::frame::layout::{Layout, MIN_HEIGHT, MIN_WIDTH, content_area};
 use ratatui::Frame;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Margin, Rect};

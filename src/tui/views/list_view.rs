@@ -6,7 +6,7 @@ use crate::query::tree::Node;
 use crate::render::Page;
 use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
-use crate::tui::layout::DetailPlacement;
+use crate::tui::frame::layout::DetailPlacement;
 use crate::tui::task::{Task, TaskProgress, take_result};
 use crate::tui::theme::Status;
 use crate::tui::widgets::canvas::Canvas;

@@ -20,7 +20,6 @@ mod timeline;
 mod tree;
 
 use super::data::context::Context;
-use super::layout::DetailPlacement;
 use super::widgets::canvas::Canvas;
 use super::widgets::cursor::ListCursor;
 use super::widgets::matcher::Matcher;
@@ -31,6 +30,7 @@ use crate::query::tree::Node;
 use crate::render::Page;
 use crate::source::RecordRef;
 use crate::tui::app::keymap::Command;
+use crate::tui::frame::layout::DetailPlacement;
 use std::path::PathBuf;
 use std::sync::Arc;
 use table::TableView;

@@ -3,7 +3,7 @@
 use crate::support::builder::LogBuilder;
 use crate::support::{project, samples};
 use kraftlens::internal::base::ids::{Offset, Timestamp, Uuid};
-use kraftlens::internal::history::activity::{LogActivity, NodeRole, RecordType};
+use kraftlens::internal::history::log_activity::{LogActivity, NodeRole, RecordType};
 use kraftlens::internal::log::{Log, LogOptions};
 use kraftlens::internal::record::{Fields, RecordBuilder, record};
 use std::path::Path;
@@ -120,7 +120,7 @@ fn buckets_and_types_add_up_to_log_size() {
         let growth = LogActivity::from_log(&log);
         let files = log.segments().iter().map(|file| file.size);
         assert_eq!(growth.bytes(), files.sum::<u64>(), "{sample}");
-        let sum_buckets = |value: fn(&kraftlens::internal::history::activity::TimeBucket) -> u64| {
+        let sum_buckets = |value: fn(&kraftlens::internal::history::log_activity::TimeBucket) -> u64| {
             growth.buckets.iter().map(value).sum::<u64>()
         };
         assert_eq!(sum_buckets(|step| step.bytes()), growth.bytes(), "{sample}");

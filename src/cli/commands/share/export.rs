@@ -84,7 +84,7 @@ pub(crate) fn run(args: &ExportArgs, global: &GlobalArgs, console: &mut Console<
         return Err(usage("these are several clusters, but --cluster-id and --server-properties apply to one"));
     }
     assessed.unreadable.iter().for_each(|error| print_error(error, console.err));
-    let mut outcome = Outcome { is_unanswered: !assessed.unreadable.is_empty(), ..Outcome::default() };
+    let mut outcome = Outcome::unanswered_if(!assessed.unreadable.is_empty());
     for assessment in &assessed.clusters {
         let state = assessment.cluster.best_node().state();
         global.warnings.warn_if_incomplete(state);

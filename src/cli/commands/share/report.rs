@@ -61,8 +61,8 @@ pub(crate) fn run(args: &ReportArgs, global: &GlobalArgs, console: &mut Console<
     let options = DiagnoseOptions::default();
     let assessed = global.leak_on_exit(assess_paths(&args.paths, &args.server_properties, &options, global)?);
     assessed.unreadable.iter().for_each(|error| print_error(error, console.err));
-    let Some(first) = assessed.clusters.first() else { return Ok(Outcome::unanswered()) };
-    let mut outcome = Outcome { is_unanswered: !assessed.unreadable.is_empty(), ..Outcome::default() };
+    let Some(first) = assessed.clusters.first() else { return Ok(Outcome::unanswered_if(true)) };
+    let mut outcome = Outcome::unanswered_if(!assessed.unreadable.is_empty());
     let mut clusters = Vec::new();
     for assessment in &assessed.clusters {
         let (cluster, log) = (&assessment.cluster, &assessment.cluster.best_node().log);

@@ -99,7 +99,7 @@ fn run_shell(
     global.print_notes(console.err);
     report_damage(state.defects(), console.err);
     console.out.flush()?;
-    Ok(Outcome { is_unanswered: prompt::run(shell, &global.interrupted, console)?, ..Outcome::default() })
+    Ok(Outcome::unanswered_if(prompt::run(shell, &global.interrupted, console)?))
 }
 
 /// The result of a line.

@@ -134,7 +134,7 @@ impl<'a> NativeShell<'a> {
                 let reread =
                     (!global.reads_same_state(self.global)).then(|| global.read_state(&self.path)).transpose()?;
                 let tree = Tree::new(reread.as_ref().unwrap_or(self.state), global.secrets_mode());
-                command.show(WorkingDir { tree, path: &self.cwd }, console)?
+                command.show(WorkingDir { tree, path: &self.cwd }, console)?.is_unanswered
             }
             Some(command) => command.run(&global, console)?.is_unanswered,
             None => false,

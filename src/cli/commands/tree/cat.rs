@@ -2,7 +2,7 @@
 
 use super::entries::{EntryArgs, NodeJson, WorkingDir, begin_node_rows, listing_note};
 use crate::base::text::escape;
-use crate::cli::exit_status::Failure;
+use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::{Console, Tone};
 use crate::model::{DerivedState, Id};
 use crate::query::tree::Node;
@@ -46,10 +46,10 @@ enum CatFormat {
     Kafka,
 }
 
-pub(super) fn show(args: &CatArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
+pub(super) fn show(args: &CatArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> CommandResult {
     let tree = &cwd.tree;
     let derived = DerivedState::new(tree.state()).with_full_replay();
-    let (nodes, mut failed) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
+    let (nodes, mut has_failed) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
     let format = if args.format == CatFormat::Json { RowFormat::Json } else { RowFormat::Jsonl };
     let mut rows = begin_node_rows(format, console.out)?;
     let mut separator = "";
@@ -61,11 +61,11 @@ pub(super) fn show(args: &CatArgs, cwd: WorkingDir<'_>, console: &mut Console<'_
         } else if is_directory_without_fields(node) || (kafka_text.is_some() && node.is_directory()) {
             let _ = writeln!(console.err, "kraftlens: {path}: is a directory");
             let _ = writeln!(console.err, "hint: `kraftlens ls` lists what is in it, `tree` shows all below it");
-            failed = true;
+            has_failed = true;
         } else if kafka_text.is_some() {
             let _ =
                 writeln!(console.err, "kraftlens: {path} is not in Kafka's tree, so it has no text in Kafka's format");
-            failed = true;
+            has_failed = true;
         } else if args.format == CatFormat::Text {
             writeln!(console.out, "{separator}{}", console.paint.colorize(Tone::Heading, &path))?;
             separator = "\n";
@@ -82,7 +82,7 @@ pub(super) fn show(args: &CatArgs, cwd: WorkingDir<'_>, console: &mut Console<'_
         }
     }
     rows.end(&(), console.out)?;
-    Ok(failed)
+    Ok(Outcome::unanswered_if(has_failed))
 }
 
 /// A directory without fields of its own.

@@ -1,13 +1,13 @@
 //! `find`: the paths of nodes.
 
 use super::entries::{ListingArgs, NodeJson, WorkingDir, begin_node_rows, walk};
-use crate::cli::exit_status::Failure;
+use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
 use crate::render::formats::rows::RowFormat;
 
-pub(super) fn show(args: &ListingArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
+pub(super) fn show(args: &ListingArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> CommandResult {
     let tree = &cwd.tree;
-    let (nodes, failed) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
+    let (nodes, has_failed) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
     let mut rows = begin_node_rows(args.format, console.out)?;
     for node in &nodes {
         walk(tree, node, &mut tree.path(node), &mut |node, path| match args.format {
@@ -16,5 +16,5 @@ pub(super) fn show(args: &ListingArgs, cwd: WorkingDir<'_>, console: &mut Consol
         })?;
     }
     rows.end(&(), console.out)?;
-    Ok(failed)
+    Ok(Outcome::unanswered_if(has_failed))
 }

@@ -1,15 +1,15 @@
 //! `ls`: the names in a directory of nodes.
 
 use super::entries::{ListingArgs, NodeJson, WorkingDir, begin_node_rows, listing_note};
-use crate::cli::exit_status::Failure;
+use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
 use crate::cli::output::listing::{ListingEntry, write_listing};
 use crate::query::tree::{Node, push_component, quote};
 use crate::render::formats::rows::RowFormat;
 
-pub(super) fn show(args: &ListingArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
+pub(super) fn show(args: &ListingArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> CommandResult {
     let tree = &cwd.tree;
-    let (nodes, failed) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
+    let (nodes, has_failed) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
     if args.format == RowFormat::Text {
         let entry = |name, node: &Node| ListingEntry { name, note: listing_note(tree, node) };
         let (dirs, leaves): (Vec<_>, Vec<_>) = nodes.iter().partition(|node| node.is_directory());
@@ -22,7 +22,7 @@ pub(super) fn show(args: &ListingArgs, cwd: WorkingDir<'_>, console: &mut Consol
         });
         // Names are shown as they can be typed after their directory's path.
         write_listing(&leaves, dirs, |name| if name == "/" { name.into() } else { quote(name) }, console)?;
-        return Ok(failed);
+        return Ok(Outcome::unanswered_if(has_failed));
     }
     let mut rows = begin_node_rows(args.format, console.out)?;
     for node in &nodes {
@@ -43,5 +43,5 @@ pub(super) fn show(args: &ListingArgs, cwd: WorkingDir<'_>, console: &mut Consol
         }
     }
     rows.end(&(), console.out)?;
-    Ok(failed)
+    Ok(Outcome::unanswered_if(has_failed))
 }

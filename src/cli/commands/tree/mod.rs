@@ -8,7 +8,7 @@ mod print;
 mod suggest;
 
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::exit_status::{CommandResult, Failure, Outcome};
+use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
 use crate::query::tree::Tree;
 use entries::{EntryArgs, ListingArgs, WorkingDir};
@@ -47,12 +47,13 @@ impl TreeCommand {
 
     pub(super) fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
         let state = global.leak_on_exit(global.read_state(&self.entry_args().path)?);
-        let is_unanswered = self.show(WorkingDir::root(Tree::new(&state, global.secrets_mode())), console)?;
+        let Outcome { is_unanswered, .. } =
+            self.show(WorkingDir::root(Tree::new(&state, global.secrets_mode())), console)?;
         Ok(Outcome { is_unanswered, ..Outcome::new(state.defects()) })
     }
 
-    /// Returns true if part of the request failed; the error is already on stderr.
-    pub(super) fn show(&self, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
+    /// If a part of the request has no answer, the reason is already on stderr.
+    pub(super) fn show(&self, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> CommandResult {
         match self {
             Self::Ls(args) => ls::show(args, cwd, console),
             Self::Cat(args) => cat::show(args, cwd, console),

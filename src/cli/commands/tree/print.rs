@@ -3,7 +3,7 @@
 use super::entries::{self, EntryArgs, NodeJson, WorkingDir};
 use crate::base::text::{Append as _, Escaped, escape};
 use crate::cli::args::selection::SelectionArgs;
-use crate::cli::exit_status::{Failure, usage};
+use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage};
 use crate::cli::output::console::{Console, Paint, Tone};
 use crate::diff::{damage_defects, write_state_lines};
 use crate::image::Topic;
@@ -52,33 +52,34 @@ enum TreeFormat {
     /// One JSON object per entry
     Jsonl,
     /// Sorted lines, one fact each; the same state gives the same bytes
-    Lines,
+    #[value(name = "lines")]
+    StateLines,
     /// What Kafka's metadata shell prints
     Kafka,
     /// Kafka's tree as a server holds it, a {"path","kind","text"} a line; takes no ENTRY
     KafkaJsonl,
 }
 
-pub(super) fn show(args: &TreeArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
+pub(super) fn show(args: &TreeArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> CommandResult {
     let tree = cwd.tree;
-    if args.format != TreeFormat::Lines && !args.selection.parse()?.selects_everything() {
+    if args.format != TreeFormat::StateLines && !args.selection.parse()?.selects_everything() {
         return Err(usage("--only and --ignore need -o lines; other formats take an ENTRY"));
     }
     match (args.format, args.entries.nodes.is_empty()) {
-        (TreeFormat::Lines, false) => return Err(usage("-o lines takes no ENTRY; use --only")),
-        (TreeFormat::Lines, true) => return write_lines_format(args, tree, console),
+        (TreeFormat::StateLines, false) => return Err(usage("-o lines takes no ENTRY; use --only")),
+        (TreeFormat::StateLines, true) => return write_lines_format(args, tree, console),
         (TreeFormat::KafkaJsonl, false) => {
             return Err(usage("--format kafka-jsonl shows all of Kafka's tree and takes no ENTRY"));
         }
         _ => {}
     }
-    let (nodes, failed) =
+    let (nodes, has_failed) =
         cwd.find_or_report_missing(&args.entries.nodes, if cwd.path == "/" { "/image" } else { "." }, console);
     match args.format {
         TreeFormat::KafkaJsonl => {
             tree.for_each_kafka_line(&mut |line| writeln!(console.out, "{line}").map_err(Failure::Write))?
         }
-        TreeFormat::Text | TreeFormat::Lines => {
+        TreeFormat::Text | TreeFormat::StateLines => {
             let writer = TextWriter { tree, paint: console.paint };
             nodes.iter().try_for_each(|node| writer.write(node, 0, console.out))?;
         }
@@ -86,20 +87,20 @@ pub(super) fn show(args: &TreeArgs, cwd: WorkingDir<'_>, console: &mut Console<'
         TreeFormat::Json => write_rows(&tree, &nodes, RowFormat::Json, console.out)?,
         TreeFormat::Jsonl => write_rows(&tree, &nodes, RowFormat::Jsonl, console.out)?,
     }
-    Ok(failed)
+    Ok(Outcome::unanswered_if(has_failed))
 }
 
-/// Returns true if the input is damaged: in git, whatever it lacks would look deleted.
-fn write_lines_format(args: &TreeArgs, tree: Tree<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
+/// Damaged input is no answer: in git, whatever it lacks would look deleted.
+fn write_lines_format(args: &TreeArgs, tree: Tree<'_>, console: &mut Console<'_>) -> CommandResult {
     let (selection, image) = (args.selection.parse()?, tree.state().image());
     let is_damaged = damage_defects(tree.state()).next().is_some();
     if is_damaged && image.log().trust() != TrustMode::AllReadable {
         writeln!(console.err, "kraftlens: the input is damaged, or partly unreadable; --untrusted prints the rest")?;
-        return Ok(true);
+        return Ok(Outcome::unanswered_if(true));
     }
     args.selection.check_names_exist(&[image], |_| false)?;
     write_state_lines(image, &selection, tree.reveals_secrets(), &mut |lines| console.out.write_all(lines.as_bytes()))?;
-    Ok(is_damaged)
+    Ok(Outcome::unanswered_if(is_damaged))
 }
 
 const INDENT: &str = "  ";
@@ -117,7 +118,7 @@ impl<'a> TextWriter<'a> {
     /// Writes a leaf, or everything below a directory. Children are formatted in parallel.
     fn write(&self, node: &Node, depth: usize, out: &mut dyn Write) -> io::Result<()> {
         /// Topics with up to this many partitions are formatted in one piece.
-        const MAX_INLINE_PARTITIONS: usize = 4096;
+        const MAX_UNSPLIT_PARTITIONS: usize = 4096;
         if !node.is_directory() {
             let mut text = String::new();
             self.write_leaf(node, depth, 0, &mut text);
@@ -126,7 +127,7 @@ impl<'a> TextWriter<'a> {
         let is_small = |node: &Node| match node {
             Node::Topic(_, id) => {
                 let topic = self.tree.state().image().topics().by_id(*id);
-                topic.is_some_and(|topic| topic.partitions().len() <= MAX_INLINE_PARTITIONS)
+                topic.is_some_and(|topic| topic.partitions().len() <= MAX_UNSPLIT_PARTITIONS)
             }
             node => !node.is_directory(),
         };

@@ -1,5 +1,5 @@
 use crate::diagnosis::rules::framework::*;
-use crate::history::activity::{Flapping, NodeRegistrations};
+use crate::history::log_activity::{Flapping, NodeRegistrations};
 
 pub(crate) const RULE: Rule = rule!("flapping-node", Severity::Warning, Check::State(check), {
     title: "Brokers and controllers that keep re-registering",

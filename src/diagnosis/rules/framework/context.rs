@@ -7,7 +7,7 @@ use super::placement::{BrokerPlacement, BrokerPlacements, PartitionImpact};
 use crate::base::ids::{NodeId, Timestamp, Uuid};
 use crate::base::problem::{Command, Defect};
 use crate::base::text::Utc;
-use crate::history::activity::LogActivity;
+use crate::history::log_activity::LogActivity;
 use crate::image::{Broker, Image, Partition, State, Topic};
 use crate::kafka::admin_commands::AdminCommand;
 use crate::kafka::codes::ConfigResourceType;

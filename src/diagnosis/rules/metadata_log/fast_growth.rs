@@ -1,5 +1,5 @@
 use crate::diagnosis::rules::framework::*;
-use crate::history::activity::RecordType;
+use crate::history::log_activity::RecordType;
 
 pub(crate) const RULE: Rule = rule!("fast-growth", Severity::Warning, Check::State(check), {
     title: "Logs that grow by more than 1 GiB a day",

@@ -3,7 +3,7 @@
 use super::formatter::CONTROL_TYPE_NAMES;
 use crate::base::text::distance_if_similar;
 use crate::history::HistoryBounds;
-use crate::history::activity::RecordType;
+use crate::history::log_activity::RecordType;
 use crate::log::Moment;
 use crate::model::Selector;
 use crate::record::schema::Schemas;

@@ -9,7 +9,7 @@ use crate::log::Log;
 use crate::source::RecordRef;
 use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
-use crate::tui::layout::DetailPlacement;
+use crate::tui::frame::layout::DetailPlacement;
 use crate::tui::task::{Task, take_result};
 use crate::tui::theme;
 use crate::tui::widgets::canvas::Canvas;

@@ -13,7 +13,7 @@ use crate::render::{Page, Row, Tone};
 use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
 use crate::tui::data::event_history::{EventHistory, EventRow};
-use crate::tui::layout::DetailPlacement;
+use crate::tui::frame::layout::DetailPlacement;
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;

@@ -15,7 +15,7 @@ use crate::base::text::{escape, truncate_end};
 use crate::query::tree::Node;
 use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
-use crate::tui::layout::DetailPlacement;
+use crate::tui::frame::layout::DetailPlacement;
 use crate::tui::task::{Task, take_result};
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::canvas::{Canvas, LineWriter};

@@ -1,10 +1,10 @@
 //! Identifies the object that a record refers to.
 
-use super::{Id, Kind, Object, ObjectData, mechanism_name, quota_entity_name};
 use crate::base::ids::{Epoch, Uuid};
 use crate::base::text::Append as _;
 use crate::image::{ConfigResource, Image, KRAFT_VERSION, QuotaEntity};
 use crate::kafka::codes::{AclPatternType, AclResourceType, ConfigResourceType};
+use crate::model::{Id, Kind, Object, ObjectData, mechanism_name, quota_entity_name};
 use crate::record::{ControlRecord, MetadataRecord, Text};
 use serde::Serialize;
 use std::borrow::Cow;
@@ -28,9 +28,9 @@ pub struct RecordSubject<'l> {
 /// The resources that an ACL applies to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AclPattern<'l> {
-    pub(super) resource_type: AclResourceType,
-    pub(super) pattern_type: AclPatternType,
-    pub(super) name: Text<'l>,
+    pub(crate) resource_type: AclResourceType,
+    pub(crate) pattern_type: AclPatternType,
+    pub(crate) name: Text<'l>,
 }
 
 /// `TOPIC:orders`, with `*` after a prefix.

@@ -1,13 +1,13 @@
 //! Describes events and intervals. All texts are unescaped.
 
-use super::cluster_event::MAX_LISTED_NAMES;
-use super::fold::node_id;
-use super::{
+use crate::base::text::{HumanDuration, ShortUtc, Thousands, counted, join_and};
+use crate::diff::{describe_setting_change, format_ids};
+use crate::history::events::event::MAX_LISTED_NAMES;
+use crate::history::events::fold::node_id;
+use crate::history::{
     BrokerChange, ClusterEvent, ClusterEventKind as Kind, ControllerChange, Elapsed, Interval, IntervalKind,
     PartitionEffects, ReleaseChange, TopicChange,
 };
-use crate::base::text::{HumanDuration, ShortUtc, Thousands, counted, join_and};
-use crate::diff::{describe_setting_change, format_ids};
 use crate::model::nodes::FeatureRangeForm;
 use crate::model::{self, Id};
 use std::collections::BTreeSet;

@@ -7,7 +7,7 @@
 use super::HistoryRecorder;
 use crate::base::ids::{NodeId, Uuid};
 use crate::base::sort::sort_by_key;
-use crate::history::cluster_event::MAX_LISTED_NAMES;
+use crate::history::events::event::MAX_LISTED_NAMES;
 use crate::history::{BrokerChange, ClusterEventKind, Elapsed, IntervalKind, LogPoint, TopicChange};
 use crate::image::{Change, Partition, Topic};
 use crate::model::{FieldChange, Id, Kind, RecordSubject};

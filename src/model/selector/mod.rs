@@ -1,7 +1,8 @@
 //! The object selector syntax shared by all commands: `broker:3`, `topic:orders`, `configs`,
 //! `/image/topics/byName/orders/3`.
 
-use super::subject::AclPattern;
+pub(super) mod subject;
+
 use super::{Id, Kind, Object, RecordSubject, TopicNames, find_data_in_image, ids, ids_in_image, quota_entity_name};
 use crate::base::ids::Uuid;
 use crate::base::text::tree_path::{Component, split};
@@ -11,6 +12,7 @@ use crate::kafka::codes::{AclPatternType, AclResourceType, ConfigResourceType};
 use crate::record::Text;
 use itertools::Itertools;
 use std::str::FromStr;
+use subject::AclPattern;
 
 /// Help text for the selector syntax.
 pub(crate) const SELECTOR_HELP: &str = "\

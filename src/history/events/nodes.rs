@@ -2,7 +2,7 @@
 
 use super::HistoryRecorder;
 use crate::base::ids::{Epoch, NodeId};
-use crate::history::activity::has_clean_shutdown_file;
+use crate::history::log_activity::has_clean_shutdown_file;
 use crate::history::{
     BrokerChange, BrokerPhase, ClusterEventKind, ControllerChange, IntervalKind, LogPoint, ReleaseChange,
 };

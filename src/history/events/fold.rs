@@ -1,6 +1,6 @@
 //! Folds events that belong together into one. The events of one node never change their order.
 
-use super::{BrokerChange, ClusterEvent, ClusterEventKind as Kind, Elapsed};
+use crate::history::{BrokerChange, ClusterEvent, ClusterEventKind as Kind, Elapsed};
 use crate::image::METADATA_VERSION;
 use crate::model::{self, Id};
 use std::collections::{HashMap, HashSet};
@@ -15,7 +15,7 @@ const LEADER_REBALANCE_MS: i64 = 10 * MINUTE_MS;
 const MAX_FOLD_DISTANCE: usize = 20;
 
 /// Folds `events`, which are in log order.
-pub(super) fn fold(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
+pub(crate) fn fold(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
     fold_bursts(fold_same_change_across_nodes(fold_rolling_restarts(fold_restarts(events))))
 }
 
@@ -63,7 +63,7 @@ fn fold_rolling_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
     for (index, event) in events.iter().enumerate() {
         let is_within = |ms| latest.is_some_and(|latest| event.start.millis_since(latest.end) <= ms);
         let is_rebalance = event.effects
-            == super::PartitionEffects { leader_changes: event.effects.leader_changes, ..Default::default() };
+            == crate::history::PartitionEffects { leader_changes: event.effects.leader_changes, ..Default::default() };
         match (&event.kind, rolling_restarts.last_mut()) {
             (Kind::Restart { broker }, Some((brokers, members)))
                 if is_within(MAX_RESTART_MS) && !brokers.contains(broker) =>
@@ -90,7 +90,7 @@ fn fold_rolling_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
 }
 
 /// The node that an event is about. A combined node has one id for both of its roles.
-pub(super) fn node_id(event: &ClusterEvent) -> Option<i32> {
+pub(crate) fn node_id(event: &ClusterEvent) -> Option<i32> {
     match event.kind {
         Kind::Broker(id, _) | Kind::Controller(id, _) => Some(id),
         Kind::StaticConfigChange { broker } | Kind::Restart { broker } => Some(broker),

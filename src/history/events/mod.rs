@@ -1,14 +1,17 @@
 //! Turns the changes of a replay into the events and intervals of a [`ClusterHistory`].
 
+pub(crate) mod describe;
+pub(crate) mod event;
+pub(crate) mod fold;
 mod nodes;
 mod partitions;
 
 use super::cluster::{ClusterHistory, HistoryOptions, Interval, IntervalKind};
-use super::cluster_event::{ClusterEvent, ClusterEventKind, Elapsed, LogPoint, ObjectUpdate, TopicChange};
-use super::fold::fold;
 use super::log_events::missing_offsets;
 use crate::base::ids::{Offset, Timestamp, Uuid};
 use crate::diff::{Action, Difference, describe_change, describe_setting_change, for_each_difference_in};
+use crate::history::events::event::{ClusterEvent, ClusterEventKind, Elapsed, LogPoint, ObjectUpdate, TopicChange};
+use crate::history::events::fold::fold;
 use crate::image::{Change, EventFilter, Image, Observer, Partition, Progress, ReplayPass};
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::{BaseSnapshot, Batch, Log};

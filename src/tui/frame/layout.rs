@@ -12,8 +12,8 @@
 
 use ratatui::layout::{Constraint, Layout as Split, Margin, Rect};
 
-pub(super) const MIN_WIDTH: u16 = 40;
-pub(super) const MIN_HEIGHT: u16 = 10;
+pub(crate) const MIN_WIDTH: u16 = 40;
+pub(crate) const MIN_HEIGHT: u16 = 10;
 
 /// Below this height the tabs are left out, and the time bar has one line.
 const MIN_HEIGHT_FOR_TABS: u16 = 16;
@@ -24,7 +24,7 @@ const MAX_SHORT_PANEL_HEIGHT: u16 = 14;
 
 /// Where a view wants the details of its selection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum DetailPlacement {
+pub(crate) enum DetailPlacement {
     /// Beside the view from this width on, taking this percentage. On a narrower screen below, if there is room.
     Beside { min_width: u16, width_percent: u16 },
     /// Always below: the rows are wide, and the details explain them.
@@ -35,51 +35,51 @@ pub(super) enum DetailPlacement {
 
 /// What a screen asks of the layout.
 #[derive(Debug)]
-pub(super) struct LayoutRequest {
+pub(crate) struct LayoutRequest {
     /// The lines of content in each panel.
-    pub(super) panel_lines: Vec<usize>,
+    pub(crate) panel_lines: Vec<usize>,
     /// The same for the panels that fill spare room.
-    pub(super) filler_lines: Vec<usize>,
+    pub(crate) filler_lines: Vec<usize>,
     /// The same for the details; 0 if there are none.
-    pub(super) detail_lines: usize,
-    pub(super) active_panel: usize,
+    pub(crate) detail_lines: usize,
+    pub(crate) active_panel: usize,
     /// Whether the panels are those of the overview.
-    pub(super) is_overview: bool,
-    pub(super) banner_lines: usize,
-    pub(super) detail_placement: DetailPlacement,
+    pub(crate) is_overview: bool,
+    pub(crate) banner_lines: usize,
+    pub(crate) detail_placement: DetailPlacement,
     /// Whether the user opened the details.
-    pub(super) expands_details: bool,
-    pub(super) has_time_bar: bool,
+    pub(crate) expands_details: bool,
+    pub(crate) has_time_bar: bool,
 }
 
 /// The areas, borders included. A panel of one line shows only its title, and an empty one is hidden.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Layout {
-    pub(super) header: Rect,
-    pub(super) tabs: Rect,
-    pub(super) banner: Rect,
+pub(crate) struct Layout {
+    pub(crate) header: Rect,
+    pub(crate) tabs: Rect,
+    pub(crate) banner: Rect,
     /// All panels and the details.
-    pub(super) body: Rect,
-    pub(super) panels: Vec<Rect>,
-    pub(super) detail: Rect,
-    pub(super) filler_panels: Vec<Rect>,
-    pub(super) time_bar: Rect,
-    pub(super) footer: Rect,
+    pub(crate) body: Rect,
+    pub(crate) panels: Vec<Rect>,
+    pub(crate) detail: Rect,
+    pub(crate) filler_panels: Vec<Rect>,
+    pub(crate) time_bar: Rect,
+    pub(crate) footer: Rect,
 }
 
 /// The content area of a panel.
-pub(super) fn content_area(panel: Rect) -> Rect {
+pub(crate) fn content_area(panel: Rect) -> Rect {
     panel.inner(Margin::new(1, 1))
 }
 
 impl Layout {
     /// The areas of the panels, and then of the fillers.
-    pub(super) fn panel_areas(&self) -> impl Iterator<Item = Rect> {
+    pub(crate) fn panel_areas(&self) -> impl Iterator<Item = Rect> {
         self.panels.iter().chain(&self.filler_panels).copied()
     }
 
     /// None if the screen is too small.
-    pub(super) fn new((width, height): (u16, u16), request: &LayoutRequest) -> Option<Self> {
+    pub(crate) fn new((width, height): (u16, u16), request: &LayoutRequest) -> Option<Self> {
         if width < MIN_WIDTH || height < MIN_HEIGHT {
             return None;
         }

@@ -46,9 +46,9 @@ pub struct ClusterEvent {
     /// What it unfolds to, in log order: the steps of a restart, the members of a group, the configs of a topic.
     pub children: Vec<Self>,
     /// Set if a node registered with another release than before.
-    pub(super) release_change: Option<ReleaseChange>,
+    pub(crate) release_change: Option<ReleaseChange>,
     /// Whether its own object is selected. It may be reported anyway, for its effects or its children.
-    pub(super) is_selected: bool,
+    pub(crate) is_selected: bool,
 }
 
 /// What kind of event it is.
@@ -184,7 +184,7 @@ pub struct PartitionEffects {
 }
 
 /// How many names an event or an interval keeps.
-pub(super) const MAX_LISTED_NAMES: usize = 3;
+pub(crate) const MAX_LISTED_NAMES: usize = 3;
 
 impl PartitionEffects {
     pub(crate) fn is_empty(&self) -> bool {
@@ -209,7 +209,7 @@ impl PartitionEffects {
 }
 
 impl ClusterEvent {
-    pub(super) fn new(kind: ClusterEventKind, point: LogPoint) -> Self {
+    pub(crate) fn new(kind: ClusterEventKind, point: LogPoint) -> Self {
         let (effects, children) = Default::default();
         Self {
             kind,
@@ -224,14 +224,14 @@ impl ClusterEvent {
     }
 
     /// Adds a child, with its records and its effects.
-    pub(super) fn add_child(&mut self, child: Self) {
+    pub(crate) fn add_child(&mut self, child: Self) {
         self.extend_to(child.start, child.end);
         self.effects.add(&child.effects);
         self.children.push(child);
     }
 
     /// Extends the event to these records.
-    pub(super) fn extend_to(&mut self, first: LogPoint, last: LogPoint) {
+    pub(crate) fn extend_to(&mut self, first: LogPoint, last: LogPoint) {
         (self.start, self.end) = (self.start.min(first), self.end.max(last));
     }
 
