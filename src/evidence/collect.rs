@@ -7,7 +7,7 @@ use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::problem::{Code, Defect};
 use crate::base::sort::{sort_by, sort_by_key};
 use crate::evidence::log_dirs::{LogDir, registered_dirs};
-use crate::log::{BUNDLE_MANIFEST, BUNDLED_CONFIG_FILE, DiscoveredPaths, Log, LogOptions, ServerProperties, discover};
+use crate::log::{BUNDLE_MANIFEST, BUNDLED_CONFIG_FILE, DiscoveredPaths, Log, LogOptions, METADATA_DIR, ServerProperties, discover};
 use crate::source::Storage;
 use itertools::Itertools as _;
 use rayon::prelude::*;
@@ -228,8 +228,14 @@ impl Collector<'_> {
         let is_disk_marker =
             |entry: &PathBuf| ["lost+found", "remote-log-index-cache"].iter().any(|name| entry.ends_with(name));
         for path in paths {
+            let files = self.storage_for(path);
+            // A mount point has a marker too, beside the log directory.
+            let is_empty = |all: Vec<PathBuf>| {
+                let (markers, others): (Vec<_>, Vec<_>) = all.into_iter().partition(is_disk_marker);
+                others.iter().all(|entry| !markers.is_empty() && !files.is_dir(entry))
+            };
             if self.evidence.ignored.iter().any(|error| error.location().file.as_deref() == Some(path))
-                && self.storage_for(path).list(path).is_ok_and(|all| all.is_empty() || all.iter().any(is_disk_marker))
+                && files.list(path).is_ok_and(is_empty)
                 && registered_dirs(node.state().image(), id.0).len() > node.log_dirs.len()
             {
                 self.add_disk(node, path);
@@ -330,7 +336,7 @@ impl Collector<'_> {
         self.storage_for(dir).list(dir).is_ok_and(|entries| entries.iter().all(is_marker))
     }
 
-    /// Adds the blank disks that a node's configuration names. In a copy they are looked for beside its first one.
+    /// Adds the unformatted disks that a node's configuration names. In a copy, blank ones are looked for beside its first.
     fn add_configured_blank_dirs(&mut self, node: &mut Node) {
         let (Some(config), Some(first)) = (&node.config, node.log_dirs.first().map(|dir| dir.path.clone())) else {
             return;
@@ -340,7 +346,9 @@ impl Collector<'_> {
         let is_in_place = dirs.iter().any(|dir| dir.is_absolute() && files.canonical(dir) == files.canonical(&first));
         for dir in dirs {
             let path = if is_in_place { dir } else { first.with_file_name(dir.file_name().unwrap_or_default()) };
-            if self.is_blank_disk(&path) {
+            let is_unformatted = files.is_dir(&path)
+                && ["meta.properties", METADATA_DIR].iter().all(|name| files.is_missing(&path.join(name)));
+            if is_in_place && is_unformatted || self.is_blank_disk(&path) {
                 self.add_disk(node, &path);
             }
         }

@@ -52,7 +52,7 @@ pub(crate) struct Archive {
     /// Whether `kraftlens bundle` wrote it.
     pub(crate) is_bundle: bool,
     members: BTreeMap<PathBuf, Member>,
-    /// The directories that have entries of their own. Others exist only as the parents of members.
+    /// The directories that have entries of their own. Others exist only as parents.
     directories: BTreeMap<PathBuf, Option<FilePermissions>>,
     defects: Defects,
     budget: MemoryBudget,
@@ -321,9 +321,10 @@ impl Archive {
         let Ok(relative) = path.strip_prefix(&self.path) else {
             return false;
         };
+        let mut directories = self.directories.range::<Path, _>((Bound::Included(relative), Bound::Unbounded));
         // A single piped file has the empty name.
         (relative == Path::new("") && !self.members.contains_key(relative))
-            || self.directories.contains_key(relative)
+            || directories.next().is_some_and(|(name, _)| name.starts_with(relative))
             || self.descendants(relative, relative).any(|(name, _)| name != relative)
     }
 

@@ -584,3 +584,16 @@ fn partition_waiting_a_minute_for_stopped_broker_is_warning() {
         assert_eq!(find(&answer, "broker-down").unwrap().severity, expected, "{}", describe(&answer));
     }
 }
+
+#[test]
+fn given_empty_directory_is_a_disk_but_its_mount_point_is_not() {
+    let disks = TestBroker::new(&[]);
+    fs::remove_dir_all(disks.path("d2")).unwrap();
+    for dir in ["mount/lost+found", "mount/kafka"] {
+        fs::create_dir_all(disks.path(dir)).unwrap();
+    }
+    for (given, is_disk) in [("mount/kafka", true), ("mount", false)] {
+        let answer = assess_paths(&[disks.path("d1"), disks.path(given)]);
+        assert_eq!(find(&answer, "no-identity").is_some(), is_disk, "{}", describe(&answer));
+    }
+}

@@ -104,22 +104,25 @@ fn summaries_beside_real_partitions_do_not_count() {
 }
 
 #[test]
-fn blank_disk_on_another_mount_stays_with_its_node() {
-    for content in [None, Some("lost+found")] {
+fn unformatted_disk_on_another_mount_is_kept() {
+    for (content, is_configured) in [("", true), ("lost+found", true), ("orders-0", true), ("lost+found", false)] {
         let temp = tempfile::tempdir().unwrap();
         let [root, data, blank] = ["node", "node/disk1/kafka", "node/disk2/kafka"].map(|dir| temp.path().join(dir));
         copy_dir(&case("disks/partition-without-topic-id/data"), &data);
-        std::fs::create_dir_all(blank.join(content.unwrap_or_default())).unwrap();
-        let id = assess_path(&data).cluster.nodes[0].id().unwrap();
-        let config = format!("node.id={id}\nlog.dirs={},{}\n", data.display(), blank.display());
-        std::fs::write(root.join("disk1/server.properties"), config).unwrap();
+        std::fs::create_dir_all(blank.join(content)).unwrap();
+        if is_configured {
+            let id = assess_path(&data).cluster.nodes[0].id().unwrap();
+            let config = format!("node.id={id}\nlog.dirs={},{}\n", data.display(), blank.display());
+            std::fs::write(root.join("disk1/server.properties"), config).unwrap();
+        }
         let expected = assess(&root);
-        assert_eq!((expected.len(), expected[0].cluster.nodes.len()), (1, 1), "{content:?}");
-        assert!(codes(&expected[0]).contains(&"no-identity"), "{content:?}");
+        let node_count: usize = expected.iter().map(|answer| answer.cluster.nodes.len()).sum();
+        assert_eq!(node_count, if is_configured { 1 } else { 2 }, "{content}");
+        assert!(expected.iter().any(|answer| codes(answer).contains(&"no-identity")), "{content}");
         let bundle = pack(&root, &temp.path().join("b.tar.gz"), false);
         unpack(&bundle, temp.path());
         for path in [bundle, temp.path().join("b")] {
-            assert_eq!(facts(&assess(&path)), facts(&expected), "{content:?}");
+            assert_eq!(facts(&assess(&path)), facts(&expected), "{content} in {path:?}");
         }
     }
 }
