@@ -87,7 +87,8 @@ fn check_replica(cluster: &Cluster, own: &Replica<'_>, image: &Image) -> Option<
     Some(match source {
         Some(id) => problem.severity(Severity::Error).fix(Fix::new(format!(
             "if kafka-dump-log finds no invalid batch in {0} of broker {id}: stop brokers {broker} and {id}, move {0} out \
-             of the log directory of broker {broker}, and copy that of broker {id} into its place",
+             of the log directory of broker {broker}, and copy that of broker {id} into its place. `kraftlens whatif` \
+             shows what is offline meanwhile",
             own.dir.name
         ))),
         None => problem,
