@@ -33,16 +33,13 @@ impl FollowSession {
 
     /// Waits for new records; None when it is time to stop.
     pub(crate) fn next_update(&mut self) -> Result<Option<LiveUpdate>, Failure> {
-        loop {
-            if self.interrupted.load(Ordering::Relaxed) {
-                return Ok(None);
-            }
-            match self.live_state.poll()? {
-                Some(update) => return Ok(Some(update)),
-                None if wait_unless_stdout_closed(LiveState::POLL_INTERVAL) => {}
-                None => return Ok(None),
+        while !self.interrupted.load(Ordering::Relaxed) {
+            let update = self.live_state.poll()?;
+            if update.is_some() || !wait_unless_stdout_closed(LiveState::POLL_INTERVAL) {
+                return Ok(update);
             }
         }
+        Ok(None)
     }
 
     /// Whether the log has reached `--to`. Only an offset ends following.

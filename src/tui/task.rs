@@ -97,7 +97,7 @@ impl TaskProgress {
 }
 
 /// A result that is being computed. Dropping it cancels the work.
-pub(super) struct Task<T> {
+pub(crate) struct Task<T> {
     result: Arc<Mutex<Option<T>>>,
     progress: TaskProgress,
 }

@@ -45,17 +45,15 @@ pub(crate) fn recovery_page(
 ) -> Page {
     let Recovery { source, repaired_cluster: outcome, notes, plan } = recovery;
     let mut page = Page::default();
-    match simpler_repair {
-        Some(SimplerRepair::PlainStart) => page.line(
-            format!("No repair seems necessary: `{audit_command}` finds nothing that prevents a start."),
-            Tone::Heading,
-        ),
-        Some(SimplerRepair::ByHand) => page.line(
-            format!("A smaller repair by hand loses nothing, so consider it first: `{audit_command}` shows its steps."),
-            Tone::Heading,
-        ),
-        None => {}
-    }
+    let advice = simpler_repair.map(|repair| match repair {
+        SimplerRepair::PlainStart => {
+            format!("No repair seems necessary: `{audit_command}` finds nothing that prevents a start.")
+        }
+        SimplerRepair::ByHand => {
+            format!("A smaller repair by hand loses nothing, so consider it first: `{audit_command}` shows its steps.")
+        }
+    });
+    page.optional_line(advice, Some(Tone::Heading));
     let count = |count: usize, one, many| counted(Thousands(count as u64), one, many);
     let size = format!(
         "{} with {}",

@@ -60,9 +60,10 @@ impl<'l> RecordLine<'_, '_, 'l> {
         self.paint.colorize(Tone::Warning, text)
     }
 
-    /// Whether to redact bytes outside any known field.
-    fn redacts_unparsed_bytes(&self) -> bool {
-        !self.reveal && redaction::redacts_unparsed_bytes(self.context.batch, self.context.record)
+    /// Formats bytes outside any known field: in hex, or redacted if they may be secret.
+    fn format_unparsed(&self, bytes: &[u8]) -> String {
+        let RecordContext { batch, record, .. } = self.context;
+        hex_or_redacted(bytes, !self.reveal && redaction::redacts_unparsed_bytes(batch, record))
     }
 
     fn write_data(
@@ -136,18 +137,9 @@ impl<'l> RecordLine<'_, '_, 'l> {
 
     /// Writes why the value cannot be read, and the value in hex.
     fn write_unreadable(&self, f: &mut fmt::Formatter<'_>, error: String) -> fmt::Result {
-        match self.context.record.value {
-            None => write!(f, "{}; null", self.paint_error(error)),
-            Some(value) => {
-                write!(
-                    f,
-                    "{}; {} bytes: {}",
-                    self.paint_error(error),
-                    value.len(),
-                    hex_or_redacted(value, self.redacts_unparsed_bytes())
-                )
-            }
-        }
+        write!(f, "{}; ", self.paint_error(error))?;
+        let Some(value) = self.context.record.value else { return f.write_str("null") };
+        write!(f, "{} bytes: {}", value.len(), self.format_unparsed(value))
     }
 
     fn write_record(&self, f: &mut fmt::Formatter<'_>, value: &[u8], record: &MetadataRecord<'_>) -> fmt::Result {
@@ -220,7 +212,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
             f,
             "  {} {}",
             self.paint_error(format_args!("{} bytes left over:", bytes.len())),
-            hex_or_redacted(bytes, self.redacts_unparsed_bytes())
+            self.format_unparsed(bytes)
         )
     }
 
@@ -229,8 +221,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
         dynamic::unknown_tags::for_each_unknown_tag(&decoded.data, &mut |path, tag, bytes| {
             let location = if path.is_root() { String::new() } else { format!(" in {path}") };
             let label = self.paint_warning(format_args!("unknown tag {tag}{location}:"));
-            result =
-                result.and_then(|()| write!(f, "  {label} {}", hex_or_redacted(bytes, self.redacts_unparsed_bytes())));
+            result = result.and_then(|()| write!(f, "  {label} {}", self.format_unparsed(bytes)));
         });
         result
     }

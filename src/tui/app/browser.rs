@@ -2,8 +2,7 @@
 
 use super::Focus;
 use crate::base::ids::Offset;
-use crate::base::text::{Rfc3339, shell_quote};
-use crate::image::StepSize;
+use crate::base::text::shell_quote;
 use crate::model::{Id, Kind, selected_paths};
 use crate::query::tree::{Node, Secrets};
 use crate::tui::app::keymap::Command;
@@ -106,10 +105,8 @@ impl Browser {
 
     /// Diagnoses the state, unless that is done.
     fn start_diagnosis(&mut self) {
-        let check = |ctx: &Context, progress: &_| {
-            DiagnosisSummary::diagnose(&ctx.state, ctx.log_position.is_end, &ctx.input, progress)
-        };
-        self.diagnosis_task = if self.ctx.diagnosis.is_none() { self.ctx.spawn(check) } else { None };
+        self.diagnosis_task =
+            if self.ctx.diagnosis.is_none() { self.ctx.spawn(DiagnosisSummary::diagnose) } else { None };
     }
 
     pub(crate) fn is_diagnosing(&self) -> bool {
@@ -160,11 +157,6 @@ impl Browser {
 
     pub(crate) fn travel(&mut self, to: Destination) {
         self.time_travel.travel_to(to, &self.ctx.executor);
-    }
-
-    fn show_overview_at(&mut self, to: Destination) {
-        self.travel(to);
-        self.show_main_screen(ScreenId::Overview);
     }
 
     /// Shows the target of a move in time once it is loaded. Returns a status message.
@@ -334,8 +326,10 @@ impl Browser {
                     self.show_main_screen(ScreenId::Records);
                 }
             },
-            Target::OverviewAtOffset(offset) => self.show_overview_at(Destination::Offset(offset)),
-            Target::OverviewAtTime(time) => self.show_overview_at(Destination::MomentText(Rfc3339(time).to_string())),
+            Target::OverviewAt(moment) => {
+                self.travel(moment);
+                self.show_main_screen(ScreenId::Overview);
+            }
             Target::Changes(from, to) => self.push_view(diff::open(diff::DiffSource::Offsets(from, to))),
             Target::TimelineEvent(_) => self.show_and_select(ScreenId::Timeline, &target),
             Target::NodeCopy(path) => self.requested_node_copy = Some(path),
@@ -480,7 +474,7 @@ impl Browser {
             commands.extend(self.ctx.has_timeline().then_some(Command::LastHealthy));
         }
         if self.time_travel.shows_time_bar {
-            commands.extend([false, true].map(|forward| Command::StepInTime { size: StepSize::Batch, forward }));
+            commands.extend([false, true].map(|forward| Command::StepInTime { forward }));
             commands.extend([Command::Diff, Command::Mark]);
         }
         commands.extend((self.detail.is_some() && self.focus == Focus::View).then_some(Command::Details));

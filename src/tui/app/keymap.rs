@@ -1,7 +1,6 @@
 //! The keymap: one table that leads from keys to commands, and makes the footer, the help and the guide.
 
 use crate::base::text::named;
-use crate::image::StepSize;
 use std::fmt;
 use tui_input::InputRequest;
 
@@ -83,7 +82,6 @@ pub(crate) enum Command {
     ToggleShowAll,
     /// To another moment of the log, forward or back.
     StepInTime {
-        size: StepSize,
         forward: bool,
     },
     /// To the last moment at which nothing was wrong.
@@ -200,14 +198,14 @@ pub(crate) const BINDINGS: &[Binding] = {
         bind(
             Time,
             &[K::Char('K'), K::ShiftLeft],
-            C::StepInTime { size: StepSize::Batch, forward: false },
+            C::StepInTime { forward: false },
             "earlier",
             "one change back in time",
         ),
         bind(
             Time,
             &[K::Char('J'), K::ShiftRight],
-            C::StepInTime { size: StepSize::Batch, forward: true },
+            C::StepInTime { forward: true },
             "later",
             "one change forward in time",
         ),

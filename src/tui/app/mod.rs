@@ -359,7 +359,7 @@ impl Model {
             },
             Command::SelectTab(index) => browser.select_tab(SCREENS[index].id),
             Command::CycleFocus { forward } => browser.cycle_focus(forward),
-            Command::StepInTime { size, forward } => browser.travel(Destination::Step { size, forward }),
+            Command::StepInTime { forward } => browser.travel(Destination::Step { forward }),
             Command::LastHealthy => browser.travel(Destination::LastHealthy),
             Command::EndOfLog => browser.travel(Destination::MomentText("end".to_owned())),
             Command::Follow => *message = Some(browser.time_travel.toggle_follow(&browser.ctx.executor).to_owned()),

@@ -14,7 +14,7 @@ const MAX_SPELLING_CANDIDATES: usize = 1000;
 /// # Errors
 /// Says what is missing, and the nearest name. Not escaped.
 pub(crate) fn find(tree: &Tree<'_>, from: &Node, path: &str) -> Result<Vec<Node>, String> {
-    let absolute = if path.starts_with('/') { path.to_owned() } else { join(tree, from, path) };
+    let absolute = make_absolute(tree, from, path);
     let found = [&absolute, path].into_iter().map(|path| tree.find(path)).find(|nodes| !nodes.is_empty());
     found.ok_or_else(|| describe_missing(tree, &absolute))
 }
@@ -23,8 +23,8 @@ pub(crate) fn has_pattern(path: &str) -> bool {
     split(path).iter().any(is_pattern)
 }
 
-fn join(tree: &Tree<'_>, from: &Node, path: &str) -> String {
-    format!("{}/{path}", tree.path(from))
+fn make_absolute(tree: &Tree<'_>, from: &Node, path: &str) -> String {
+    if path.starts_with('/') { path.to_owned() } else { format!("{}/{path}", tree.path(from)) }
 }
 
 fn describe_missing(tree: &Tree<'_>, path: &str) -> String {
@@ -55,9 +55,7 @@ pub(crate) struct Completion {
 pub(crate) fn complete(tree: &Tree<'_>, from: &Node, path: &str) -> Option<Completion> {
     let path = path.trim_start();
     let (dir, start) = split_partial_path(path);
-    let relative = !path.starts_with('/');
-    let dir_path = if relative { join(tree, from, dir) } else { dir.to_owned() };
-    let dir_node = tree.find(&dir_path).into_iter().next()?;
+    let dir_node = tree.find(&make_absolute(tree, from, dir)).into_iter().next()?;
     let found = tree.complete(&dir_node, &start, MAX_LISTED_COMPLETIONS);
     let mut out = dir.to_owned();
     match found.first_matches.as_slice() {

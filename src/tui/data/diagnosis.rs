@@ -1,12 +1,11 @@
 //! What the browser needs from the diagnosis, as plain data. No other file of the browser uses the diagnosis.
 
-use super::inputs::Inputs;
+use super::context::Context;
 use crate::base::problem::Severity;
 use crate::base::text::{capitalize, sentence};
 use crate::diagnosis::rule_runner::rule;
 use crate::diagnosis::{Cause, DiagnoseOptions, Situation};
 use crate::evidence::IncompleteState;
-use crate::image::State;
 use crate::plan::{Assessment, assess};
 use crate::render::{
     Page, Row, Tone, evidence_gaps_row, evidence_rows, fix_rows, loss_rows, partition_filter_for, step_rows,
@@ -38,16 +37,11 @@ pub(crate) struct ProblemSummary {
 
 impl DiagnosisSummary {
     /// None if canceled.
-    pub(crate) fn diagnose(
-        state: &State,
-        is_end_of_log: bool,
-        input: &Inputs,
-        progress: &TaskProgress,
-    ) -> Option<Self> {
+    pub(crate) fn diagnose(ctx: &Context, progress: &TaskProgress) -> Option<Self> {
         let mut options = DiagnoseOptions::default();
-        options.audit_options.overrides.is_past_state = !is_end_of_log;
-        let assessment = assess(input.cluster(state, is_end_of_log), &options, progress)?;
-        let incomplete = IncompleteState::from_state(state).map(|incomplete| incomplete.summary.join(" "));
+        options.audit_options.overrides.is_past_state = !ctx.log_position.is_end;
+        let assessment = assess(ctx.input.cluster(&ctx.state, ctx.log_position.is_end), &options, progress)?;
+        let incomplete = IncompleteState::from_state(&ctx.state).map(|incomplete| incomplete.summary.join(" "));
         let is_stopped = matches!(assessment.diagnosis.situation, Situation::Stopped { .. });
         let not_seen = evidence_gaps_row(&assessment).map(|row| format!("Not seen: {}.", row.text));
         let hints = is_stopped

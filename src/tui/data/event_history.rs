@@ -86,32 +86,22 @@ impl EventHistory {
 fn flatten(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow>) {
     let (index, start, end, object_kind) = (rows.len(), event.start, event.end, subject_kind(event));
     let status = event.severity().map_or(Status::Plain, Status::from);
-    let (summary, title) = (event.summary(), Some(event.title()));
-    rows.push(EventRow {
+    let plain_row = |depth, subtree_end, folded_text| EventRow {
         depth,
-        subtree_end: 0,
+        subtree_end,
         start,
         end,
-        status,
-        folded_text: summary,
-        unfolded_text: title,
-        object_selector: event.selector_text(),
+        status: Status::Plain,
+        folded_text,
+        unfolded_text: None,
+        object_selector: None,
         object_kind,
-    });
+    };
+    let (unfolded_text, object_selector) = (Some(event.title()), event.selector_text());
+    rows.push(EventRow { status, unfolded_text, object_selector, ..plain_row(depth, 0, event.summary()) });
     // The details of a topic's event repeat its children.
-    for summary in event.details().into_iter().filter(|_| event.is_aggregate() || event.children.is_empty()) {
-        let (depth, subtree_end, status) = (depth + 1, rows.len() + 1, Status::Plain);
-        rows.push(EventRow {
-            depth,
-            subtree_end,
-            start,
-            end,
-            status,
-            folded_text: summary,
-            unfolded_text: None,
-            object_selector: None,
-            object_kind,
-        });
+    for detail in event.details().into_iter().filter(|_| event.is_aggregate() || event.children.is_empty()) {
+        rows.push(plain_row(depth + 1, rows.len() + 1, detail));
     }
     event.children.iter().for_each(|child| flatten(child, depth + 1, rows));
     rows[index].subtree_end = rows.len();

@@ -90,18 +90,9 @@ impl Inputs {
         let found = cluster.iter().flat_map(|cluster| &cluster.nodes).filter_map(|node| node.config.clone());
         server_properties
             .extend(found.filter(|file| options.server_properties.iter().all(|own| own.path != file.path)));
-        let (timeline, cluster) = (Some(Arc::new(Mutex::new(timeline))), Mutex::new(cluster));
-        Ok((
-            Self {
-                paths: paths.to_vec(),
-                copies,
-                server_properties,
-                options: options.clone(),
-                timeline,
-                initial_cluster: cluster,
-            },
-            point,
-        ))
+        let (timeline, initial_cluster) = (Some(Arc::new(Mutex::new(timeline))), Mutex::new(cluster));
+        let (paths, options) = (paths.to_vec(), options.clone());
+        Ok((Self { paths, copies, server_properties, options, timeline, initial_cluster }, point))
     }
 
     /// At the end of the log, all nodes of the cluster as their files are. Of an earlier state only the log knows.

@@ -17,7 +17,6 @@ use std::sync::Arc;
 pub(crate) enum Destination {
     /// A step, forward or back.
     Step {
-        size: StepSize,
         forward: bool,
     },
     /// To a moment as people write it: an offset, a time, `start`, `end`. `A..B` marks A and goes to B.
@@ -254,9 +253,9 @@ fn travel(
     let mut message = None;
     for to in moves {
         match to {
-            Destination::Step { size, forward } => {
-                last = *size;
-                match timeline.step(target, *size, *forward, progress) {
+            Destination::Step { forward } => {
+                last = StepSize::Batch;
+                match timeline.step(target, last, *forward, progress) {
                     Some(next) => target = next,
                     None if !progress.advance(0) => return Ok(None),
                     None if *forward => blocked = Some("this is the end of the log"),

@@ -106,17 +106,16 @@ impl HexView {
         let inside =
             batch.is_decompressed().then(|| format!(" of the decompressed batch at byte {}", batch.position()));
         let location = format!("{length} at byte {start}{} of {file}", inside.unwrap_or_default());
-        let (list, layout) = Default::default();
         let mut view = Self {
             record_ref,
             location_text: location,
             record_position: start,
             bytes,
             fields,
-            field_cursor: list,
+            field_cursor: ListCursor::default(),
             selected_byte: 0,
             top_byte_line: 0,
-            layout,
+            layout: HexLayout::default(),
         };
         view.field_cursor.resize(view.fields.len(), 0);
         view.field_cursor.select_at_top(first);

@@ -15,11 +15,6 @@ use ratatui::widgets::{Clear, Paragraph, Widget as _};
 /// The most lines of a message, so that the view stays visible.
 const MAX_MESSAGE_LINES: usize = 6;
 
-/// Whether a line above the prompt is taken.
-pub(super) fn has_prompt_hint(model: &Model) -> bool {
-    matches!(model.mode, Mode::Prompt { hint: Some(_), .. })
-}
-
 /// Returns the column of the cursor when something is typed.
 pub(super) fn draw(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut Buffer) -> Option<u16> {
     let (prompt, message) = match &model.mode {

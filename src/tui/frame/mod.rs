@@ -84,8 +84,9 @@ fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut 
     if !layout.time_bar.is_empty() {
         time_bar::draw(browser, layout.time_bar, buffer);
     }
-    let above =
-        Rect { height: layout.footer.y - layout.body.y - u16::from(footer::has_prompt_hint(model)), ..layout.body };
+    // A hint takes the line above the prompt.
+    let has_hint = matches!(model.mode, Mode::Prompt { hint: Some(_), .. });
+    let above = Rect { height: layout.footer.y - layout.body.y - u16::from(has_hint), ..layout.body };
     match &model.mode {
         Mode::Prompt { .. } => {
             let (visible_results, selected) = model.prompt_search.visible_results(&browser.ctx);
@@ -165,9 +166,8 @@ fn draw_menu(title: &str, lines: Vec<(String, String)>, selected: Option<usize>,
     let height = (lines.len() + 2).min(area.height.into()) as u16;
     let over = Rect { y: area.bottom() - height, height, ..area };
     Clear.render(over, buffer);
-    let lines = lines
-        .into_iter()
-        .map(|(name, about)| Line::from_iter([Span::raw(format!(" {name}  ")), Span::styled(about, theme::DIM)]));
+    let lines =
+        lines.into_iter().map(|(name, about)| Span::raw(format!(" {name}  ")) + Span::styled(about, theme::DIM));
     let list = List::new(lines).block(border_block(true).title(format!(" {title} ")));
     let list = list.highlight_style(theme::selection_style(theme::Status::Plain, PaneFocus::Focused));
     StatefulWidget::render(list, over, buffer, &mut ListState::default().with_selected(selected));

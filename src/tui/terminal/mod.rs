@@ -177,13 +177,13 @@ pub(super) fn spawn_input_reader(events: Sender<Event>) {
 }
 
 fn forward_input(events: &Sender<Event>) {
-    let mut clicks = ClickTracker::default();
+    let mut last_click = None;
     while let Ok(event) = event::read() {
         let converted = match event {
             event::Event::Key(key) if key.is_press() || key.is_repeat() => {
                 split_alt_into_escape(key).into_iter().flatten().map(Event::Key).collect()
             }
-            event::Event::Mouse(mouse) => Vec::from_iter(clicks.action(mouse).map(Event::Action)),
+            event::Event::Mouse(mouse) => Vec::from_iter(convert_mouse(mouse, &mut last_click).map(Event::Action)),
             event::Event::Resize(columns, rows) => vec![Event::Action(Action::Resize(columns, rows))],
             event::Event::Paste(text) => vec![Event::Paste(text)],
             _ => Vec::new(),
@@ -234,25 +234,19 @@ fn convert_key(key: KeyEvent) -> Option<Key> {
     })
 }
 
-/// Detects double clicks, which terminals do not report.
-#[derive(Default)]
-struct ClickTracker(Option<(Instant, u16, u16)>);
-
-impl ClickTracker {
-    fn action(&mut self, mouse: MouseEvent) -> Option<Action> {
-        let (column, row) = (mouse.column, mouse.row);
-        match mouse.kind {
-            MouseEventKind::Down(MouseButton::Left) => {
-                let last = self.0.take();
-                let double =
-                    last.is_some_and(|(time, x, y)| (x, y) == (column, row) && time.elapsed() < DOUBLE_CLICK_TIME);
-                // A third click is a first one again.
-                self.0 = (!double).then(|| (Instant::now(), column, row));
-                Some(Action::Click { column, row, double })
-            }
-            MouseEventKind::ScrollUp => Some(Action::Wheel { column, row, lines: -WHEEL_LINES }),
-            MouseEventKind::ScrollDown => Some(Action::Wheel { column, row, lines: WHEEL_LINES }),
-            _ => None,
+/// Also detects double clicks, which terminals do not report.
+fn convert_mouse(mouse: MouseEvent, last_click: &mut Option<(Instant, u16, u16)>) -> Option<Action> {
+    let (column, row) = (mouse.column, mouse.row);
+    match mouse.kind {
+        MouseEventKind::Down(MouseButton::Left) => {
+            let double =
+                last_click.is_some_and(|(time, x, y)| (x, y) == (column, row) && time.elapsed() < DOUBLE_CLICK_TIME);
+            // A third click is a first one again.
+            *last_click = (!double).then(|| (Instant::now(), column, row));
+            Some(Action::Click { column, row, double })
         }
+        MouseEventKind::ScrollUp => Some(Action::Wheel { column, row, lines: -WHEEL_LINES }),
+        MouseEventKind::ScrollDown => Some(Action::Wheel { column, row, lines: WHEEL_LINES }),
+        _ => None,
     }
 }

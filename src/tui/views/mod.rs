@@ -20,10 +20,11 @@ mod timeline;
 mod tree;
 
 use super::data::context::Context;
+use super::data::time_travel::Destination;
 use super::widgets::canvas::Canvas;
 use super::widgets::cursor::ListCursor;
 use super::widgets::matcher::Matcher;
-use crate::base::ids::{Offset, Timestamp};
+use crate::base::ids::Offset;
 use crate::base::text::HumanDuration;
 use crate::model::Kind;
 use crate::query::tree::Node;
@@ -210,8 +211,7 @@ pub(crate) enum Target {
     Record(RecordRef),
     RecordAtOffset(Offset),
     /// The overview of the cluster after an offset, or at a time.
-    OverviewAtOffset(Offset),
-    OverviewAtTime(Timestamp),
+    OverviewAt(Destination),
     /// The differences between the states at two offsets.
     Changes(Offset, Offset),
     /// The timeline, at the event that includes an offset.

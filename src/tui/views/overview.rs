@@ -128,7 +128,7 @@ pub(crate) fn describe_broker_state(broker: &Broker, ctx: &Context) -> (Status, 
         _ if ctx.is_cluster_stopped() => (Status::Inactive, "stopped".to_owned()),
         BrokerState::ShuttingDown => (Status::Warning, "shutting down".to_owned()),
         BrokerState::Fenced | BrokerState::Unregistered => {
-            let offset = ctx.log_position.offset;
+            let (log, offset) = (ctx.state.image().log(), ctx.log_position.offset);
             // The history may reach back before the snapshot that the state is built on.
             let mut intervals = ctx.events.iter().flat_map(|events| events.intervals.iter().rev());
             let last_interval = intervals.find_map(|interval| match interval.kind {
@@ -140,12 +140,7 @@ pub(crate) fn describe_broker_state(broker: &Broker, ctx: &Context) -> (Status, 
             let since = match last_interval {
                 Some((BrokerPhase::Starting, _)) => return (Status::Warning, "starting".to_owned()),
                 Some((_, interval)) => Some((interval.start.time, interval.began_before_log)),
-                None => ctx
-                    .state
-                    .image()
-                    .log()
-                    .origin(broker.fencing_record)
-                    .map(|origin| (origin.time, origin.in_snapshot)),
+                None => log.origin(broker.fencing_record).map(|origin| (origin.time, origin.in_snapshot)),
             };
             let since = since.filter(|(time, _)| time.0 >= 0).zip(ctx.log_position.time);
             let since = since.map(|((time, is_bound), now)| (now.0.saturating_sub(time.0), is_bound));

@@ -3,8 +3,6 @@
 use super::CheckReport;
 use crate::base::ids::{NodeId, Offset, Uuid};
 use crate::base::problem::{Problem, Severity};
-use crate::cli::exit_status::Failure;
-use crate::cli::output::console::Console;
 use crate::diagnosis::{BackupStatus, Cause, Situation};
 use crate::evidence::{CopyIdentity, Fork, IdCollision, LogLineage, NodeIndex};
 use crate::plan::{Assessment, Safety, Step};
@@ -14,6 +12,7 @@ use crate::render::formats::json;
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use crate::render::roles;
 use serde::Serialize;
+use std::io::{self, Write};
 
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
@@ -177,10 +176,10 @@ impl<'a> NodeEntry<'a> {
     }
 }
 
-pub(super) fn print(report: &CheckReport<'_>, console: &mut Console<'_>) -> Result<(), Failure> {
+pub(super) fn print(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result<()> {
     let clusters = report.clusters.iter().map(|assessment| ClusterEntry::new(report, assessment)).collect();
     let unreadable = report.unreadable.iter().map(ToString::to_string).collect();
-    Ok(json::print(&Document { clusters, collisions: &report.collisions, unreadable }, console.out)?)
+    json::print(&Document { clusters, collisions: &report.collisions, unreadable }, out)
 }
 
 /// One row of `-o jsonl`.
@@ -206,14 +205,10 @@ fn rows<'a>(report: &'a CheckReport<'_>) -> impl Iterator<Item = ProblemRow<'a>>
     })
 }
 
-pub(super) fn print_rows(
-    report: &CheckReport<'_>,
-    format: RowFormat,
-    console: &mut Console<'_>,
-) -> Result<(), Failure> {
+pub(super) fn print_rows(report: &CheckReport<'_>, format: RowFormat, out: &mut dyn Write) -> io::Result<()> {
     const CSV_HEADER: &str = "cluster,nodes,severity,code,cause,summary,file,offset";
-    let mut writer = RowWriter::begin(format, (&(), ""), CSV_HEADER, console.out)?;
-    Ok(rows(report).try_for_each(|row| writer.write(&row, console.out))?)
+    let mut writer = RowWriter::begin(format, (&(), ""), CSV_HEADER, out)?;
+    rows(report).try_for_each(|row| writer.write(&row, out))
 }
 
 #[cfg(test)]

@@ -176,9 +176,9 @@ impl CheckReport<'_> {
         match self.request.check_args.format {
             CheckFormat::Text if self.clusters.is_empty() => {}
             CheckFormat::Text => console.show(&text::page(self, global))?,
-            CheckFormat::Json => json::print(self, console)?,
-            CheckFormat::Jsonl => json::print_rows(self, RowFormat::Jsonl, console)?,
-            CheckFormat::Csv => json::print_rows(self, RowFormat::Csv, console)?,
+            CheckFormat::Json => json::print(self, console.out)?,
+            CheckFormat::Jsonl => json::print_rows(self, RowFormat::Jsonl, console.out)?,
+            CheckFormat::Csv => json::print_rows(self, RowFormat::Csv, console.out)?,
             CheckFormat::Junit => junit::write(self, console.out)?,
         }
         Ok(outcome)

@@ -28,17 +28,14 @@ pub(super) struct ChangeTable<'a> {
 }
 
 impl<'a> ChangeTable<'a> {
-    pub(super) fn new(inputs: &'a DiffInputs<'a>, args: &'a DiffArgs, reveal: bool, width: Option<usize>) -> Self {
-        let subject_width = width.map_or(MAX_SUBJECT_WIDTH, |width| MAX_SUBJECT_WIDTH.min(width / 3));
-        Self {
-            inputs,
-            args,
-            reveal,
-            subject_width,
-            risk_width: RISK_WIDTH,
-            screen_width: width,
-            has_printed_header: false,
-        }
+    pub(super) fn new(
+        inputs: &'a DiffInputs<'a>,
+        args: &'a DiffArgs,
+        reveal: bool,
+        screen_width: Option<usize>,
+    ) -> Self {
+        let subject_width = screen_width.map_or(MAX_SUBJECT_WIDTH, |width| MAX_SUBJECT_WIDTH.min(width / 3));
+        Self { inputs, args, reveal, subject_width, risk_width: RISK_WIDTH, screen_width, has_printed_header: false }
     }
 
     pub(super) fn print_summary(mut self, rows: &[SummaryRow], console: &mut Console<'_>) -> io::Result<()> {

@@ -108,10 +108,7 @@ fn candidates(before: &[String], last: &str, global: &GlobalArgs) -> Candidates 
                 Err(_) => Candidates::default(),
             }
         }
-        None if name == "explain" => {
-            let all_codes = all_codes().map(Code::as_str);
-            complete::matching_names(all_codes, last, 0)
-        }
+        None if name == "explain" => complete::matching_names(all_codes().map(Code::as_str), last, 0),
         _ => complete::argument_candidates(&program, before, last, 0),
     }
 }

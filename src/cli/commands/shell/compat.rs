@@ -195,9 +195,8 @@ impl Interpreter for KafkaShell<'_> {
             CompletionTarget::Command => complete::matching_names(COMMANDS.iter().map(|c| c.name), &last, from),
             CompletionTarget::TreePath => {
                 let (dir, name) = last.split_at(last.rfind('/').map_or(0, |slash| slash + 1));
-                let mut entries = self.tree.find(&self.cwd, dir);
-                let node = match (entries.pop(), entries.pop()) {
-                    (Some(entry), None) if self.tree.is_directory(&entry.node) => entry.node,
+                let node = match self.tree.find(&self.cwd, dir).into_iter().exactly_one() {
+                    Ok(entry) if self.tree.is_directory(&entry.node) => entry.node,
                     _ => return Candidates::default(),
                 };
                 let matching = self.tree.complete(&node, name, complete::MAX_CANDIDATES);

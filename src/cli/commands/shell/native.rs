@@ -93,11 +93,9 @@ impl<'a> NativeShell<'a> {
         let name = &tokens[0];
         let names = self.command_names();
         if !names.contains(&name.as_str()) {
-            let candidates = names.iter().filter(|known| known.starts_with(name.as_str()));
-            let candidates: Vec<&str> = candidates.copied().collect();
-            let hint = match candidates.as_slice() {
-                [] => "`help` lists the commands".to_owned(),
-                candidates => format!("did you mean {}", candidates.join(" or ")),
+            let hint = match names.iter().filter(|known| known.starts_with(name.as_str())).join(" or ").as_str() {
+                "" => "`help` lists the commands".to_owned(),
+                candidates => format!("did you mean {candidates}"),
             };
             return Err(Failure::Other { message: format!("no command {}", Escaped(name)), hint: Some(hint) });
         }

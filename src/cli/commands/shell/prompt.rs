@@ -27,13 +27,8 @@ pub(super) fn run(
     console: &mut Console<'_>,
 ) -> Result<bool, Failure> {
     if io::stdin().is_terminal() {
-        run_interactive(shell, interrupted, console).map(|()| false)
-    } else {
-        run_piped(shell, console)
+        return run_interactive(shell, interrupted, console).map(|()| false);
     }
-}
-
-fn run_piped(shell: &mut dyn Interpreter, console: &mut Console<'_>) -> Result<bool, Failure> {
     let (mut lines, mut failed) = (Vec::new(), false);
     // Invalid UTF-8 cannot match anything.
     for line in io::stdin().lock().lines().map_while(Result::ok) {

@@ -48,11 +48,7 @@ fn search_by_name(tree: &Tree<'_>, path: &str) -> Option<(String, Vec<Node>)> {
         format!("/image/*/*{word}*"),
         format!("/image/*/*/*{word}*"),
     ];
-    let found = patterns.into_iter().map(|pattern| {
-        let nodes = tree.find(&pattern);
-        (pattern, nodes)
-    });
-    found.into_iter().find(|(_, nodes)| !nodes.is_empty())
+    patterns.into_iter().map(|pattern| (pattern.clone(), tree.find(&pattern))).find(|(_, nodes)| !nodes.is_empty())
 }
 
 /// The existing path that is most similar.

@@ -135,7 +135,7 @@ impl RecordsView {
         let log = log(ctx);
         let shown = self.rows.iter().skip(self.list.top()).take(height);
         let lines = shown.map(|row| {
-            let (status, mut texts) = status_and_cells(&ctx.state, self.topic_names.get(), *row, ctx.secrets);
+            let (status, mut texts) = status_and_cells(ctx, self.topic_names.get(), *row);
             if self.width < MIN_WIDTH_FOR_DATE
                 && let Some((_, clock)) = texts[1].split_once(' ')
             {

@@ -8,6 +8,7 @@ use crate::query::tree::Secrets;
 use crate::record::{MetadataRecord, TopicRecord};
 use crate::render::records::{RecordContent, RecordContext, describe_value, record_type_label, with_record};
 use crate::source::RecordRef;
+use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
 use crate::tui::widgets::matcher::Matcher;
@@ -228,14 +229,9 @@ pub(super) fn cells(record: &RecordContext<'_, '_>, secrets: Secrets) -> [String
 }
 
 /// The status and texts of a row.
-pub(super) fn status_and_cells(
-    state: &State,
-    names: Option<&AllTopicNames>,
-    row: RecordRow,
-    secrets: Secrets,
-) -> (Status, [String; 6]) {
-    let log = state.image().log();
-    let current = TopicNames::from_image(state.image());
+pub(super) fn status_and_cells(ctx: &Context, names: Option<&AllTopicNames>, row: RecordRow) -> (Status, [String; 6]) {
+    let log = ctx.state.image().log();
+    let current = TopicNames::from_image(ctx.state.image());
     let listed = row.record_ref.and_then(|record_ref| {
         with_record(log, record_ref, names.map_or(&current, AllTopicNames::borrow_dependent), |record| {
             let is_read = !matches!(record.content, RecordContent::Data(Err(_)) | RecordContent::Control(Err(_)));
@@ -245,7 +241,7 @@ pub(super) fn status_and_cells(
                 (true, false) => Status::Warning,
                 (true, true) => Status::Plain,
             };
-            (status, cells(record, secrets))
+            (status, cells(record, ctx.secrets))
         })
     });
     listed.unwrap_or_else(|| {

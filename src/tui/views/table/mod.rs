@@ -328,8 +328,7 @@ impl View for TableView {
             }
             return Response::Handled;
         }
-        let inside = self.list.select_screen_line(line);
-        if inside && double { self.open_selected(ctx) } else { Response::Handled }
+        if self.list.select_screen_line(line) && double { self.open_selected(ctx) } else { Response::Handled }
     }
 
     fn progress(&self) -> Option<usize> {

@@ -70,7 +70,7 @@ impl TableView {
                     select(table, range.clone(), filters, &advance)
                 };
                 let mut selected = if filters.is_empty() { None } else { Some(run(&filters)?) };
-                let total = selected.as_ref().map_or(range.len(), Vec::len);
+                let unfiltered_count = selected.as_ref().map_or(range.len(), Vec::len);
                 if let Some(typed) = typed {
                     filters.push(typed);
                     selected = Some(run(&filters)?);
@@ -80,12 +80,8 @@ impl TableView {
                     progress.set_total(rows.len());
                     selected = Some(sort(table, rows, &[sorted], &advance)?);
                 }
-                Some(QueryResult {
-                    owned_table: owned_table.clone(),
-                    searched_range: range,
-                    matching_rows: selected,
-                    unfiltered_count: total,
-                })
+                let owned_table = owned_table.clone();
+                Some(QueryResult { owned_table, searched_range: range, matching_rows: selected, unfiltered_count })
             })
         });
     }

@@ -116,10 +116,9 @@ pub(super) fn draw(events: &EventHistory, window: TimeWindow, cursor: Option<i64
         .filter_map(|interval| Some((interval, window.column_range(interval.start, interval.end)?)))
         .collect();
     let mut unknown = vec![LaneCell::Absent; window.columns];
-    visible
-        .iter()
-        .filter(|(interval, _)| interval.kind == IntervalKind::Unknown)
-        .for_each(|(_, columns)| raise_cells(&mut unknown, columns, LaneCell::Unknown));
+    for (_, columns) in visible.iter().filter(|(interval, _)| interval.kind == IntervalKind::Unknown) {
+        raise_cells(&mut unknown, columns, LaneCell::Unknown);
+    }
     // Each with the height from which it is shown.
     let extra = usize::from(cursor.is_some());
     let upper = [(Lane::Axis, 1), (Lane::Leader, 5 + extra)];

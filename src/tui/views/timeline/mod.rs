@@ -8,11 +8,12 @@ pub(super) use panels::{open_latest_events, open_timeline_strip};
 use super::records::{is_at_offset, record_at_or_after};
 use super::{CustomDetails, Response, Selection, Target, View, round_duration, split_args};
 use crate::base::ids::{Offset, Timestamp};
-use crate::base::text::{ShortUtc, Thousands, counted, escape};
+use crate::base::text::{Rfc3339, ShortUtc, Thousands, counted, escape};
 use crate::render::{Page, Row, Tone};
 use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
 use crate::tui::data::event_history::{EventHistory, EventRow};
+use crate::tui::data::time_travel::Destination;
 use crate::tui::frame::layout::DetailPlacement;
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::canvas::Canvas;
@@ -21,7 +22,7 @@ use crate::tui::widgets::grid::{Column, Grid, GridRow};
 use crate::tui::widgets::matcher::Matcher;
 use lanes::{LABEL_WIDTH, NON_BROKER_LINES, TimeWindow};
 use ratatui::layout::Rect;
-use ratatui::text::{Line, Span};
+use ratatui::text::Span;
 use std::collections::HashSet;
 use std::sync::Arc;
 
@@ -168,10 +169,7 @@ impl TimelineView {
             _ if row.subtree_end > index + 1 => ("▸ ", &row.folded_text),
             _ => ("  ", &row.folded_text),
         };
-        let text = Line::from_iter([
-            Span::styled("  ".repeat(row.depth) + arrow, theme::DIM),
-            Span::raw(escape(text).into_owned()),
-        ]);
+        let text = Span::styled("  ".repeat(row.depth) + arrow, theme::DIM) + Span::raw(escape(text).into_owned());
         // At the moment being shown it has not happened yet.
         let style = if row.start.offset > ctx.log_position.offset { theme::DIM } else { theme::TEXT };
         Some(GridRow {
@@ -267,9 +265,9 @@ impl View for TimelineView {
         let event = self.row_at_line(self.list.cursor()).map(|row| (row.start.offset, row.end.offset));
         match (command, self.window().zip(self.cursor_time()), event) {
             (Command::Open, Some((_, time)), _) if self.cursor_time_and_line.is_some() => {
-                return Response::Go(Target::OverviewAtTime(Timestamp(time)));
+                return Response::Go(Target::OverviewAt(Destination::MomentText(Rfc3339(Timestamp(time)).to_string())));
             }
-            (Command::Open, _, Some((_, last))) => return Response::Go(Target::OverviewAtOffset(last)),
+            (Command::Open, _, Some((_, last))) => return Response::Go(Target::OverviewAt(Destination::Offset(last))),
             (Command::Diff, ..) if ctx.mark.is_some() => return Response::Go(Target::Screen(super::ScreenId::Changes)),
             (Command::Diff, _, Some((first, last))) => return Response::Go(Target::Changes(first.plus(-1), last)),
             (Command::ToggleFold, ..) => drop(self.toggle_fold()),

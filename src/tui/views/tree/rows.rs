@@ -53,12 +53,8 @@ impl TreeQuery {
         let index = (index..total).chain(0..index).find(|index| seek_match && rows[*index].is_match).unwrap_or(index);
         let cursor = rows[..index].iter().filter(|row| row.is_shown).count();
         rows.retain(|row| row.is_shown);
-        Some(TreeRows {
-            match_count: rows.iter().filter(|row| row.is_match).count(),
-            rows,
-            cursor,
-            unfiltered_count: total,
-        })
+        let match_count = rows.iter().filter(|row| row.is_match).count();
+        Some(TreeRows { rows, cursor, match_count, unfiltered_count: total })
     }
 
     /// Adds a node and what is open below it. Returns whether it is shown.
