@@ -85,12 +85,6 @@ impl Uuid {
     pub const LOST: Self = Self(2u128.to_be_bytes());
 
     /// The 22 characters of base64url that Kafka prints, written to a buffer.
-    pub(crate) fn to_base64(self, text: &mut [u8; 22]) -> &str {
-        self.write_base64(text);
-        std::str::from_utf8(text).unwrap_or_default()
-    }
-
-    /// Like [`Self::to_base64`], but only fills the buffer.
     #[inline]
     pub(crate) fn write_base64(self, text: &mut [u8; 22]) {
         /// Two characters for each value of twelve bits.
@@ -128,7 +122,9 @@ impl Uuid {
 
 impl fmt::Display for Uuid {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(self.to_base64(&mut [0; 22]))
+        let mut text = [0; 22];
+        self.write_base64(&mut text);
+        f.pad(std::str::from_utf8(&text).unwrap_or_default())
     }
 }
 

@@ -34,3 +34,16 @@ fn sorting_swaps(len: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<
     }
     sources
 }
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn order_is_that_of_the_standard_stable_sort() {
+        for len in 0..200 {
+            let mut items = Vec::from_iter((0..len).map(|index| (index * index * len % 23, index)));
+            let sorted = super::sorted_by_key(items.clone(), |item| item.0);
+            items.sort_by_key(|item| item.0);
+            assert_eq!(sorted, items);
+        }
+    }
+}

@@ -19,10 +19,10 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
     if cluster.nodes.iter().any(|node| node.log.is_masked()) {
         phrases.push(format!("the masked values, for which {} were not checked", join_and(CHECKS_SKIPPED_IF_MASKED)));
     }
-    let is_plain = |key: &&str| !should_mask_config(ConfigResourceType::BROKER, key, "text");
+    let is_plain = |key: &str| !should_mask_config(ConfigResourceType::BROKER, key, "text");
     let configs = cluster.nodes.iter().filter_map(|node| node.config.as_ref());
-    let unknown = configs.flat_map(|file| file.keys().filter(|key| is_placeholder_value(file.get(key))));
-    let unknown: BTreeSet<&str> = unknown.filter(is_plain).collect();
+    let unknown = configs.flat_map(|file| file.entries()).filter(|(_, value)| is_placeholder_value(Some(value)));
+    let unknown: BTreeSet<&str> = unknown.map(|(key, _)| key).filter(|key| is_plain(key)).collect();
     if !unknown.is_empty() {
         phrases.push(format!("{} in server.properties", join_and(unknown)));
     }

@@ -56,7 +56,7 @@ use crate::record::schema::Schemas;
 use crate::source::{ArchiveCache, ArchiveOptions, BudgetLease, BufferId, Overlay, RecordRef, SourceBuffers, Storage};
 use batch::chunked_list::ChunkedList;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 
 /// How a log is opened.
 #[derive(Clone, Debug)]
@@ -173,7 +173,7 @@ pub struct Log {
     /// Explains how damage affected the choice of snapshot.
     snapshot_damage_note: Option<String>,
     reencoded: Arc<reencoded::ReencodedValues>,
-    record_cache: Arc<record_at_location::RecordLookupCache>,
+    record_cache: Arc<Mutex<record_at_location::LastLookup>>,
     unreadable_dirs: Vec<PathBuf>,
     defects: Defects,
     side_files: SideFiles,

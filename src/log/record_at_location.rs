@@ -6,14 +6,11 @@ use super::batch::records::{Record, Records};
 use crate::base::error::Location;
 use crate::base::ids::Offset;
 use crate::source::RecordRef;
-use std::sync::{Mutex, PoisonError};
+use std::sync::PoisonError;
 
 /// Caches the last lookup in a compressed batch. Defects are in log order, so one pass over a batch serves them all.
-#[derive(Debug)]
-pub(super) struct RecordLookupCache(Mutex<LastLookup>);
-
 #[derive(Clone, Copy, Debug)]
-struct LastLookup {
+pub(super) struct LastLookup {
     /// Index in the batch table.
     batch_index: usize,
     offset: Offset,
@@ -23,15 +20,9 @@ struct LastLookup {
     scan_budget: u32,
 }
 
-impl Default for RecordLookupCache {
+impl Default for LastLookup {
     fn default() -> Self {
-        Self(Mutex::new(LastLookup {
-            batch_index: usize::MAX,
-            offset: Offset(0),
-            position: 0,
-            record_index: 0,
-            scan_budget: 20_000_000,
-        }))
+        Self { batch_index: usize::MAX, offset: Offset(0), position: 0, record_index: 0, scan_budget: 20_000_000 }
     }
 }
 
@@ -55,7 +46,7 @@ impl Log {
 
     /// Finds a record by offset in a compressed batch.
     fn find_decompressed_record<'a>(&'a self, batch: &Batch<'a>, offset: Offset) -> Option<Record<'a>> {
-        let mut last = self.record_cache.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = self.record_cache.lock().unwrap_or_else(PoisonError::into_inner);
         let mut records: Records<'a> = batch.records();
         if last.batch_index == batch.index && last.offset <= offset {
             records = records.resume_at(last.position, last.record_index);

@@ -125,10 +125,7 @@ fn put_bytes(out: &mut Vec<u8>, bytes: Option<&[u8]>) {
 #[derive(Clone, Debug)]
 pub struct SnapshotWriter {
     out: Vec<u8>,
-    epoch: Epoch,
-    write_time: Timestamp,
-    next_offset: Offset,
-    batch: Option<BatchWriter>,
+    batch: BatchWriter,
 }
 
 impl SnapshotWriter {
@@ -147,39 +144,36 @@ impl SnapshotWriter {
         for (kind, value) in control {
             batch = batch.record(Some(&control_key(*kind)), Some(value));
         }
-        let next = batch.next_offset();
-        let mut out = Vec::new();
-        batch.write(&mut out);
-        Self { out, epoch, write_time, next_offset: next, batch: None }
+        let mut writer = Self { out: Vec::new(), batch };
+        writer.flush();
+        writer
     }
 
     /// Adds a data record.
     pub fn push(&mut self, value: &[u8]) {
-        let (base, epoch, write_time) = (self.next_offset, self.epoch, self.write_time);
-        let batch = self.batch.take().unwrap_or_else(|| BatchWriter::new(base, epoch, write_time));
-        let batch = batch.record(None, Some(value));
-        self.next_offset = batch.next_offset();
-        let full = batch.records_size_and_count().0 + value.len() > Self::MAX_BATCH_BYTES;
-        self.batch = Some(batch);
-        if full {
+        self.batch = self.take_batch().record(None, Some(value));
+        if self.batch.records.len() + value.len() > Self::MAX_BATCH_BYTES {
             self.flush();
         }
     }
 
+    /// Replaces the current batch with an empty one that follows it.
+    fn take_batch(&mut self) -> BatchWriter {
+        let next = BatchWriter::new(self.batch.next_offset(), self.batch.epoch, self.batch.timestamp);
+        std::mem::replace(&mut self.batch, next)
+    }
+
     /// Ends the current batch.
     pub(crate) fn flush(&mut self) {
-        if let Some(batch) = self.batch.take() {
-            batch.write(&mut self.out);
+        if self.batch.count > 0 {
+            self.take_batch().write(&mut self.out);
         }
     }
 
     /// Appends the footer and returns the bytes.
     pub fn finish(mut self) -> Vec<u8> {
         self.flush();
-        BatchWriter::new(self.next_offset, self.epoch, self.write_time)
-            .control()
-            .record(Some(&control_key(4)), Some(&[0, 0, 0]))
-            .write(&mut self.out);
+        self.batch.control().record(Some(&control_key(4)), Some(&[0, 0, 0])).write(&mut self.out);
         self.out
     }
 

@@ -19,7 +19,7 @@ pub struct DerivedState<'a> {
     state: &'a State,
     min_isr: OnceLock<MinIsr<'a>>,
     unfenced_brokers: OnceLock<HashSet<i32, foldhash::fast::RandomState>>,
-    broker_load: OnceLock<HashMap<i32, BrokerLoad>>,
+    broker_load: OnceLock<foldhash::HashMap<i32, BrokerLoad>>,
     server_properties: &'a [ServerProperties],
     configs: OnceLock<BrokerConfigs<'a>>,
     node_history: OnceLock<NodeHistory>,
@@ -32,9 +32,9 @@ pub struct DerivedState<'a> {
 
 /// A broker's leader and replica counts.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct BrokerLoad {
+pub(crate) struct BrokerLoad {
     pub(super) leaders: u64,
-    pub(super) replicas: u64,
+    pub(crate) replicas: u64,
 }
 
 impl<'a> DerivedState<'a> {
@@ -125,7 +125,7 @@ impl<'a> DerivedState<'a> {
         Object::find(self.state, id)
     }
 
-    pub(super) fn min_isr(&self) -> &MinIsr<'a> {
+    pub(crate) fn min_isr(&self) -> &MinIsr<'a> {
         self.min_isr.get_or_init(|| MinIsr::new(self.state.image()))
     }
 
@@ -139,10 +139,10 @@ impl<'a> DerivedState<'a> {
     }
 
     /// A broker's load. The first call computes all loads in one pass over the partitions.
-    pub(super) fn broker_load(&self, broker: i32) -> BrokerLoad {
+    pub(crate) fn broker_load(&self, broker: i32) -> BrokerLoad {
         let all = self.broker_load.get_or_init(|| {
             let image = self.state.image();
-            let mut all: HashMap<i32, BrokerLoad> = HashMap::new();
+            let mut all = foldhash::HashMap::<i32, BrokerLoad>::default();
             for partition in image.topics().iter().flat_map(|topic| topic.partitions()) {
                 all.entry(partition.leader().0).or_default().leaders += 1;
                 for replica in image.partition_view(partition).replicas.iter() {

@@ -277,13 +277,10 @@ fn collect_candidates<'a>(
         }
         all.push(wanted);
     }
-    match unused.first() {
-        Some(name) => Err(Reason::UnusedOption.refuse(
-            format!("--undelete {name}: no disk has a deleted topic with this name or id"),
-            "without the option, the plan lists the deleted topics, and what an earlier plan has set aside",
-        )),
-        None => Ok(all),
-    }
+    let Some(name) = unused.first() else { return Ok(all) };
+    let hint = "without the option, the plan lists the deleted topics, and what an earlier plan has set aside";
+    Err(Reason::UnusedOption
+        .refuse(format!("--undelete {name}: no disk has a deleted topic with this name or id"), hint))
 }
 
 /// A topic according to the metadata, and whether it was deleted.

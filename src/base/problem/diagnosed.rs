@@ -64,12 +64,6 @@ impl Problem {
         Self { defect: self.defect.conflicts_with(location, what), ..self }
     }
 
-    /// Sets the affected objects.
-    pub(crate) fn affected(mut self, affected: AffectedObjects) -> Self {
-        self.affected = Some(affected);
-        self
-    }
-
     /// The consequence of this kind, if it has one.
     pub(crate) fn consequence(&self, kind: ConsequenceKind) -> Option<&Consequence> {
         self.consequences.iter().find(|consequence| consequence.kind == kind)

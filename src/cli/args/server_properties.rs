@@ -23,7 +23,7 @@ pub(crate) fn parse_voters(text: &str) -> std::result::Result<Voters, String> {
 pub(crate) fn read_server_properties(path: &Path) -> Result<ServerProperties> {
     let properties = ServerProperties::read_from_disk(path)?;
     let is_broker_config = |key| definition(ConfigResourceType::BROKER, key).is_some();
-    if properties.keys().any(is_broker_config) {
+    if properties.entries().any(|(key, _)| is_broker_config(key)) {
         return Ok(properties);
     }
     let message = "it has no Kafka node configs; expected a server.properties";

@@ -53,11 +53,8 @@ pub(super) fn check_missing_replicas(
 fn report_missing<'a>(broker: NodeId, missing: impl IntoIterator<Item = &'a MissingReplica>, problems: &mut Problems) {
     let mut groups: BTreeMap<_, Vec<i32>> = BTreeMap::new();
     for replica in missing.into_iter().filter(|replica| !replica.has_future_replica) {
-        match replica
-            .renamed_dir
-            .as_ref()
-            .filter(|_| replica.recovery == ReplicaRecovery::Lost && !replica.has_incomplete_dir)
-        {
+        let is_lost = replica.recovery == ReplicaRecovery::Lost && !replica.has_incomplete_dir;
+        match replica.renamed_dir.as_ref().filter(|_| is_lost) {
             Some((path, suffix)) => problems.push(renamed_dir_problem(broker, replica, path, *suffix)),
             None => {
                 let key = (&replica.topic, replica.topic_id, replica.has_incomplete_dir, &replica.recovery);

@@ -4,6 +4,7 @@ use crate::base::problem::{AffectedObjects, Code};
 use crate::diagnosis::rules::framework::AcceptedObjects;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::io;
 
 /// Accepted problems by code.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -15,11 +16,6 @@ struct BaselineFile {
     version: u32,
     accepted: BTreeMap<String, AcceptedObjects>,
 }
-
-/// The error for an invalid baseline.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("not an audit baseline: {0}")]
-pub(crate) struct InvalidBaseline(String);
 
 impl Baseline {
     const VERSION: u32 = 1;
@@ -49,10 +45,11 @@ impl Baseline {
     ///
     /// # Errors
     /// If the text is not a baseline, or has an unsupported version.
-    pub(crate) fn parse(text: &str) -> Result<Self, InvalidBaseline> {
-        let document: BaselineFile = serde_json::from_str(text).map_err(|error| InvalidBaseline(error.to_string()))?;
+    pub(crate) fn parse(text: &str) -> io::Result<Self> {
+        let invalid = |reason| io::Error::new(io::ErrorKind::InvalidData, format!("not an audit baseline: {reason}"));
+        let document: BaselineFile = serde_json::from_str(text).map_err(|error| invalid(error.to_string()))?;
         if document.version != Self::VERSION {
-            return Err(InvalidBaseline(format!("its version is {}, not 1", document.version)));
+            return Err(invalid(format!("its version is {}, not 1", document.version)));
         }
         Ok(Self(document.accepted))
     }

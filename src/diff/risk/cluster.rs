@@ -2,17 +2,15 @@
 
 use super::{Action, Difference, RiskAssessor, RiskCode as R, RiskList, Value};
 use crate::base::text::{Thousands, counted};
-use crate::image::{Image, KRAFT_VERSION};
+use crate::image::KRAFT_VERSION;
 use crate::kafka::codes::SecurityProtocol;
 use crate::kafka::levels::{METADATA_VERSION, downgrade_blocker};
-use std::collections::HashMap;
 
 impl RiskAssessor<'_> {
     pub(super) fn assess_broker(&self, difference: &Difference, id: i32, found: &mut RiskList) {
         if difference.action == Action::Removed {
-            let replicas = self.replica_counts_after.get_or_init(|| replicas_by_broker(self.after));
-            if let Some(count) = replicas.get(&id) {
-                found.add_with_details(R::BrokerRemoved, counted(Thousands(*count), "replica", "replicas"));
+            if let count @ 1.. = self.derived_after.broker_load(id).replicas {
+                found.add_with_details(R::BrokerRemoved, counted(Thousands(count), "replica", "replicas"));
             }
         } else if difference.action == Action::Changed {
             found.add_if(
@@ -39,16 +37,6 @@ impl RiskAssessor<'_> {
             }
         }
     }
-}
-
-fn replicas_by_broker(image: &Image) -> HashMap<i32, u64> {
-    let mut counts = HashMap::new();
-    for partition in image.topics().iter().flat_map(|topic| topic.partitions()) {
-        for id in image.partition_view(partition).replicas.iter() {
-            *counts.entry(id).or_default() += 1;
-        }
-    }
-    counts
 }
 
 pub(super) fn assess_controller(difference: &Difference, found: &mut RiskList) {

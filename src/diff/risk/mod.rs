@@ -13,10 +13,7 @@ pub use code::{RiskCode, RiskLevel};
 use super::{Action, Difference};
 use crate::base::sort::sort_by_key;
 use crate::image::{Image, State};
-use crate::model::availability::MinIsr;
-use crate::model::{Id, Value};
-use std::collections::HashMap;
-use std::sync::OnceLock;
+use crate::model::{DerivedState, Id, Value};
 
 /// A risk of one difference.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,9 +50,8 @@ pub(super) struct RiskAssessor<'a> {
     before: &'a Image,
     after: &'a Image,
     is_cross_cluster: bool,
-    min_isr_before: OnceLock<MinIsr<'a>>,
-    min_isr_after: OnceLock<MinIsr<'a>>,
-    replica_counts_after: OnceLock<HashMap<i32, u64>>,
+    derived_before: DerivedState<'a>,
+    derived_after: DerivedState<'a>,
 }
 
 impl<'a> RiskAssessor<'a> {
@@ -65,9 +61,8 @@ impl<'a> RiskAssessor<'a> {
             before: before.image(),
             after: after.image(),
             is_cross_cluster: by_name,
-            min_isr_before: OnceLock::new(),
-            min_isr_after: OnceLock::new(),
-            replica_counts_after: OnceLock::new(),
+            derived_before: DerivedState::new(before),
+            derived_after: DerivedState::new(after),
         }
     }
 

@@ -6,7 +6,6 @@ use crate::image::{Image, Partition, Topic};
 use crate::model::Id;
 use crate::model::availability::MinIsr;
 use std::collections::BTreeSet;
-use std::sync::OnceLock;
 
 /// A partition in one of the two states.
 struct PartitionState<'a> {
@@ -26,8 +25,7 @@ impl<'a> PartitionState<'a> {
     }
 
     /// Its min.insync.replicas, if it has a leader but fewer in-sync replicas than that.
-    fn unmet_min_isr(&self, min_isr: &OnceLock<MinIsr<'a>>) -> Option<usize> {
-        let min_isr = min_isr.get_or_init(|| MinIsr::new(self.image));
+    fn unmet_min_isr(&self, min_isr: &MinIsr<'_>) -> Option<usize> {
         let min = usize::try_from(min_isr.for_partition(self.topic, self.partition).0).ok()?;
         (self.partition.isr_count() < min && !self.partition.is_offline()).then_some(min)
     }
@@ -54,8 +52,8 @@ impl RiskAssessor<'_> {
         found.add_if(differs("leaderRecoveryState") && new.partition.is_recovering(), R::UncleanElection);
         if differs("isr") {
             let in_sync = new.partition.isr_count();
-            if let Some(min) = new.unmet_min_isr(&self.min_isr_after)
-                && same_topic.is_none_or(|old| old.unmet_min_isr(&self.min_isr_before).is_none())
+            if let Some(min) = new.unmet_min_isr(self.derived_after.min_isr())
+                && same_topic.is_none_or(|old| old.unmet_min_isr(self.derived_before.min_isr()).is_none())
             {
                 found.add_with_details(R::UnderMinIsr, format!("{in_sync} of the {min} required"));
             }

@@ -257,7 +257,5 @@ fn snapshots(log: &Log) -> Vec<SnapshotInfo> {
         let is_listed = !kind.is_bootstrap() && log.is_within_cutoff(end.plus(-1));
         is_listed.then(|| SnapshotInfo { end, epoch, bytes: log.storage().size(path).unwrap_or(0), time })
     };
-    let all =
-        sorted_by_key(used.into_iter().chain(others).filter_map(snapshot), |snapshot| (snapshot.end, snapshot.epoch));
-    all
+    sorted_by_key(used.into_iter().chain(others).filter_map(snapshot), |snapshot| (snapshot.end, snapshot.epoch))
 }

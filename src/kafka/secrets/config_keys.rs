@@ -27,8 +27,6 @@ fn is_prefixed_password_key(key: &str) -> bool {
     if let Some(rest) = key.strip_prefix("listener.name.") {
         return suffixes_after_dots(rest).any(is_password_key);
     }
-    match key.strip_prefix("config.providers.") {
-        Some(rest) => suffixes_after_dots(rest).filter_map(|tail| tail.strip_prefix("param.")).any(is_password_key),
-        None => false,
-    }
+    let Some(rest) = key.strip_prefix("config.providers.") else { return false };
+    suffixes_after_dots(rest).filter_map(|tail| tail.strip_prefix("param.")).any(is_password_key)
 }

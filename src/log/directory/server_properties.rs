@@ -61,11 +61,7 @@ impl ServerProperties {
         lists.into_iter().flatten().flat_map(|list| list.split(',')).map(|dir| Path::new(dir.trim())).collect()
     }
 
-    /// Its keys, in order.
-    pub(crate) fn keys(&self) -> impl Iterator<Item = &str> {
-        self.properties.keys().map(String::as_str)
-    }
-
+    /// Its keys and values, in order.
     pub(crate) fn entries(&self) -> impl Iterator<Item = (&str, &str)> {
         self.properties.iter().map(|(key, value)| (key.as_str(), value.as_str()))
     }

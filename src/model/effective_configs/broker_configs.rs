@@ -128,7 +128,7 @@ impl<'a> BrokerConfigs<'a> {
         }
         if self.properties_path(broker).is_some() {
             let files = self.brokers.values().filter_map(|other| other.file);
-            keys.extend(files.flat_map(ServerProperties::keys).map(Arc::from));
+            keys.extend(files.flat_map(ServerProperties::entries).map(|(key, _)| key).map(Arc::from));
         }
         keys
     }
@@ -256,15 +256,11 @@ fn group_by_value(key: &str, values: Vec<(i32, ConfigValue)>) -> Vec<ValueGroup>
     for (broker, value) in values {
         by_value.entry(value).or_default().push(broker);
     }
-    let groups = sorted_by_key(
-        by_value.into_iter().map(|(value, brokers)| ValueGroup { value, brokers }),
-        |ValueGroup { value, brokers }| {
-            let is_default =
-                matches!((value, definition(key)), (ConfigValue::Text(text), Some(d)) if d.is_default(text));
-            (*value == ConfigValue::Unknown, Reverse(brokers.len()), !is_default, brokers.first().copied())
-        },
-    );
-    groups
+    let groups = by_value.into_iter().map(|(value, brokers)| ValueGroup { value, brokers });
+    sorted_by_key(groups, |ValueGroup { value, brokers }| {
+        let is_default = matches!((value, definition(key)), (ConfigValue::Text(text), Some(d)) if d.is_default(text));
+        (*value == ConfigValue::Unknown, Reverse(brokers.len()), !is_default, brokers.first().copied())
+    })
 }
 
 impl KeyComparison {

@@ -26,10 +26,7 @@ impl fmt::Display for StructPath<'_> {
         parent.fmt(f)?;
         let separator = if parent.is_root() { "" } else { "." };
         write!(f, "{separator}{}", self.name)?;
-        match self.index {
-            Some(index) => write!(f, "[{index}]"),
-            None => Ok(()),
-        }
+        self.index.map_or(Ok(()), |index| write!(f, "[{index}]"))
     }
 }
 

@@ -69,10 +69,8 @@ impl Inputs {
         }
         let mut copies = Vec::new();
         for cluster in &evidence.clusters {
-            let nodes = sorted_by_key(
-                cluster.nodes.iter().enumerate().filter(|(_, node)| !node.log.files().is_empty()),
-                |(index, node)| Reverse((*index == cluster.best_node_index, node.log_end())),
-            );
+            let nodes = cluster.nodes.iter().enumerate().filter(|(_, node)| !node.log.files().is_empty());
+            let nodes = sorted_by_key(nodes, |(i, node)| Reverse((*i == cluster.best_node_index, node.log_end())));
             copies.extend(nodes.into_iter().map(|(_, node)| NodeCopy::new(node)));
         }
         copies.extend(evidence.unreadable.iter().filter_map(|error| {

@@ -146,16 +146,8 @@ impl fmt::Display for JavaTime {
     }
 }
 
-/// Text that is not a point in time.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("not a time like 2026-01-01T00:00:00Z: {}", super::Escaped(.0))]
-pub(crate) struct ParseTimeError(String);
-
 /// Parses RFC 3339, rounding down to the millisecond. The zone defaults to UTC and the time of day to midnight.
-///
-/// # Errors
-/// When the text has another form, or names a date that does not exist.
-pub(crate) fn parse_time(text: &str) -> Result<Timestamp, ParseTimeError> {
+pub(crate) fn parse_time(text: &str) -> Option<Timestamp> {
     // Java adds the name of the zone after its offset, and log4j has a comma before the milliseconds.
     let (bare, zone_name) = text.strip_suffix(']').and_then(|text| text.rsplit_once('[')).unwrap_or((text, "UTC"));
     let bare = bare.to_ascii_uppercase().replacen(' ', "T", 1).replacen(',', ".", 1);
@@ -169,7 +161,7 @@ pub(crate) fn parse_time(text: &str) -> Result<Timestamp, ParseTimeError> {
     let with_clock = |clock| parse(clock, "").or_else(|| parse(clock, "%#z"));
     let millis = parse("", "").or_else(|| ["T%H:%M:%S%.f", "T%H:%M"].into_iter().find_map(with_clock));
     // chrono would take 26-01-02 for the year 26.
-    millis.filter(|_| text.find('-') == Some(4)).map(Timestamp).ok_or_else(|| ParseTimeError(text.into()))
+    millis.filter(|_| text.find('-') == Some(4)).map(Timestamp)
 }
 
 #[cfg(test)]
@@ -196,7 +188,7 @@ mod tests {
             let time = chrono::DateTime::from_timestamp_millis(ms).unwrap();
             let text = time.to_rfc3339_opts(chrono::SecondsFormat::AutoSi, true);
             assert_eq!(Rfc3339(Timestamp(ms)).to_string(), text);
-            assert_eq!(parse_time(&text), Ok(Timestamp(ms)));
+            assert_eq!(parse_time(&text), Some(Timestamp(ms)));
         }
     }
 
@@ -218,11 +210,11 @@ mod tests {
 
     #[test]
     fn parses_offsets_and_floors_to_the_millisecond() {
-        assert_eq!(parse_time("1970-01-01T01:00:00.5+01:00"), Ok(Timestamp(500)));
-        assert_eq!(parse_time("1970-01-01T00:00:00.0019Z"), Ok(Timestamp(1)));
-        assert_eq!(parse_time("1969-12-31T23:59:59.9999Z"), Ok(Timestamp(-1)));
-        assert_eq!(parse_time("1969-12-31T23:59:59.9981Z"), Ok(Timestamp(-2)));
-        assert_eq!(parse_time("2023-11-14T22:13:20.123Z[UTC]"), Ok(Timestamp(1_700_000_000_123)));
+        assert_eq!(parse_time("1970-01-01T01:00:00.5+01:00"), Some(Timestamp(500)));
+        assert_eq!(parse_time("1970-01-01T00:00:00.0019Z"), Some(Timestamp(1)));
+        assert_eq!(parse_time("1969-12-31T23:59:59.9999Z"), Some(Timestamp(-1)));
+        assert_eq!(parse_time("1969-12-31T23:59:59.9981Z"), Some(Timestamp(-2)));
+        assert_eq!(parse_time("2023-11-14T22:13:20.123Z[UTC]"), Some(Timestamp(1_700_000_000_123)));
         for (text, full) in [
             ("2026-01-01", "2026-01-01T00:00:00Z"),
             ("2026-01-01T14:00:05.25", "2026-01-01T14:00:05.250Z"),
@@ -232,11 +224,11 @@ mod tests {
             ("2026-01-01T14:00+01:00[Europe/Berlin]", "2026-01-01T13:00:00Z"),
             ("9999-12-31T23:59:59Z", "9999-12-31T23:59:59Z"),
         ] {
-            assert_eq!(parse_time(text).map(|t| Rfc3339(t).to_string()), Ok(full.to_owned()));
+            assert_eq!(parse_time(text).map(|t| Rfc3339(t).to_string()), Some(full.to_owned()));
         }
         for bad in ["", "yesterday", "2026-13-01", "14:00", "2026-02-30T00:00:00Z", "1767225600000", "26-01-02"] {
-            assert!(parse_time(bad).is_err(), "{bad}");
+            assert!(parse_time(bad).is_none(), "{bad}");
         }
-        assert!(parse_time("2026-01-01T14:00[Europe/Berlin]").is_err());
+        assert!(parse_time("2026-01-01T14:00[Europe/Berlin]").is_none());
     }
 }

@@ -31,7 +31,7 @@ impl std::str::FromStr for TimeSpec {
 
     fn from_str(text: &str) -> Result<Self, ParseTimeSpecError> {
         let text = text.trim();
-        if let Ok(time) = parse_time(text) {
+        if let Some(time) = parse_time(text) {
             return Ok(Self::Exact(time));
         }
         if let Some(span) = text.strip_prefix(['-', '+']) {
@@ -43,7 +43,7 @@ impl std::str::FromStr for TimeSpec {
         match (day, parse_time(&format!("{day}T00:00:00Z"))) {
             ("today", _) => Ok(Self::MsFromLastMidnight(time)),
             ("yesterday", _) => Ok(Self::MsFromLastMidnight(time.saturating_sub(DAY))),
-            (_, Ok(start)) => Ok(Self::Exact(Timestamp(start.0.saturating_add(time)))),
+            (_, Some(start)) => Ok(Self::Exact(Timestamp(start.0.saturating_add(time)))),
             _ => parse_time_of_day_ms(text).map(Self::TimeOfDayMs),
         }
     }
@@ -69,7 +69,7 @@ impl TimeSpec {
 fn parse_time_of_day_ms(text: &str) -> Result<i64, ParseTimeSpecError> {
     let (hour, rest) = text.split_once(':').ok_or(ParseTimeSpecError)?;
     let padded = format!("1970-01-01T{hour:0>2}:{rest}{}Z", if rest.contains(':') { "" } else { ":00" });
-    parse_time(&padded).map(|time| time.0).map_err(|_| ParseTimeSpecError)
+    parse_time(&padded).map(|time| time.0).ok_or(ParseTimeSpecError)
 }
 
 /// `2h30m`: milliseconds.

@@ -28,10 +28,6 @@ pub(super) fn check_outside_inputs<'a>(out: &Path, mut inputs: impl Iterator<Ite
     let absolute = std::path::absolute(out)?;
     let existing = absolute.ancestors().find(|path| Storage::Disk.size(path).is_some()).unwrap_or(&absolute);
     let existing = Storage::Disk.canonical(existing);
-    match inputs.find(|input| existing.starts_with(Storage::Disk.canonical(input))) {
-        Some(input) => {
-            Err(usage(format!("--out would change {}, which is an input: choose another place", input.display())))
-        }
-        None => Ok(()),
-    }
+    let Some(input) = inputs.find(|input| existing.starts_with(Storage::Disk.canonical(input))) else { return Ok(()) };
+    Err(usage(format!("--out would change {}, which is an input: choose another place", input.display())))
 }

@@ -49,12 +49,10 @@ pub(super) fn is_stale_broker(context: &Context<'_>, broker: &Broker, placement:
 }
 
 fn describe_replicas(placement: &BrokerPlacement<'_>) -> String {
-    match placement.first_partition {
-        None => "safe to unregister: it has no replicas".to_owned(),
-        Some(first) => match placement.replicas {
-            0 => format!("a reassignment of {first} still includes it"),
-            1 => format!("still holds a replica of {first}"),
-            many => format!("still holds {} replicas, starting with {first}", Thousands(many)),
-        },
+    match (placement.first_partition, placement.replicas) {
+        (None, _) => "safe to unregister: it has no replicas".to_owned(),
+        (Some(first), 0) => format!("a reassignment of {first} still includes it"),
+        (Some(first), 1) => format!("still holds a replica of {first}"),
+        (Some(first), many) => format!("still holds {} replicas, starting with {first}", Thousands(many)),
     }
 }

@@ -280,10 +280,9 @@ impl<'a> Violations<'a> {
             self.add_general_advice();
         }
         let location = self.affected.first_objects.first().map(|first| first.location.clone()).unwrap_or_default();
-        let mut problem =
-            Problem::new(self.rule.code(), location, summary).severity(self.severity).affected(self.affected);
+        let mut problem = Problem::new(self.rule.code(), location, summary).severity(self.severity);
         problem.kafka_behavior = self.kafka_behavior.map(str::to_owned);
-        Some(Problem { consequences: self.consequences, fixes: self.fixes, ..problem })
+        Some(Problem { affected: Some(self.affected), consequences: self.consequences, fixes: self.fixes, ..problem })
     }
 
     /// `orders-0 has no leader`, `brokers 1 and 2 are down`, `17 of 19 partitions have no leader`.

@@ -176,7 +176,7 @@ fn check_super_users(context: &Context<'_>, file: &ServerProperties) -> Option<M
     let is_custom = |key: &str| key.ends_with("principal.builder.class");
     if !get_list(file, "process.roles")?.contains(&"controller")
         || !has_other_voters(context, file)
-        || file.keys().any(is_custom)
+        || file.entries().any(|(key, _)| is_custom(key))
     {
         return None;
     }

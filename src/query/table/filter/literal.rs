@@ -57,7 +57,7 @@ pub(super) fn parse_literal(word: &str, kind: FieldType) -> Option<Value> {
             "false" | "no" => Some(false.into()),
             _ => None,
         },
-        FieldType::Time => word.parse().ok().map(Timestamp).or_else(|| parse_time(word).ok()).map(Value::Time),
+        FieldType::Time => word.parse().ok().map(Timestamp).or_else(|| parse_time(word)).map(Value::Time),
         FieldType::Uuid => {
             let reserved = || {
                 [Uuid::ZERO, Uuid::UNASSIGNED, Uuid::LOST]
