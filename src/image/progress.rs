@@ -5,8 +5,8 @@ pub trait Progress {
     /// Sets the total amount of work.
     fn set_total(&self, total: usize);
 
-    /// Reports that `done` more units of work are complete. Returns whether to continue.
-    fn advance(&self, done: usize) -> bool;
+    /// Reports that `delta` more units of work are complete. Returns whether to continue.
+    fn advance(&self, delta: usize) -> bool;
 }
 
 impl Progress for () {

@@ -46,7 +46,7 @@ pub(super) enum Command {
     Completions(completions::CompletionsArgs),
     Help(help::HelpArgs),
     #[command(hide = true)]
-    Complete(completions::CompleteArgs),
+    Complete(completions::CompleteWordArgs),
     #[command(name = "pages", hide = true)]
     ManPages(completions::ManPagesArgs),
 }

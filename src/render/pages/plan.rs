@@ -12,7 +12,7 @@ pub(crate) fn loss_rows(Assessment { plan, .. }: &Assessment) -> Vec<Row> {
     phrases.map(|phrase| Row::new(std::mem::take(&mut label), phrase).with_tone(tone)).collect()
 }
 
-/// The numbered steps. The advice of a single problem is included if `shows` accepts the index of its cause.
+/// The numbered steps. The advice of a single problem is included if `is_shown` accepts the index of its cause.
 pub(crate) fn step_rows(Assessment { cluster, plan, .. }: &Assessment, is_shown: &dyn Fn(usize) -> bool) -> Vec<Row> {
     let steps = plan.steps.iter().filter(|step| match step.action {
         Action::Fix { cause_index, .. } => is_shown(cause_index),

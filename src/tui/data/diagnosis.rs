@@ -40,7 +40,7 @@ impl DiagnosisSummary {
     pub(crate) fn diagnose(ctx: &Context, progress: &TaskProgress) -> Option<Self> {
         let mut options = DiagnoseOptions::default();
         options.audit_options.overrides.is_past_state = !ctx.log_position.is_end;
-        let assessment = assess(ctx.input.cluster(&ctx.state, ctx.log_position.is_end), &options, progress)?;
+        let assessment = assess(ctx.input.load_cluster_at(&ctx.state, ctx.log_position.is_end), &options, progress)?;
         let incomplete = IncompleteState::from_state(&ctx.state).map(|incomplete| incomplete.summary.join(" "));
         let is_stopped = matches!(assessment.diagnosis.situation, Situation::Stopped { .. });
         let not_seen = evidence_gaps_row(&assessment).map(|row| format!("Not seen: {}.", row.text));

@@ -94,7 +94,7 @@ impl Inputs {
     }
 
     /// At the end of the log, all nodes of the cluster as their files are. Of an earlier state only the log knows.
-    pub(super) fn cluster(&self, state: &State, is_end: bool) -> Cluster {
+    pub(super) fn load_cluster_at(&self, state: &State, is_end: bool) -> Cluster {
         let opened = self.initial_cluster.lock().ok().and_then(|mut cluster| cluster.take());
         let current =
             is_end.then(|| opened.or_else(|| find_cluster(self.options.collect_evidence(&self.paths), state)));

@@ -73,13 +73,13 @@ pub(crate) fn run(args: &CompletionsArgs, console: &mut Console<'_>) -> CommandR
 
 /// Print completions for the last word
 #[derive(Debug, Args)]
-pub(crate) struct CompleteArgs {
+pub(crate) struct CompleteWordArgs {
     /// The arguments typed so far
     #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
     tokens: Vec<String>,
 }
 
-pub(crate) fn complete(args: &CompleteArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn complete(args: &CompleteWordArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let (last, before) = match args.tokens.split_last() {
         Some((last, before)) => (last.as_str(), before),
         None => ("", [].as_slice()),
