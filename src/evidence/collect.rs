@@ -62,11 +62,11 @@ pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOpt
     }
     assign_configs(&mut nodes, configs);
     nodes.iter_mut().for_each(|node| collector.add_configured_blank_dirs(node));
-    // A new disk looks like a node of its own until another node claims it.
-    let place = |path: &Path| collector.storage_for(path).canonical(path);
-    let claimed: HashSet<_> =
-        nodes.iter().flat_map(|node| node.log_dirs.iter().skip(1)).map(|dir| place(&dir.path)).collect();
-    nodes.retain(|node| node.id().is_some() || !claimed.contains(&place(node.path())));
+    // An unformatted disk looks like a node of its own until a formatted node claims it.
+    let place = |dir: &LogDir| dir.storage.canonical(&dir.path);
+    let claimed: HashSet<_> = nodes.iter().flat_map(Node::unformatted_disks).map(place).collect();
+    let is_claimed = |dirs: &[LogDir]| !dirs.is_empty() && dirs.iter().all(|dir| claimed.contains(&place(dir)));
+    nodes.retain(|node| node.log.dir().is_some() || !is_claimed(&node.log_dirs));
     sort_by(&mut nodes, |a, b| (a.id(), a.path()).cmp(&(b.id(), b.path())));
     let mut evidence = collector.evidence;
     evidence.clusters =
@@ -350,7 +350,7 @@ impl Collector<'_> {
             let path = if is_in_place { dir } else { first.with_file_name(dir.file_name().unwrap_or_default()) };
             let is_unformatted = files.is_dir(&path)
                 && ["meta.properties", METADATA_DIR].iter().all(|name| files.is_missing(&path.join(name)));
-            if is_in_place && is_unformatted || self.is_blank_disk(&path) {
+            if is_in_place && is_unformatted && node.meta_properties().is_some() || self.is_blank_disk(&path) {
                 self.add_disk(node, &path);
             }
         }

@@ -79,6 +79,11 @@ impl Node {
         }
     }
 
+    /// Its further log directories that have no identity, if its first has one.
+    pub(crate) fn unformatted_disks(&self) -> impl Iterator<Item = &LogDir> {
+        self.log_dirs.iter().filter(|dir| dir.properties().is_none() && self.log_dirs[0].properties().is_some())
+    }
+
     /// Where a bundle keeps the `server.properties` that was given for it.
     pub(crate) fn bundled_config_dir(&self) -> Option<&Path> {
         self.log_dirs.first().map(|dir| &*dir.path).or(self.log.dir()).or(self.path().parent())

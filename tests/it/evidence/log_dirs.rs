@@ -597,3 +597,18 @@ fn given_empty_directory_is_a_disk_but_its_mount_point_is_not() {
         assert_eq!(find(&answer, "no-identity").is_some(), is_disk, "{}", describe(&answer));
     }
 }
+
+#[test]
+fn unformatted_disks_do_not_hide_each_other() {
+    for node_id in ["", "node.id=4"] {
+        let disks = TestBroker(tempfile::tempdir().unwrap());
+        disks.partition("a/k/t-0", T);
+        disks.partition("b/k/t-1", T);
+        let config = format!("{node_id}\nlog.dirs={},{}", disks.path("a/k").display(), disks.path("b/k").display());
+        fs::write(disks.path("k.conf"), config).unwrap();
+        let configs = [ServerProperties::read_from_disk(&disks.path("k.conf")).unwrap()];
+        let found = kraftlens::collect(&[disks.path("")], &configs, &kraftlens::LogOptions::default());
+        let nodes = found.clusters.iter().flat_map(|cluster| &cluster.nodes);
+        assert_eq!(nodes.flat_map(|node| &node.log_dirs).count(), 2, "{node_id}");
+    }
+}
