@@ -27,15 +27,12 @@ pub(super) fn mask_side_file(path: &Path, bytes: &[u8]) -> Vec<u8> {
 fn sanitize_known_file(path: &Path, bytes: &[u8]) -> Option<String> {
     const IDENTITY_KEYS: [&str; 5] = ["version", "node.id", "broker.id", "cluster.id", "directory.id"];
     let text = || String::from_utf8_lossy(bytes);
-    let first_lines = |count| text().split_inclusive('\n').take(count).collect();
     match &*file_name(path) {
         name if name.ends_with("-offset-checkpoint") => parse_offset_checkpoint(&text()).map(|_| text().into()),
         ".kafka_cleanshutdown" => {
             let content: Value = serde_json::from_slice(bytes).ok()?;
-            Some(
-                json!({"version": content["version"].as_i64(), "brokerEpoch": content["brokerEpoch"].as_i64()})
-                    .to_string(),
-            )
+            let [version, epoch] = ["version", "brokerEpoch"].map(|key| content[key].as_i64());
+            Some(json!({"version": version, "brokerEpoch": epoch}).to_string())
         }
         // The placeholder alone would be a valid properties file.
         "meta.properties" if !is_valid_side_file(path, bytes) => Some(property_line("version", REDACTED)),
@@ -48,7 +45,7 @@ fn sanitize_known_file(path: &Path, bytes: &[u8]) -> Option<String> {
         "quorum-state" => {
             Some(serde_json::Deserializer::from_slice(bytes).into_iter::<Value>().next()?.ok()?.to_string())
         }
-        "partition.metadata" => Some(first_lines(2)),
+        "partition.metadata" => Some(text().split_inclusive('\n').take(2).collect()),
         _ => Some(text().into()),
     }
 }
@@ -61,7 +58,7 @@ pub(super) fn mask_server_properties<'a>(properties: impl Iterator<Item = (&'a s
             .is_some_and(|(first, _)| first.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit()))
             && key.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c))
             // A line that lacks its `=` has the password in its key.
-            && !key.split("password").skip(1).any(|rest| rest.starts_with(char::is_alphanumeric))
+            && !key.split("password").skip(1).any(|rest| rest.starts_with(char::is_alphanumeric) && !rest.contains('.'))
     };
     let lines = properties.filter_map(|(key, value)| {
         let kind = configs::definition(ConfigResourceType::BROKER, key).map(|config| config.kind);
@@ -87,6 +84,7 @@ fn find_comment_start(key: &str, kind: Option<Type>, value: &str) -> Option<usiz
     let is_word_char = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
     let is_path = [".dir", ".dirs", ".location"].iter().any(|end| key.ends_with(end));
     let may_have_spaces = is_path || key.ends_with(".rules") || key.ends_with("super.users");
+    let has_space_in_brackets = |rest: &str| rest.chars().take_while(|c| *c != ')').any(|c| c == ' ');
     let value = value.trim_end();
     let starts_remark = |&(index, c): &(usize, char)| {
         let (before, after) = (&value[..index], &value[index + c.len_utf8()..]);
@@ -96,7 +94,7 @@ fn find_comment_start(key: &str, kind: Option<Type>, value: &str) -> Option<usiz
             Some(Type::Double | Type::Boolean) => !is_word_char(c),
             _ if c.is_whitespace() => false,
             _ if c == '#' || is_after_space && (c == '!' || c == '/' && after.starts_with('/')) => true,
-            _ if is_after_space && is_path && "(;".contains(c) => true,
+            _ if is_after_space && is_path && (c == ';' || c == '(' && has_space_in_brackets(after)) => true,
             _ if c == '=' => before[before.trim_end_matches(is_word_char).len()..].contains('.'),
             _ => is_after_space && !may_have_spaces && c != ',' && !before.trim_end().ends_with(','),
         }
@@ -154,7 +152,7 @@ mod tests {
         let defaults = defaults.filter_map(|config| Some((config.name, config.default_value()?)));
         let others = [
             ("listeners", "A://:9092  , B://:9093 "),
-            ("log.dirs", "/my disk/kafka(1)"),
+            ("log.dirs", "/my disk (1)/kafka (x86)"),
             ("password.encoder.iterations", "4096"),
             ("num.io.threads", "${env:THREADS}"),
             ("super.users", "User:CN=John Doe,O=x; User:b"),

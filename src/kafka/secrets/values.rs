@@ -14,15 +14,23 @@ pub(super) fn has_secret(value: &str) -> bool {
         || has_sensitive_pair(value)
 }
 
-/// `https://user:password@host`. Nothing else that Kafka knows has an `@` in an address. The password may have spaces.
+/// `https://user:password@host`. Nothing else that Kafka knows has an `@` in an address.
 fn has_url_userinfo(value: &str) -> bool {
-    value.split_once("://").is_some_and(|(_, rest)| rest.contains('@'))
+    value.split("://").skip(1).any(|rest| {
+        let (word, after) = rest.split_once(char::is_whitespace).unwrap_or((rest, ""));
+        // A password with a space begins like a port, but a port is followed by a path, a list or a remark.
+        let is_password = |(_, port): (&str, &str)| match port.trim_start_matches(|c: char| c.is_ascii_digit()) {
+            "" => !after.trim_start().starts_with(['#', '!', '/', ',']),
+            tail => !tail.starts_with(['/', ',', ';']),
+        };
+        word.contains('@') || after.contains('@') && word.rsplit_once(':').is_some_and(is_password)
+    })
 }
 
 /// `user:password@host:2181`. A voter (`1@host:9093`) has no password, and a principal (`User:a@REALM`) no port.
 fn has_address_userinfo(value: &str) -> bool {
     value.split([',', ';']).filter_map(|address| address.rsplit_once('@')).any(|(user, host)| {
-        user.contains(':')
+        user.split_once(':').is_some_and(|(name, rest)| !name.contains('@') || !rest.contains(' '))
             && host.split_once(':').is_some_and(|(_, port)| port.starts_with(|c: char| c.is_ascii_digit()))
     })
 }
@@ -108,6 +116,9 @@ mod tests {
             "User:CN=token-service,O=x;User:admin",
             "RULE:^CN=(.*?),OU=x.*$/$1/L,DEFAULT",
             "User:kafka@EXAMPLE.COM;User:1",
+            "User:spiffe://td/kafka; User:admin@EXAMPLE.COM",
+            "A://h:9092 # ask ops@example.com",
+            "1@a:9093 2@b:9093",
             "password=",
             "https://host/x?v=1,code=2",
             "the password of nobody",
