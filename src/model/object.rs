@@ -63,8 +63,7 @@ impl ObjectData<'_> {
             Self::Topic(topic) => Some(topic.record()),
             Self::Partition(_, partition) => Some(partition.last_record()),
             Self::Transaction(transaction) => Some(transaction.begin_record),
-            Self::Provenance(_) | Self::Derived | Self::Problem(..) => None,
-            Self::File(_) | Self::IgnoredFile(_) => None,
+            Self::Provenance(_) | Self::Derived | Self::Problem(..) | Self::File(_) | Self::IgnoredFile(_) => None,
         }
     }
 

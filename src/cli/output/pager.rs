@@ -63,10 +63,7 @@ impl Write for Pager<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         match &mut self.destination {
             Destination::Direct => self.out.write(bytes),
-            Destination::Pager(child) => match &mut child.stdin {
-                Some(stdin) => stdin.write(bytes),
-                None => Err(io::ErrorKind::BrokenPipe.into()),
-            },
+            Destination::Pager(child) => child.stdin.as_mut().ok_or(io::ErrorKind::BrokenPipe)?.write(bytes),
             Destination::Buffer { buffer, screen_height } => {
                 buffer.extend_from_slice(bytes);
                 if buffer.iter().filter(|byte| **byte == b'\n').count() >= *screen_height {

@@ -16,6 +16,7 @@ pub(crate) use shutdown::{Shutdown, stopped_voter_majority};
 
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp};
 use crate::base::sort::sorted_by_key;
+use crate::base::text::DAY_MS;
 use crate::image::TypeTally;
 use crate::log::{Batch, FileKind, Log};
 use crate::record::{self, ControlRecord, NoOpRecord};
@@ -115,7 +116,6 @@ pub struct SnapshotInfo {
 impl LogActivity {
     const MIN_CONTROLLER_GAP_MS: i64 = 60_000;
     const UNUSUAL_GAP_FACTOR: i64 = 10;
-    const DAY_MS: i128 = 86_400_000;
 
     /// Collects the statistics up to the offset or time at which the log was opened.
     pub fn from_log(log: &Log) -> Self {
@@ -215,10 +215,7 @@ impl LogActivity {
     pub fn bytes_per_day(&self) -> Option<u64> {
         let active_ms = i128::from(self.total_uptime_ms());
         let bytes = i128::from(self.bytes().saturating_sub(self.first_batch_bytes));
-        if active_ms < 60_000 {
-            return None;
-        }
-        u64::try_from(bytes * Self::DAY_MS / active_ms).ok()
+        (active_ms >= 60_000).then(|| u64::try_from(bytes * i128::from(DAY_MS) / active_ms).ok())?
     }
 
     /// The elections at the end of the log whose winners wrote nothing else, although a leader writes NoOp records as

@@ -130,10 +130,7 @@ impl LayoutBuilder<'_> {
     /// Builds a field. Returns `None` if no version of the record has it.
     fn build_field(&mut self, raw: &RawField, path: &str, depth: usize) -> SchemaResult<Option<Field>> {
         check_name(&raw.name, path)?;
-        let optional = |token: &Option<RawScalar>| match token {
-            Some(token) => parse_versions(token, path),
-            None => Ok(Versions::NONE),
-        };
+        let optional = |raw: &Option<_>| raw.as_ref().map_or(Ok(Versions::NONE), |raw| parse_versions(raw, path));
         let versions = parse_versions(&raw.versions, path)?;
         let nullable = optional(&raw.nullable_versions)?.intersect(&versions);
         let tagged = optional(&raw.tagged_versions)?;

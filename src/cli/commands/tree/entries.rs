@@ -156,9 +156,8 @@ pub(crate) fn listing_note(tree: &Tree<'_>, node: &Node) -> Option<(Tone, String
     let tone = match note.status {
         Some(StatusMark::Error) => Tone::Error,
         Some(StatusMark::Warning | StatusMark::Decommissioned) => Tone::Warning,
-        Some(StatusMark::Good) => return None,
         None if matches!(node, Node::Object(Id::IgnoredFile(_) | Id::Problem(_))) => Tone::Dim,
-        None => return None,
+        Some(StatusMark::Good) | None => return None,
     };
     Some((tone, note.text))
 }
