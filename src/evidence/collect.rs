@@ -56,12 +56,12 @@ pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOpt
     }
     let manifests = std::mem::take(&mut collector.discovery.manifests);
     let (manifests, mut nodes) = (collector.deduplicate(manifests), collector.load_nodes());
-    collector.check_bundles(manifests, &mut nodes);
+    collector.apply_manifests(manifests, &mut nodes);
     if let [node] = nodes.as_mut_slice() {
         collector.add_given_empty_disks(node, paths);
     }
     assign_configs(&mut nodes, configs);
-    nodes.iter_mut().for_each(|node| collector.add_configured_blank_dirs(node));
+    nodes.iter_mut().for_each(|node| collector.add_configured_disks(node));
     // An unformatted disk looks like a node of its own until a formatted node claims it.
     let place = |dir: &LogDir| dir.storage.canonical(&dir.path);
     let claimed: HashSet<_> = nodes.iter().flat_map(Node::unformatted_disks).map(place).collect();
@@ -187,8 +187,8 @@ impl Collector<'_> {
         nodes
     }
 
-    /// What was changed in a bundle could contradict any conclusion, and is the first problem of its nodes.
-    fn check_bundles(&mut self, manifests: Vec<PathBuf>, nodes: &mut [Node]) {
+    /// Gives the nodes of a bundle their unformatted disks. If the bundle was changed, that is their first problem.
+    fn apply_manifests(&mut self, manifests: Vec<PathBuf>, nodes: &mut [Node]) {
         let load = |path: PathBuf| {
             let path = if path == Path::new(BUNDLE_MANIFEST) { Path::new(".").join(path) } else { path };
             (Manifest::load_checked(&self.storage_for(&path), &path), path)
@@ -339,7 +339,7 @@ impl Collector<'_> {
     }
 
     /// Adds the unformatted disks that a node's configuration names. In a copy, blank ones are looked for beside its first.
-    fn add_configured_blank_dirs(&mut self, node: &mut Node) {
+    fn add_configured_disks(&mut self, node: &mut Node) {
         let (Some(config), Some(first)) = (&node.config, node.log_dirs.first().map(|dir| dir.path.clone())) else {
             return;
         };
@@ -362,7 +362,7 @@ impl Collector<'_> {
         let Ok(config) = ServerProperties::load(&files, path) else { return };
         let dir = config.log_dirs().first().and_then(|dir| Some(path.with_file_name(dir.file_name()?)));
         let is_new = |dir: &PathBuf| self.is_blank_disk(dir) && nodes.iter().all(|node| node.path() != dir);
-        // A node with other disks gets its blank ones in `add_configured_blank_dirs`.
+        // A node with other disks gets its blank ones in `add_configured_disks`.
         let is_taken = nodes
             .iter()
             .any(|node| node.config.as_ref().is_some_and(|own| files.canonical(&own.path) == files.canonical(path)));

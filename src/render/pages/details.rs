@@ -159,7 +159,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
         };
         let mut listed: Vec<&Partition> = topic.partitions().iter().collect();
         if listed.len() > self.row_limit() {
-            sort_by_key(&mut listed, |partition| Reverse((partition.is_offline(), partition.is_under_replicated())));
+            listed.sort_by_key(|partition| Reverse((partition.is_offline(), partition.is_under_replicated())));
         }
         listed.truncate(self.row_limit());
         let rows = listed.into_iter().map(|partition| self.partition_row(&object(partition), partition)).collect();
