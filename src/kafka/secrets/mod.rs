@@ -6,9 +6,11 @@
 mod config_keys;
 mod fields;
 mod name_heuristics;
+mod server_properties;
 mod values;
 
 pub(crate) use fields::{field_value, should_mask_field, should_redact_field};
+pub(crate) use server_properties::{mask_property, redact_free_text};
 
 use super::codes::ConfigResourceType;
 use super::configs;

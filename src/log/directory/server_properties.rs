@@ -2,6 +2,7 @@
 
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::text::parse_properties;
+use crate::record::json::REDACTED;
 use crate::source::Storage;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -55,10 +56,12 @@ impl ServerProperties {
         Self { path: Arc::clone(&self.path), properties: parse_properties(text).unwrap_or_default() }
     }
 
-    /// `metadata.log.dir` if it is set, then `log.dirs`.
+    /// `metadata.log.dir` if it is set, then `log.dirs`. Empty if either is masked, or comes from a config provider.
     pub(crate) fn log_dirs(&self) -> Vec<&Path> {
         let lists = [self.get("metadata.log.dir"), self.get("log.dirs").or_else(|| self.get("log.dir"))];
-        lists.into_iter().flatten().flat_map(|list| list.split(',')).map(|dir| Path::new(dir.trim())).collect()
+        let dirs = lists.into_iter().flatten().flat_map(|list| list.split(',')).map(str::trim);
+        let known = dirs.map(|dir| (dir != REDACTED && !dir.contains("${")).then(|| Path::new(dir)));
+        known.collect::<Option<_>>().unwrap_or_default()
     }
 
     /// Its keys and values, in order.

@@ -42,7 +42,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         check_address_owners(context, file),
         check_voter_hosts_in_file(context, file)
             .filter(|_| knows_listeners && knows(&["controller.quorum.bootstrap.servers", STATIC_VOTERS_KEY])),
-        check_scram_login(context, file),
+        check_scram_login(context, file).filter(|_| knows(&["listener.security.protocol.map"])),
         check_super_users(context, file)
             .filter(|_| knows(&["super.users", "controller.listener.names", "listener.security.protocol.map"])),
     ];
@@ -158,13 +158,13 @@ fn check_voter_hosts_in_file(context: &Context<'_>, file: &ServerProperties) -> 
 
 /// SCRAM users are in the metadata log, which a controller reads only once there is a leader.
 fn check_scram_login(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
-    let mechanism = file.get("sasl.mechanism.controller.protocol").filter(|value| value.trim().starts_with("SCRAM"))?;
+    file.get("sasl.mechanism.controller.protocol").filter(|value| value.trim().starts_with("SCRAM"))?;
     let has_sasl = controller_listener(file).and_then(|(_, protocol)| protocol).is_none_or(|p| p.contains("SASL"));
     (has_sasl && has_other_voters(context, file)).then(|| Misconfiguration {
-        detail: format!(
-            "controllers log in to each other with {mechanism}, which fails when none of them leads, because the users \
-             are in the metadata log"
-        ),
+        detail:
+            "controllers log in to each other with SCRAM, which fails when none of them leads, because the users are \
+                 in the metadata log"
+                .to_owned(),
         fix: "use SASL/PLAIN or TLS client certificates between controllers".to_owned(),
     })
 }

@@ -52,7 +52,7 @@ fn write_hiding_places(node: &Path) -> Vec<String> {
     let config = format!(
         "node.id=1\nlog.dirs=/data\n#ssl.key.password={}\nssl.keystore.password={}\nplugin.x={}\n\
          sasl.jaas.config=Module \\\n  user_a=\"{}\"\n  user_b=\"{}\";\n{}\nnum.partitions=1 # was {}\n\
-         zookeeper.connect=u:{}@zk:2181\n",
+         zookeeper.connect=u:{}@zk:2181\nssl.keystore.location=/k.jks ({})\nsuper.users=User:a pw {}\n",
         plant("comment"),
         plant("property"),
         plant("plugin"),
@@ -61,6 +61,8 @@ fn write_hiding_places(node: &Path) -> Vec<String> {
         plant("bare-line"),
         plant("inline-comment"),
         plant("address"),
+        plant("after-path"),
+        plant("after-principal"),
     );
     let files = [
         (dir.join(segment_name(Offset(100))), log),

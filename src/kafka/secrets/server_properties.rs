@@ -1,0 +1,104 @@
+//! What bundles, reports and exports keep of a `server.properties`.
+//!
+//! People write remarks after values, and a stray backslash joins lines. Java takes both as a part of the value. Neither
+//! can be recognized, so a value is kept only if it has the shape of its type.
+
+use super::{REDACTED, should_mask_config};
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::configs::{self, Type};
+
+/// The value to pass on. `None` for a line that is no setting: it may be a part of a secret that lacks its backslash.
+pub(crate) fn mask_property(key: &str, value: &str) -> Option<String> {
+    let kind = configs::definition(ConfigResourceType::BROKER, key).map(|config| config.kind);
+    if kind.is_none() && (!is_config_key(key) || value.is_empty()) {
+        return None;
+    }
+    let text = value.trim();
+    let is_list = kind == Some(Type::List) || key == "listener.security.protocol.map";
+    let end_of_list = text.split_inclusive(',').take_while(|item| is_token(item.trim_end_matches(',').trim()));
+    let (plain, rest) = text.split_at(end_of_list.map(str::len).sum());
+    let is_valid = match kind.filter(|_| !text.starts_with("${")) {
+        _ if text.is_empty() => true,
+        _ if should_mask_config(ConfigResourceType::BROKER, key, value) => false,
+        Some(Type::Int | Type::Short | Type::Long | Type::Double) => text.parse::<f64>().is_ok(),
+        Some(Type::Boolean) => text.to_lowercase().parse::<bool>().is_ok(),
+        // Addresses and names have no free text, so the value is broken, and the checks need to see how.
+        _ if is_list && !rest.is_empty() && !key.contains(".dir") && !key.ends_with(".rules") => {
+            return Some(format!("{plain}{}", redact_free_text(rest.trim_start())));
+        }
+        _ if is_list => rest.is_empty(),
+        _ if key == "super.users" => text.split_terminator(';').all(|principal| is_principal(principal.trim())),
+        _ => is_token(text),
+    };
+    Some(if is_valid { value } else { REDACTED }.to_owned())
+}
+
+/// Redacts everything after the name, address or path with which a text begins.
+pub(crate) fn redact_free_text(text: &str) -> String {
+    text.split_once(|c| !is_token_char(c)).map_or_else(|| text.to_owned(), |(token, _)| format!("{token}{REDACTED}"))
+}
+
+fn is_token(text: &str) -> bool {
+    text.chars().all(is_token_char)
+}
+
+fn is_token_char(c: char) -> bool {
+    c.is_alphanumeric() || "._-+*%/\\:@[]${}".contains(c)
+}
+
+/// `User:admin` or `User:CN=admin,O=shop`.
+fn is_principal(text: &str) -> bool {
+    let is_attribute = |(name, value): (&str, &str)| name.chars().all(|c| c.is_ascii_uppercase()) && is_token(value);
+    let is_name =
+        |name: &str| is_token(name) || name.split(',').all(|part| part.split_once('=').is_some_and(is_attribute));
+    text.split_once(':').is_some_and(|(kind, name)| is_token(kind) && is_name(name))
+}
+
+fn is_config_key(key: &str) -> bool {
+    key.split_once('.').is_some_and(|(first, _)| first.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit()))
+        && key.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c))
+        // A line that lacks its `=` has the password in its key.
+        && !key.split("password").skip(1).any(|rest| rest.starts_with(char::is_alphanumeric) && !rest.contains('.'))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn value_with_a_remark_or_a_joined_line_is_masked() {
+        let settings = [
+            ("broker.rack", "a"),
+            ("num.io.threads", "8"),
+            ("auto.create.topics.enable", "true"),
+            ("ssl.keystore.location", "/k.jks"),
+            ("log.dirs", "/a,/b"),
+            ("super.users", "User:a;User:CN=b,O=c"),
+            ("listeners", "A://:9092, B://:9093"),
+            ("sasl.oauthbearer.token.endpoint.url", "https://user"),
+        ];
+        let tails = ["#x9", " // x9", " the password is x9", " (x9)", ";x9", " x9,x9", "my.setting=x9", ":x9 x9@host"];
+        for (key, value) in settings {
+            assert_eq!(mask_property(key, value).as_deref(), Some(value));
+            for tail in tails {
+                let masked = mask_property(key, &format!("{value}{tail}")).unwrap();
+                assert!(masked.ends_with(REDACTED) && !masked.contains("x9"), "{key}={masked}");
+            }
+        }
+        assert_eq!(mask_property("listeners", "A://:1,B://:2 # x9").unwrap(), format!("A://:1,B://:2{REDACTED}"));
+        assert_eq!(mask_property("ssl.key.pasword", "123456").unwrap(), REDACTED);
+        assert_eq!(mask_property("Summer.leak", "2024"), None);
+        assert_eq!(mask_property("listener.name.a.ssl.key.passwordHunter2", "="), None);
+    }
+
+    #[test]
+    fn valid_values_are_kept() {
+        let defaults = configs::all().iter().filter(|config| config.scope == configs::Scope::Broker);
+        let defaults = defaults.filter_map(|config| Some((config.name, config.default_value()?)));
+        let others =
+            [("password.encoder.iterations", "4096"), ("num.io.threads", "${env:THREADS}"), ("my.threads", "-1")];
+        for (key, value) in defaults.chain(others) {
+            assert_eq!(mask_property(key, value).as_deref(), Some(value), "{key}");
+        }
+    }
+}
