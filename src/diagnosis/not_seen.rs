@@ -41,8 +41,13 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
     let brokers: Vec<i32> = image.cluster().brokers().keys().copied().filter(|id| !has_partitions(*id)).collect();
     if !brokers.is_empty() && !image.topics().is_empty() {
         phrases.push(format!("the partitions on {}", join_with_noun("broker", &brokers)));
-    } else if causes.iter().any(|cause| cause.problem.code == Code::MissingLogDir) {
-        phrases.push("some log directories".to_owned());
+    }
+    let lacks_dirs = |cause: &&Cause| cause.problems().any(|problem| problem.code == Code::MissingLogDir);
+    let partial = causes.iter().filter(lacks_dirs).flat_map(|cause| &cause.nodes);
+    let partial = partial.filter_map(|&node| Some(cluster.nodes[node].id()?.0)).filter(|id| !brokers.contains(id));
+    let partial: BTreeSet<i32> = partial.collect();
+    if !partial.is_empty() {
+        phrases.push(format!("some log directories of {}", join_with_noun("broker", &Vec::from_iter(partial))));
     }
     let with_messages = || cluster.log_dirs().flat_map(|dir| &dir.partitions).filter(|dir| dir.may_have_messages());
     if cluster.log_dirs().any(|dir| dir.is_copy_without_segments) {

@@ -24,7 +24,7 @@ pub(crate) struct Manifest {
     pub masked: bool,
     /// The SHA-256 of each file as packed, by its path from the manifest. Null for a file that could not be read.
     pub files: BTreeMap<String, Option<String>>,
-    /// For each log directory without an identity, the first log directory of its node.
+    /// For each log directory that has no identity or does not exist, the first log directory of its node.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub disk_owners: BTreeMap<String, String>,
 }

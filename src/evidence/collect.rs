@@ -7,6 +7,7 @@ use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::problem::{Code, Defect};
 use crate::base::sort::{sort_by, sort_by_key};
 use crate::evidence::log_dirs::{LogDir, registered_dirs};
+use crate::kafka::secrets::redact_free_text;
 use crate::log::{
     BUNDLE_MANIFEST, BUNDLED_CONFIG_FILE, DiscoveredPaths, Log, LogOptions, METADATA_DIR, ServerProperties, discover,
 };
@@ -15,7 +16,7 @@ use itertools::Itertools as _;
 use rayon::prelude::*;
 use std::collections::HashSet;
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
 /// More than any cluster has. Comparing logs takes quadratic time, and an archive can hold many tiny ones.
@@ -201,8 +202,12 @@ impl Collector<'_> {
                 Ok(manifest) => own.for_each(|node| {
                     let first = node.log_dirs.first().map(|dir| files.canonical(&dir.path));
                     for (disk, owner) in manifest.disk_owners.iter().take(MAX_NODES) {
-                        if first == Some(files.canonical(&root.join(owner))) && is_inside(&root.join(disk)) {
-                            self.add_disk(node, &root.join(disk));
+                        let is_below = Path::new(disk).components().all(|part| matches!(part, Component::Normal(_)));
+                        let disk = root.join(disk);
+                        if first == Some(files.canonical(&root.join(owner)))
+                            && (is_inside(&disk) || is_below && files.is_missing(&disk))
+                        {
+                            self.add_disk(node, &disk);
                         }
                     }
                 }),
@@ -217,9 +222,9 @@ impl Collector<'_> {
 
     /// Adds a log directory that has no identity, unless the node has it already.
     fn add_disk(&mut self, node: &mut Node, path: &Path) {
-        let files = self.storage_for(path);
+        let files = self.options.open_storage(path).unwrap_or_else(|_| node.log.storage().clone());
         if node.log_dirs.iter().all(|own| files.canonical(&own.path) != files.canonical(path)) {
-            node.log_dirs.extend(LogDir::read(path, self.options));
+            node.log_dirs.extend(LogDir::read_from(files, path, self.options));
             self.evidence.ignored.retain(|error| error.location().file.as_deref() != Some(path));
         }
     }
@@ -338,7 +343,7 @@ impl Collector<'_> {
         self.storage_for(dir).list(dir).is_ok_and(|entries| entries.iter().all(is_marker))
     }
 
-    /// Adds the unformatted disks that a node's configuration names. In a copy, blank ones are looked for beside its first.
+    /// Adds the unformatted and missing disks of a node's configuration. In a copy, blank ones are looked for beside its first.
     fn add_configured_disks(&mut self, node: &mut Node) {
         let (Some(config), Some(first)) = (&node.config, node.log_dirs.first().map(|dir| dir.path.clone())) else {
             return;
@@ -348,10 +353,16 @@ impl Collector<'_> {
         let is_in_place = dirs.iter().any(|dir| dir.is_absolute() && files.canonical(dir) == files.canonical(&first));
         for dir in dirs {
             let path = if is_in_place { dir } else { first.with_file_name(dir.file_name().unwrap_or_default()) };
-            let is_unformatted = files.is_dir(&path)
-                && ["meta.properties", METADATA_DIR].iter().all(|name| files.is_missing(&path.join(name)));
-            if is_in_place && is_unformatted && node.meta_properties().is_some() || self.is_blank_disk(&path) {
-                self.add_disk(node, &path);
+            let is_unformatted =
+                ["meta.properties", METADATA_DIR].iter().all(|name| files.is_missing(&path.join(name)));
+            if is_in_place && path.is_absolute() && is_unformatted && node.meta_properties().is_some()
+                || self.is_blank_disk(&path)
+            {
+                // What does not exist may be a remark, and the path goes into bundles and reports.
+                let known = path.ancestors().find(|dir| files.is_dir(dir)).map_or(0, |dir| dir.as_os_str().len());
+                let text = path.to_string_lossy();
+                let (known, rest) = text.split_at_checked(known).unwrap_or((&text, ""));
+                self.add_disk(node, Path::new(&format!("{known}{}", redact_free_text(rest))));
             }
         }
     }

@@ -102,7 +102,7 @@ pub(super) fn read_disks(evidence: &Evidence) -> Result<Vec<Disk<'_>>, Refusal> 
             let message = format!("`kraftlens apply` was interrupted in {}", path.display());
             return Err(Reason::Inconsistent.refuse(message, "run it again there, with or without --undo"));
         }
-        for dir in &node.log_dirs {
+        for dir in node.log_dirs.iter().filter(|dir| dir.exists) {
             let Some(node_id) = dir.node_id().or(node.id().map(|id| id.0)) else {
                 let message = format!("{}: no meta.properties shows which node this is", dir.path.display());
                 return Err(Reason::Incomplete.refuse(message, "put the node's server.properties beside it"));

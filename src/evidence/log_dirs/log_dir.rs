@@ -180,6 +180,8 @@ pub struct LogDir {
     pub path: Arc<Path>,
     /// The disk or the archive that it is in.
     pub(crate) storage: Storage,
+    /// False if the node's configuration names it, but nothing is at its path.
+    pub exists: bool,
     /// Its `meta.properties`; `Ok(None)` if the file is absent.
     pub meta_properties: std::result::Result<Option<MetaProperties>, MetaPropertiesError>,
     /// Directories of partitions, by topic and number.
@@ -208,8 +210,16 @@ impl LogDir {
     /// # Errors
     /// If it cannot be listed, or the partitions of a bundle cannot be parsed.
     pub(crate) fn read(path: &Path, options: &LogOptions) -> Result<Self> {
-        let storage = options.open_storage(path)?;
-        let mut entries = storage.entries(path).map_err(|error| Error::io(error, path))?;
+        Self::read_from(options.open_storage(path)?, path, options)
+    }
+
+    /// Like [`Self::read`], but takes a directory that `storage` does not have as an empty one, as Kafka does.
+    pub(crate) fn read_from(storage: Storage, path: &Path, options: &LogOptions) -> Result<Self> {
+        let exists = storage.size(path).is_some();
+        let mut entries = match storage.entries(path) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
+            entries => entries.map_err(|error| Error::io(error, path))?,
+        };
         entries.retain(|entry| matches!(entry.kind, EntryKind::Dir | EntryKind::Link));
         let partitions = entries.par_iter().with_min_len(500).filter_map(|entry| PartitionDir::read(&storage, entry));
         let mut partitions: Vec<PartitionDir> = partitions.collect();
@@ -221,6 +231,7 @@ impl LogDir {
         let mut dir = Self {
             path: path.into(),
             storage: storage.clone(),
+            exists,
             meta_properties: read_meta_properties(&storage, &path.join("meta.properties")),
             partitions,
             unexpected_dirs: Vec::new(),

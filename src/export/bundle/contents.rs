@@ -27,7 +27,7 @@ pub struct BundleContents {
     /// The path to read for each part, by its absolute place. The places keep their relation in the bundle, so that a
     /// reader assigns disks and configs to the same nodes.
     pub(super) source_path_by_part: BTreeMap<(PartKind, PathBuf), PathBuf>,
-    /// The places of each log directory without an identity, and of the first log directory of its node.
+    /// The places of each log directory that is missing or has no identity, and of the first log directory of its node.
     pub(super) disk_owners: Vec<[PathBuf; 2]>,
     /// The id of each node, if it is known.
     pub node_ids: Vec<Option<NodeId>>,
@@ -92,7 +92,7 @@ impl BundleContents {
         let log = &node.log;
         self.node_ids.push(node.id());
         self.masked_input = self.masked_input.take().or_else(|| log.is_masked().then(|| node.path().to_owned()));
-        node.log_dirs.iter().for_each(|dir| self.add(PartKind::LogDir, &dir.path));
+        node.log_dirs.iter().filter(|dir| dir.exists).for_each(|dir| self.add(PartKind::LogDir, &dir.path));
         for dir in node.log_dirs.iter().skip(1).filter(|dir| dir.properties().is_none()) {
             self.disk_owners.push([dir, &node.log_dirs[0]].map(|dir| normalize_path(&dir.path)));
         }
@@ -128,10 +128,11 @@ impl BundleContents {
 
     /// The directory that becomes the top of the bundle: the deepest one above all nodes.
     pub(super) fn common_ancestor(&self) -> PathBuf {
-        let mut parents = self.source_path_by_part.keys().map(|(part, bundled_path)| {
+        let parents = self.source_path_by_part.keys().map(|(part, bundled_path)| {
             let levels = if *part == PartKind::LogFile { 2 } else { 1 };
             bundled_path.ancestors().take(levels + 1).last().unwrap_or(bundled_path)
         });
+        let mut parents = parents.chain(self.disk_owners.iter().filter_map(|[disk, _]| disk.parent()));
         let first = parents.next().unwrap_or(Path::new(""));
         let common =
             parents.fold(first, |base, other| base.ancestors().find(|dir| other.starts_with(dir)).unwrap_or(base));
