@@ -91,7 +91,7 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
             audit.read_problems.extend(dir_problems.clone());
         } else if node.config.is_some() && cluster.one_copy_per_node().contains(&index) {
             let problem = rule_runner::check_server_properties(node.state(), &audit_options_for(node, options));
-            dir_problems.extend(problem.into_iter().collect());
+            dir_problems.push_all(problem);
         }
         causes.extend(node_causes(&election, index, &file_problems, &dir_problems));
         inventories.push(report);

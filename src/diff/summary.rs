@@ -172,14 +172,12 @@ impl<'a> SummaryBuilder<'a> {
     }
 
     fn flush_resize(&mut self) {
-        let Some(TopicResize { first_change: first, partition_ids: numbers }) = self.pending_resize.take() else {
-            return;
-        };
-        let action = first.difference.action;
-        let risk = first.worst_risk().filter(|code| PARTITION_LOSS_RISKS.contains(code));
+        let Some(TopicResize { first_change, partition_ids }) = self.pending_resize.take() else { return };
+        let action = first_change.difference.action;
+        let risk = first_change.worst_risk().filter(|code| PARTITION_LOSS_RISKS.contains(code));
         let message =
-            format!("{} {}", format_ids("partition", &numbers), self.describer.describe_partition_action(action));
-        self.add_to_group(GroupClass { kind: Kind::Topic, action, risk }, message, &first);
+            format!("{} {}", format_ids("partition", &partition_ids), self.describer.describe_partition_action(action));
+        self.add_to_group(GroupClass { kind: Kind::Topic, action, risk }, message, &first_change);
     }
 
     fn add_to_group(&mut self, class: GroupClass, message: String, change: &AssessedDifference) {
@@ -257,13 +255,13 @@ impl Group {
         /// A longer subject would push all messages to the right.
         const MAX_SUBJECT_LEN: usize = 26;
         let GroupClass { kind, action, risk } = self.class;
-        let row = |subject, message, count, changes| SummaryRow {
+        let row = |subject, message, count, sample_changes| SummaryRow {
             action,
             risk,
             subject,
             message,
             count,
-            sample_changes: changes,
+            sample_changes,
         };
         if self.has_row_per_member() {
             let message = self.message.unwrap_or_default();

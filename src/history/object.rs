@@ -130,7 +130,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         kind: ObjectEventKind,
         record_ref: RecordRef,
         subject: RecordSubject<'a>,
-        fields: Vec<FieldChange>,
+        field_changes: Vec<FieldChange>,
         note: Option<String>,
     ) {
         let origin = self.log.origin(record_ref);
@@ -146,15 +146,16 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         if !self.bounds.contains(offset, time) {
             return;
         }
-        let leader = origin.as_ref().filter(|o| !o.in_snapshot).and_then(|o| self.leaders.get(&o.epoch).copied());
-        let record = record_type_name(self.log, record_ref);
+        let quorum_leader =
+            origin.as_ref().filter(|o| !o.in_snapshot).and_then(|o| self.leaders.get(&o.epoch).copied());
+        let record_type = record_type_name(self.log, record_ref);
         (self.sink)(&ObjectEvent {
             kind,
             subject,
-            record_type: record,
+            record_type,
             origin,
-            quorum_leader: leader,
-            field_changes: fields,
+            quorum_leader,
+            field_changes,
             note,
             offset,
             time,
@@ -217,13 +218,8 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
             (Some(_), Some(_)) => ObjectEventKind::Changed,
             (Some(_), None) => ObjectEventKind::Removed,
         };
-        self.emit(
-            kind,
-            record_ref,
-            subject,
-            fields,
-            metadata_version_name(&change.id, change.after).filter(|_| !is_in_snapshot),
-        );
+        let note = metadata_version_name(&change.id, change.after).filter(|_| !is_in_snapshot);
+        self.emit(kind, record_ref, subject, fields, note);
     }
 }
 

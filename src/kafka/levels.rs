@@ -225,6 +225,11 @@ pub(crate) fn downgrade_blocker(current: i16, target: i16) -> Option<&'static Le
     LEVELS.iter().find(|l| l.level > target && l.level <= current && l.changes_metadata)
 }
 
+/// The level of any feature as readable text. Only those of metadata.version have names.
+pub(crate) fn format_level(feature: &str, level: i16) -> String {
+    if feature == METADATA_VERSION { MetadataVersionText(level).to_string() } else { level.to_string() }
+}
+
 /// A level as readable text: `4.4-IV2 (33)`, or `unknown level (99)`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct MetadataVersionText(pub i16);

@@ -61,18 +61,14 @@ impl StartupPrediction {
     pub fn predict(node: &Node) -> Self {
         let recovery = node.log.simulate_recovery().and_then(Result::ok);
         let events = startup_events(&node.log, node.defects(), recovery.as_ref().is_some_and(|log| log.drops_log));
-        let (epoch, mut end) = match recovery {
+        let (epoch, end) = match recovery {
             Some(recovery) if node.log.cutoff_offset().is_none() => (recovery.epoch, recovery.end),
             _ => node.log_end(),
         };
         // Without an index Kafka keeps the segments after a truncated one, but cannot read past the missing records.
-        for event in events.iter().filter(|event| event.effect == StartupEffect::Truncates) {
-            end = event
-                .lost
-                .as_ref()
-                .and_then(|lost| lost.first_and_last_offset)
-                .map_or(end, |(first, _)| end.min(first));
-        }
+        let truncations = events.iter().filter(|event| event.effect == StartupEffect::Truncates);
+        let lost = truncations.filter_map(|event| event.lost.as_ref()?.first_and_last_offset);
+        let end = lost.map(|(first, _)| first).fold(end, Offset::min);
         let epoch = node.log.batch_at_offset(end.plus(-1)).map_or(epoch, |batch| batch.header.epoch.min(epoch));
         Self { events, log_end: (epoch, end) }
     }

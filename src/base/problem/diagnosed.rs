@@ -30,6 +30,10 @@ impl Problem {
         Self::without_advice(Defect::new(code, location, summary))
     }
 
+    pub(crate) fn without_location(code: Code, summary: String) -> Self {
+        Self::new(code, Location::default(), summary)
+    }
+
     pub(crate) fn without_advice(defect: Defect) -> Self {
         Self { defect, labeled_facts: Vec::new(), affected: None, consequences: Vec::new(), fixes: Vec::new() }
     }

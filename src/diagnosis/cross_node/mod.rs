@@ -5,7 +5,7 @@ pub(super) mod voter_addresses;
 use super::{Cause, Scope};
 use crate::base::error::Location;
 use crate::base::ids::{NodeId, Offset};
-use crate::base::problem::{Code, DataLoss, Defect, Fix, Problem, Severity, StartupEffect};
+use crate::base::problem::{Code, DataLoss, Fix, Problem, Severity, StartupEffect};
 use crate::base::text::{Thousands, Utc, counted, join_and, join_with_noun};
 use crate::diagnosis::node_files::metadata_files::lost_objects_detail;
 use crate::evidence::log_dirs::registered_dirs;
@@ -43,15 +43,9 @@ pub(super) fn check_quorum(election: &Election<'_>) -> Vec<Cause> {
 }
 
 /// A problem between nodes, located at the first of them.
-fn quorum_cause(cluster: &Cluster, code: Code, nodes: &[NodeIndex], summary: String) -> Cause {
-    let location = nodes.first().map_or_else(Location::default, |&node| Location::file(cluster.nodes[node].path()));
-    Cause::new(Problem::new(code, location, summary), Scope::Quorum, nodes.iter().copied())
-}
-
-impl Cause {
-    fn map_problem(self, change: impl FnOnce(Problem) -> Problem) -> Self {
-        Self { problem: change(self.problem), ..self }
-    }
+fn quorum_cause(cluster: &Cluster, nodes: &[NodeIndex], mut problem: Problem) -> Cause {
+    problem.location = nodes.first().map_or_else(Location::default, |&node| Location::file(cluster.nodes[node].path()));
+    Cause::new(problem, Scope::Quorum, nodes.iter().copied())
 }
 
 fn singular_or_plural<'a>(nodes: &[NodeIndex], one: &'a str, many: &'a str) -> &'a str {
@@ -66,7 +60,7 @@ pub(crate) fn format_voters(ids: &[NodeId]) -> String {
 fn check_partly_applied_plan(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
     let report = |(plan, nodes): (&str, Vec<NodeIndex>)| {
         let summary = format!("recovery plan {plan} is not applied on {}", cluster.node_names(&nodes));
-        quorum_cause(cluster, Code::PartlyAppliedPlan, &nodes, summary)
+        quorum_cause(cluster, &nodes, Problem::without_location(Code::PartlyAppliedPlan, summary))
     };
     cluster.partly_applied_plan().map(report).into_iter().collect()
 }
@@ -76,9 +70,8 @@ fn check_damaged_headers(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> 
         let summary =
             format!("a batch on {} has a damaged offset or epoch, which no CRC covers", cluster.node_name(node));
         let kafka = "may take this log for the newest, and then truncates the intact ones";
-        quorum_cause(cluster, Code::DamagedHeader, &[node], summary).map_problem(|p| {
-            Problem { defect: Defect { location: location.clone(), ..p.defect }, ..p }.kafka_behavior(kafka)
-        })
+        let problem = Problem::new(Code::DamagedHeader, location.clone(), summary).kafka_behavior(kafka);
+        Cause::new(problem, Scope::Quorum, [node])
     };
     cluster.damaged_headers.iter().map(report).collect()
 }
@@ -100,69 +93,53 @@ fn check_forks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
         let (winning_names, names) = (cluster.node_names(&winning), cluster.node_names(&other));
         let batch = cluster.nodes[winning[0]].log.batch_at_offset(fork.offset);
         let time = batch.map_or_else(String::new, |batch| format!(" ({})", Utc(batch.header.base_timestamp)));
-        let (code, summary) = match (fork.kind, fork.last_common) {
-            (ForkKind::SplitBrain, Some(last)) => (
-                Code::SplitBrain,
-                format!("split brain: {winning_names} and {names} each continued alone after offset {last}{time}"),
-            ),
-            (ForkKind::SplitBrain, None) => (
-                Code::SplitBrain,
-                format!("split brain: {winning_names} and {names} began different logs for one quorum"),
-            ),
-            (ForkKind::Reformatted, _) => (
-                Code::ReformattedVoter,
-                format!(
-                    "{names} {} formatted again and lost the metadata, which is still on {winning_names}",
-                    singular_or_plural(&other, "was", "were")
-                ),
-            ),
-            (ForkKind::Reset, _) => (
-                Code::RolledBackVoter,
-                format!(
-                    "this node was reset to offset {}: {winning_names} is the current copy, not {names}",
-                    fork.offset.plus(-1)
-                ),
-            ),
-            (ForkKind::UncommittedTail, _) => (
-                Code::UncommittedTail,
-                format!(
+        let mut problem = match fork.kind {
+            ForkKind::SplitBrain => {
+                let how = match fork.last_common {
+                    Some(last) => format!("each continued alone after offset {last}{time}"),
+                    None => "began different logs for one quorum".to_owned(),
+                };
+                let action = format!(
+                    "to keep the log of {names}, move __cluster_metadata-0 out of the log directory on \
+                     {winning_names}, and run `kraftlens audit` again"
+                );
+                Problem::without_location(Code::SplitBrain, format!("split brain: {winning_names} and {names} {how}"))
+                    .fix(Fix::new(action).when("if the other side matters more"))
+            }
+            ForkKind::Reformatted => {
+                let were = singular_or_plural(&other, "was", "were");
+                let summary =
+                    format!("{names} {were} formatted again and lost the metadata, which is still on {winning_names}");
+                let kafka = "lets each broker truncate its own log to match, and rename its partitions to -stray";
+                let fix =
+                    Fix::new("put these files on a persistent disk").when("if a controller has temporary storage");
+                Problem::without_location(Code::ReformattedVoter, summary).kafka_behavior(kafka).fix(fix)
+            }
+            ForkKind::Reset => {
+                let last = fork.offset.plus(-1);
+                let summary =
+                    format!("this node was reset to offset {last}: {winning_names} is the current copy, not {names}");
+                Problem::without_location(Code::RolledBackVoter, summary)
+            }
+            ForkKind::UncommittedTail => {
+                let summary = format!(
                     "the log of {names} ends, from offset {} on, in records that were probably never committed",
                     fork.offset
-                ),
-            ),
+                );
+                Problem::without_location(Code::UncommittedTail, summary)
+                    .kafka_behavior("truncates them when the node starts")
+            }
         };
-        let mut cause = quorum_cause(cluster, code, &other, summary);
-        cause.problem.labeled_facts.extend(fork.reasons.iter().map(|reason| ("because".to_owned(), reason.clone())));
+        problem.labeled_facts.extend(fork.reasons.iter().map(|reason| ("because".to_owned(), reason.clone())));
         for (nodes, rest) in
             [(&winning, &other), (&other, &winning)].into_iter().filter(|_| fork.kind != ForkKind::UncommittedTail)
         {
             let objects =
                 lost_objects_detail(&cluster.nodes[nodes[0]], fork.offset, Some(cluster.nodes[rest[0]].state()));
             let detail = objects.map(|(_, text)| (format!("only on {}", cluster.node_names(nodes)), text));
-            cause.problem.labeled_facts.extend(detail);
+            problem.labeled_facts.extend(detail);
         }
-        Some(match fork.kind {
-            ForkKind::Reformatted => cause.map_problem(|problem| {
-                let fix =
-                    Fix::new("put these files on a persistent disk").when("if a controller has temporary storage");
-                problem
-                    .kafka_behavior(
-                        "lets each broker truncate its own log to match, and rename its partitions to -stray",
-                    )
-                    .fix(fix)
-            }),
-            ForkKind::UncommittedTail => {
-                cause.map_problem(|problem| problem.kafka_behavior("truncates them when the node starts"))
-            }
-            ForkKind::SplitBrain => cause.map_problem(|problem| {
-                let action = format!(
-                    "to keep the log of {names}, move __cluster_metadata-0 out of the log directory on \
-                     {winning_names}, and run `kraftlens audit` again"
-                );
-                problem.fix(Fix::new(action).when("if the other side matters more"))
-            }),
-            ForkKind::Reset => cause,
-        })
+        Some(quorum_cause(cluster, &other, problem))
     };
     cluster.forks.iter().filter_map(report).collect()
 }
@@ -178,8 +155,7 @@ fn check_standalone_voters(Election { cluster, voters, .. }: &Election<'_>) -> V
         let summary =
             format!("{} was formatted as the only voter, but the cluster has others", cluster.node_name(node));
         let kafka = "lets it elect itself with an empty log, and other nodes may follow it";
-        quorum_cause(cluster, Code::StandaloneVoter, &[node], summary)
-            .map_problem(|problem| problem.kafka_behavior(kafka))
+        quorum_cause(cluster, &[node], Problem::without_location(Code::StandaloneVoter, summary).kafka_behavior(kafka))
     };
     cluster.one_copy_per_node().into_iter().filter(is_standalone).map(report).collect()
 }
@@ -211,10 +187,10 @@ fn check_cluster_id_mismatches(Election { cluster, .. }: &Election<'_>) -> Vec<C
                 "write cluster.id={cluster_id} into every meta.properties; no record exists yet, so nothing is lost"
             );
         }
-        quorum_cause(cluster, Code::ClusterIdMismatch, &nodes, summary).map_problem(|problem| {
-            let problem = problem.expected_found(format!("cluster.id={cluster_id}"), format!("cluster.id={id}"));
-            problem.kafka_behavior("refuses all votes and fetches between them").fix(Fix::new(fix))
-        })
+        let problem = Problem::without_location(Code::ClusterIdMismatch, summary)
+            .expected_found(format!("cluster.id={cluster_id}"), format!("cluster.id={id}"))
+            .kafka_behavior("refuses all votes and fetches between them");
+        quorum_cause(cluster, &nodes, problem.fix(Fix::new(fix)))
     };
     by_id.into_iter().map(report).collect()
 }
@@ -235,29 +211,25 @@ fn check_repeated_node_ids(Election { cluster, voters, .. }: &Election<'_>) -> V
             let summary =
                 format!("both {} claim to be node {id}, and {} is not here", join_and(&labels), format_voters(&absent));
             let fix = "start only one of them, and look for the missing disk: a clone lacks its records and partitions";
-            return (is_as_long && absent.len() == 1 && voting == voters.ids.len()).then(|| {
-                quorum_cause(cluster, Code::DuplicateNodeId, &[older, newer], summary)
-                    .map_problem(|problem| problem.severity(Severity::Warning).fix(Fix::new(fix)))
-            });
+            let problem = Problem::without_location(Code::DuplicateNodeId, summary).severity(Severity::Warning);
+            return (is_as_long && absent.len() == 1 && voting == voters.ids.len())
+                .then(|| quorum_cause(cluster, &[older, newer], problem.fix(Fix::new(fix))));
         }
         let disks = registered_dirs(other.state().image(), id.0);
         // Kafka goes by the name, so an empty metadata directory stops it too.
         if current.len() == 1 && node.has_records() || disks.contains(&own_dir) && disks.contains(&other_dir) {
             let summary = format!("node {id} has two metadata directories, and that in {} is the newer one", labels[1]);
             let fix = Fix::new(format!("make sure that metadata.log.dir points to {}", other.path().display()));
-            return Some(quorum_cause(cluster, Code::TwoMetadataLogs, &[older], summary).map_problem(|problem| {
-                problem
-                    .startup_effect(
-                        StartupEffect::Refuses,
-                        "refuses to start with a metadata log outside metadata.log.dir",
-                    )
-                    .fix(fix)
-            }));
+            let problem = Problem::without_location(Code::TwoMetadataLogs, summary).startup_effect(
+                StartupEffect::Refuses,
+                "refuses to start with a metadata log outside metadata.log.dir",
+            );
+            return Some(quorum_cause(cluster, &[older], problem.fix(fix)));
         }
         let summary = format!("{} are different disks, but both claim to be node {id}", join_and(&labels));
         let fix = Fix::new("find out whose disk each is, and correct node.id in the meta.properties of the wrong one");
-        is_as_long
-            .then(|| quorum_cause(cluster, Code::DuplicateNodeId, &[older, newer], summary).map_problem(|p| p.fix(fix)))
+        let problem = Problem::without_location(Code::DuplicateNodeId, summary).fix(fix);
+        is_as_long.then(|| quorum_cause(cluster, &[older, newer], problem))
     };
     cluster.node_indexes().filter(|node| !current.contains(node)).filter_map(report).collect()
 }
@@ -284,11 +256,9 @@ fn check_voter_list_mismatches(Election { cluster, voters, .. }: &Election<'_>) 
     let nodes: Vec<NodeIndex> = lists.into_values().flatten().collect();
     let fix = "stop all controllers, and give every node the same controller.quorum.voters. Delete quorum-state where it \
                has another list, and nothing else. Then start them all";
-    vec![quorum_cause(cluster, Code::VoterListsDiffer, &nodes, summary).map_problem(|problem| {
-        problem
-            .kafka_behavior("can have two leaders at once, because each list has its own majority")
-            .fix(Fix::new(fix))
-    })]
+    let problem = Problem::without_location(Code::VoterListsDiffer, summary)
+        .kafka_behavior("can have two leaders at once, because each list has its own majority");
+    vec![quorum_cause(cluster, &nodes, problem.fix(Fix::new(fix)))]
 }
 
 /// Records that a majority of the voters lacks. They are lost if that majority elects a leader.
@@ -323,11 +293,9 @@ fn check_records_at_risk(election: &Election<'_>) -> Vec<Cause> {
     let nodes: Vec<NodeIndex> = lacking.into_iter().map(|(_, node)| node).collect();
     let kafka =
         format!("lets {} elect a leader without these records, which are then lost", cluster.node_names(&nodes));
-    vec![quorum_cause(cluster, Code::RecordsAtRisk, &nodes, summary).map_problem(|mut problem| {
-        problem.labeled_facts.extend(lost_objects_detail(&cluster.nodes[source], from, None));
-        let records = u64::try_from(last.0.saturating_sub(from.0).saturating_add(1)).ok();
-        problem.kafka_behavior(kafka).lost(DataLoss { records, first_and_last_offset: Some((from, last)), bytes: None })
-    })]
+    let mut problem = Problem::without_location(Code::RecordsAtRisk, summary).kafka_behavior(kafka);
+    problem.labeled_facts.extend(lost_objects_detail(&cluster.nodes[source], from, None));
+    vec![quorum_cause(cluster, &nodes, problem.lost(DataLoss::from_offsets(from..last.plus(1))))]
 }
 
 fn check_too_few_voters(election: &Election<'_>) -> Vec<Cause> {
@@ -352,7 +320,7 @@ fn check_too_few_voters(election: &Election<'_>) -> Vec<Cause> {
         format!("{} cannot vote with {disks} now, which leaves {votes}", cluster.node_names(&lost))
     };
     let severity = if has_newcomer || !lost.is_empty() { Severity::Error } else { Severity::Info };
-    vec![quorum_cause(cluster, Code::TooFewVoters, &current, summary).map_problem(|problem| problem.severity(severity))]
+    vec![quorum_cause(cluster, &current, Problem::without_location(Code::TooFewVoters, summary).severity(severity))]
 }
 
 fn check_empty_voters(election: &Election<'_>) -> Vec<Cause> {
@@ -371,10 +339,9 @@ fn check_empty_voters(election: &Election<'_>) -> Vec<Cause> {
     );
     let is_needed = election.voters.ids.len() - nodes.len() < election.voters.majority();
     let kafka = "lets an empty voter vote for any candidate, also for one that lacks committed records";
-    vec![quorum_cause(cluster, Code::EmptyVoter, &nodes, summary).map_problem(|problem| {
-        let is_safe = !is_needed && cluster.absent_voters().is_empty();
-        problem.kafka_behavior(kafka).severity(if is_safe { Severity::Warning } else { Severity::Error })
-    })]
+    let severity = if !is_needed && cluster.absent_voters().is_empty() { Severity::Warning } else { Severity::Error };
+    let problem = Problem::without_location(Code::EmptyVoter, summary).kafka_behavior(kafka).severity(severity);
+    vec![quorum_cause(cluster, &nodes, problem)]
 }
 
 /// A new quorum whose voters ran without finding each other. From 4.0 on, pre-votes keep the epoch at 0 meanwhile.
@@ -387,7 +354,7 @@ fn check_never_elected(election: &Election<'_>) -> Vec<Cause> {
     }
     let summary = format!("{} were started, but none of them has ever seen a leader", cluster.node_names(&nodes));
     let fix = Fix::new("check the addresses, certificates and authentication between the controllers; do not format");
-    vec![quorum_cause(cluster, Code::NeverElected, &nodes, summary).map_problem(|problem| problem.fix(fix))]
+    vec![quorum_cause(cluster, &nodes, Problem::without_location(Code::NeverElected, summary).fix(fix))]
 }
 
 fn check_differing_snapshots(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
@@ -399,11 +366,10 @@ fn check_differing_snapshots(Election { cluster, .. }: &Election<'_>) -> Vec<Cau
             cluster.node_names(&[*one, *other]),
             counted(Thousands(mismatch.differing_count), "object", "objects")
         );
-        quorum_cause(cluster, Code::SnapshotsDisagree, &[*one, *other], summary).map_problem(|mut problem| {
-            problem.location = Location::file(Arc::clone(path));
-            problem.labeled_facts.push(("differs".to_owned(), join_and(&mismatch.object_paths)));
-            problem.kafka_behavior("does not notice, and nodes that load them disagree permanently")
-        })
+        let mut problem = Problem::new(Code::SnapshotsDisagree, Location::file(Arc::clone(path)), summary)
+            .kafka_behavior("does not notice, and nodes that load them disagree permanently");
+        problem.labeled_facts.push(("differs".to_owned(), join_and(&mismatch.object_paths)));
+        Cause::new(problem, Scope::Quorum, [*one, *other])
     });
     mismatches.collect()
 }
@@ -414,8 +380,8 @@ fn check_stuck_followers(election: &Election<'_>) -> Vec<Cause> {
     let report = |node| {
         let summary =
             format!("the log of {} ends inside a batch of {}", cluster.node_name(node), cluster.node_name(leader));
-        quorum_cause(cluster, Code::LogEndsInsideBatch, &[node], summary)
-            .map_problem(|problem| problem.kafka_behavior("stops it at its first fetch"))
+        let problem = Problem::without_location(Code::LogEndsInsideBatch, summary);
+        quorum_cause(cluster, &[node], problem.kafka_behavior("stops it at its first fetch"))
     };
     cluster.one_copy_per_node().into_iter().filter(is_stuck).map(report).collect()
 }
@@ -440,10 +406,8 @@ fn check_voters_without_meta_properties(election: &Election<'_>) -> Vec<Cause> {
             "if this is the disk of voter {voter}, recreate the file with version=1, node.id={voter}{directory} and cluster.id={}",
             cluster.id()?
         );
-        Some(
-            quorum_cause(cluster, Code::NoMetaProperties, &[node], summary)
-                .map_problem(|p| p.severity(Severity::Warning).fix(Fix::new(fix))),
-        )
+        let problem = Problem::without_location(Code::NoMetaProperties, summary).severity(Severity::Warning);
+        Some(quorum_cause(cluster, &[node], problem.fix(Fix::new(fix))))
     };
     cluster.node_indexes().filter_map(report).collect()
 }
@@ -454,7 +418,7 @@ fn informational_causes(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
             "the logs of {} have no offset in common, and cannot be compared",
             cluster.node_names(&[one, other])
         );
-        quorum_cause(cluster, Code::UnconnectedLogs, &[other], summary)
+        quorum_cause(cluster, &[other], Problem::without_location(Code::UnconnectedLogs, summary))
     });
     let two_leaders = cluster.node_indexes().filter(|&node| node != cluster.best_node_index).find_map(|node| {
         let offset = overlap(&cluster.best_node().log, &cluster.nodes[node].log).harmless_difference?;
@@ -462,7 +426,7 @@ fn informational_causes(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
             "{} differ at offset {offset}, but not in their state: an epoch had two leaders when the voters were changed",
             cluster.node_names(&[cluster.best_node_index, node])
         );
-        Some(quorum_cause(cluster, Code::HarmlessFork, &[node], summary))
+        Some(quorum_cause(cluster, &[node], Problem::without_location(Code::HarmlessFork, summary)))
     });
     unconnected.chain(two_leaders).collect()
 }

@@ -18,15 +18,12 @@ fn meta_properties_problem(code: Code, dir: &LogDir, summary: impl Into<String>)
     Problem::new(code, Location::file(dir.path.join("meta.properties")), summary)
 }
 
-fn metadata_version(image: &Image) -> Option<i16> {
-    image.features().metadata_version().map(|(level, _)| level)
-}
-
 /// Compares a node's log directories with each other and with the cluster id of its metadata.
 // Kafka: MetaPropertiesEnsemble.verify, KafkaRaftServer.initializeLogDirs.
 pub(super) fn check_dir_identities(node: &Node, image: Option<&Image>, problems: &mut Problems) {
     let first = node.log_dirs.iter().find_map(|dir| dir.properties()?.cluster_id.as_deref());
     let cluster_id = node.cluster_id().or(first);
+    let level = image.and_then(|image| image.features().metadata_version());
     let mut by_id: HashMap<Uuid, &LogDir> = HashMap::new();
     for dir in &node.log_dirs {
         let Some(properties) = dir.properties() else {
@@ -52,7 +49,7 @@ pub(super) fn check_dir_identities(node: &Node, image: Option<&Image>, problems:
                 let problem = mismatch(format!("log directory {name} has a reserved directory.id"));
                 problems.push(problem.expected_found("a random id", format!("directory.id {id}")));
             }
-            None if image.and_then(metadata_version).is_none_or(|level| level >= levels::DIRECTORY_ASSIGNMENT) => {
+            None if level.is_none_or(|(level, _)| level >= levels::DIRECTORY_ASSIGNMENT) => {
                 let problem =
                     meta_properties_problem(Code::NoDirectoryId, dir, "the log directory has no directory.id");
                 problems.push(problem.kafka_behavior("gives it one at start, from 3.7 on"));
@@ -115,8 +112,8 @@ pub(super) fn check_registration(
         return;
     }
     // Controllers register from 3.7-IV0 on, and leader changes list the voters.
-    let lists_all_nodes =
-        metadata_version(image) >= Some(levels::CONTROLLER_REGISTRATION) || !image.quorum().leader_history().is_empty();
+    let lists_all_nodes = image.features().level(levels::METADATA_VERSION) >= levels::CONTROLLER_REGISTRATION
+        || !image.quorum().leader_history().is_empty();
     let is_known = brokers.contains_key(&id.0) || is_controller(image, id);
     if !is_known && lists_all_nodes && image.log().find_record_loss_defect().is_none() {
         let summary = format!("node.id {id} belongs to no registered broker or controller, and to no voter");
@@ -149,7 +146,7 @@ pub(super) fn check_registration(
     // A log directory with an unknown id may be the missing one, unless it is empty.
     if dirs.iter().all(|dir| dir.properties().is_some() || dir.is_empty()) {
         let absent = registered.iter().copied().filter(|directory| !is_here(*directory));
-        problems.extend(absent.map(|directory| absent_dir_problem(id, directory, inventory)).collect());
+        problems.push_all(absent.map(|directory| absent_dir_problem(id, directory, inventory)));
     }
 }
 
@@ -159,7 +156,7 @@ fn absent_dir_problem(broker: NodeId, directory: Uuid, inventory: &ReplicaInvent
         replicas.map_or("no replica is".to_owned(), |all| counted(Thousands(all.count), "replica is", "replicas are"));
     let summary =
         format!("directory {directory} of broker {broker} is not among these log directories; {count} assigned to it");
-    let problem = Problem::new(Code::MissingLogDir, Location::default(), summary).kafka_behavior(
+    let problem = Problem::without_location(Code::MissingLogDir, summary).kafka_behavior(
         "keeps its replicas offline while the failed directory is in log.dirs; once it is removed from log.dirs, \
          recreates them in the others",
     );

@@ -45,7 +45,7 @@ pub(super) fn check_missing_replicas(
     report_missing(id, lost, problems);
     if !elsewhere.is_empty() {
         let summary = format!("some replicas of broker {id} are not here; it may have more log directories");
-        problems.push(Problem::new(Code::MissingLogDir, Location::default(), summary).severity(Severity::Info));
+        problems.push(Problem::without_location(Code::MissingLogDir, summary).severity(Severity::Info));
     }
 }
 
@@ -92,7 +92,7 @@ fn report_missing<'a>(broker: NodeId, missing: impl IntoIterator<Item = &'a Miss
             "recreates missing replicas empty"
         };
         let mut problem =
-            Problem::new(Code::MissingReplica, Location::default(), summary).kafka_behavior(format!("{start}{then}"));
+            Problem::without_location(Code::MissingReplica, summary).kafka_behavior(format!("{start}{then}"));
         if matches!(recovery, ReplicaRecovery::DependsOnStartOrder(..) | ReplicaRecovery::Lost) {
             problem.severity = Severity::Error;
         }

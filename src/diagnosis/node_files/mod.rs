@@ -39,10 +39,9 @@ pub(super) fn check_log_dirs(cluster: &Cluster) -> Vec<(ReplicaInventory, Proble
     ReplicaInventory::mark_lost_on_all_brokers(&mut reports, best.state.image());
     let checked = nodes.into_par_iter().map(|(node, metadata, report)| {
         let mut problems = check_node(cluster, node, metadata, &report);
-        problems.extend(metadata.and_then(|metadata| check_deleted_topics(node, metadata)).into_iter().collect());
         if let Some(metadata) = metadata {
-            problems
-                .extend(segments::check_segments(cluster, node, &report, metadata.state.image()).into_iter().collect());
+            problems.push_all(check_deleted_topics(node, metadata));
+            problems.push_all(segments::check_segments(cluster, node, &report, metadata.state.image()));
         }
         (report, problems)
     });
@@ -63,7 +62,7 @@ fn check_node(
     node.log_dirs.iter().for_each(|dir| check_dir_entries(node, dir, image, &mut problems));
     match metadata.and_then(|metadata| partitions::check_foreign_metadata(node, inventory, metadata)) {
         Some(problem) => problems.push(problem),
-        None => problems.extend(partitions::check_partition_dirs(node, inventory, metadata).collect()),
+        None => problems.push_all(partitions::check_partition_dirs(node, inventory, metadata)),
     }
     problems.retain(|problem| {
         let is_same = |read: &Defect| {
@@ -76,7 +75,7 @@ fn check_node(
         let registered = registered_dirs(metadata.state.image(), id.0);
         missing::check_missing_replicas(node, inventory, &registered, &mut problems);
         if cluster.absent_voters().is_empty() && metadata.missing_records_error().is_none() {
-            problems.extend(check_partition_epochs(node, metadata).into_iter().collect());
+            problems.push_all(check_partition_epochs(node, metadata));
         }
         // The other disks may be fine elsewhere, unless the configuration has no others.
         let has_all = node.config.as_ref().is_some_and(|file| file.log_dirs().len() == node.log_dirs.len());
@@ -85,9 +84,7 @@ fn check_node(
         }
     }
     if !cluster.nodes.iter().any(|node| node.has_records()) && node.log.find_record_loss_defect().is_none() {
-        problems.extend(
-            check_no_metadata_log(node).or_else(|| check_formatted_without_log(cluster, node)).into_iter().collect(),
-        );
+        problems.push_all(check_no_metadata_log(node).or_else(|| check_formatted_without_log(cluster, node)));
     }
 
     // A new node has yet to register. Formatting from 3.7 on writes a directory.id.

@@ -29,26 +29,22 @@ pub(super) fn check_partition_dirs<'a>(
     })
 }
 
-fn problem_without_location(code: Code, summary: String) -> Problem {
-    Problem::new(code, Location::default(), summary)
-}
-
 /// The problems that need nothing from the metadata but the classification.
 fn check_partition_dir(log_dir: &LogDir, dir: &PartitionDir, classification: &DirClassification) -> Option<Problem> {
     let (name, subject) = (&dir.name, || format!("partition {} of topic {}", dir.partition, dir.topic()));
     Some(match (classification.class, &dir.topic_id, classification.expected_topic_or_dir_id) {
         (DirClass::Stray, ..) => {
-            problem_without_location(Code::StrayDirectory, format!("a broker renamed {} to -stray", subject()))
+            Problem::without_location(Code::StrayDirectory, format!("a broker renamed {} to -stray", subject()))
                 .kafka_behavior("never deletes it: delete it yourself if nobody needs its data")
         }
         (DirClass::NoTopicId, _, None) => {
-            problem_without_location(Code::NoTopicId, format!("{name} has no partition.metadata"))
+            Problem::without_location(Code::NoTopicId, format!("{name} has no partition.metadata"))
                 .kafka_behavior(STRAY_BEHAVIOR)
         }
         (DirClass::NoTopicId, _, Some(id)) => {
             let summary =
                 format!("{name} has no partition.metadata; judging by its name, its topic id is probably {id}");
-            problem_without_location(Code::NoTopicId, summary).kafka_behavior(STRAY_BEHAVIOR).fix(Fix::new(format!(
+            Problem::without_location(Code::NoTopicId, summary).kafka_behavior(STRAY_BEHAVIOR).fix(Fix::new(format!(
                 "to keep its data, copy partition.metadata from another replica of this topic (id {id}) before the \
                  broker starts"
             )))
@@ -56,7 +52,7 @@ fn check_partition_dir(log_dir: &LogDir, dir: &PartitionDir, classification: &Di
         (_, TopicIdFile::Malformed(reason), _) => {
             let fix = "restore the file from another partition of the same topic; without it Kafka treats the \
                        partition as a stray";
-            problem_without_location(
+            Problem::without_location(
                 Code::BadSideFile,
                 format!("partition.metadata of {name} cannot be parsed: {reason}"),
             )
@@ -65,13 +61,13 @@ fn check_partition_dir(log_dir: &LogDir, dir: &PartitionDir, classification: &Di
             .fix(Fix::new(fix))
         }
         (_, TopicIdFile::Unreadable(reason), _) => {
-            problem_without_location(Code::UnreadableDirectory, format!("{name} was not read: {reason}"))
+            Problem::without_location(Code::UnreadableDirectory, format!("{name} was not read: {reason}"))
         }
         (DirClass::Duplicate, _, assigned) => {
             let choice = assigned.map_or("see which of the two has the newer records".to_owned(), |id| {
                 format!("keep the one in directory {id}, which the metadata names")
             });
-            problem_without_location(
+            Problem::without_location(
                 Code::DuplicateDirectory,
                 format!("{} has another directory in these log directories", subject()),
             )
@@ -79,7 +75,7 @@ fn check_partition_dir(log_dir: &LogDir, dir: &PartitionDir, classification: &Di
             .fix(Fix::new(choice + ", and move the other one away"))
         }
         (DirClass::WrongLogDir, _, Some(assigned)) => {
-            problem_without_location(Code::WrongLogDir, format!("the metadata has {name} in another directory"))
+            Problem::without_location(Code::WrongLogDir, format!("the metadata has {name} in another directory"))
                 .expected_found(format!("directory {assigned}"), format!("directory {}", log_dir.directory_id()?))
                 .kafka_behavior("opens it here, and reports the directory to the controller")
         }
@@ -100,7 +96,7 @@ fn check_unassigned_dir(
         (DirClass::Misnamed, _) => {
             let owner = image.topics().by_id(id)?.name();
             let problem =
-                problem_without_location(Code::MisnamedDirectory, format!("{name} has the topic id of topic {owner}"));
+                Problem::without_location(Code::MisnamedDirectory, format!("{name} has the topic id of topic {owner}"));
             let kafka = "opens it under the name of the directory, and does not find it for its topic";
             return Some(problem.expected_found(format!("{owner}-{partition}"), &**name).kafka_behavior(kafka));
         }
@@ -116,7 +112,7 @@ fn check_unassigned_dir(
             let created = describe_origin(image.log().origin(current.record()).as_ref());
             let summary =
                 format!("the data in {name} belongs to {older}; the topic that has the name now was created {created}");
-            problem_without_location(Code::RecreatedTopic, summary)
+            Problem::without_location(Code::RecreatedTopic, summary)
                 .expected_found(format!("topic id {}", current.id()), format!("topic id {id}"))
                 .conflicts_with(record_location(image.log(), current.record()), "the topic that has the name now")
         }
@@ -124,7 +120,7 @@ fn check_unassigned_dir(
         (DirClass::UnknownTopic, Some(deleted)) => {
             let when = describe_origin(deleted.deletion_origin.as_ref());
             let summary = format!("{name} belongs to topic {}, which was deleted {when}", deleted.name);
-            problem_without_location(Code::OrphanDirectory, summary).severity(Severity::Info)
+            Problem::without_location(Code::OrphanDirectory, summary).severity(Severity::Info)
         }
         (DirClass::UnknownTopic, None) => {
             let (topic, why) = if metadata.has_full_history {
@@ -134,15 +130,15 @@ fn check_unassigned_dir(
                     "was deleted in records that are not here, or is newer than this copy, or from another cluster";
                 ("an unknown topic", why)
             };
-            problem_without_location(Code::OrphanDirectory, format!("{name} belongs to {topic} (id {id}): it {why}"))
+            Problem::without_location(Code::OrphanDirectory, format!("{name} belongs to {topic} (id {id}): it {why}"))
         }
-        (DirClass::UnknownPartition, _) => problem_without_location(
+        (DirClass::UnknownPartition, _) => Problem::without_location(
             Code::OrphanDirectory,
             format!("topic {} has no partition {partition}", dir.topic()),
         ),
         (DirClass::NotAReplica, _) => {
             let view = image.partition_view(image.topics().by_id(id)?.partition(partition)?);
-            problem_without_location(Code::NotAReplica, format!("broker {broker} has no replica of {name}"))
+            Problem::without_location(Code::NotAReplica, format!("broker {broker} has no replica of {name}"))
                 .expected_found(format!("replicas {}", join_and(view.replicas.iter())), format!("broker {broker}"))
         }
         _ => return None,

@@ -110,26 +110,24 @@ impl HistoryRecorder {
     /// Ends the broker's interval, and begins the next one with `event`.
     fn enter_broker_phase(&mut self, id: i32, state: Option<BrokerPhase>, event: Option<usize>) {
         let start = self.event_start(event);
-        let (mut downtime_event, mut has_been_up) = (None, self.is_initial_state || state == Some(BrokerPhase::Up));
+        let (mut downtime_event_index, mut has_been_up) =
+            (None, self.is_initial_state || state == Some(BrokerPhase::Up));
         if let Some(tracked) = self.nodes.brokers.remove(&id) {
             self.close_interval(tracked.interval_index, start);
             has_been_up |= tracked.has_been_up;
             // A broker that is starting is still absent.
             if state == Some(BrokerPhase::Starting) && tracked.state != BrokerPhase::ShuttingDown {
-                downtime_event = tracked.downtime_event_index;
+                downtime_event_index = tracked.downtime_event_index;
             } else {
                 self.set_duration(tracked.downtime_event_index, start, false);
             }
         }
         let Some(state) = state else { return };
         if !matches!(state, BrokerPhase::Up | BrokerPhase::Starting) {
-            downtime_event = event;
+            downtime_event_index = event;
         }
-        let interval = self.open_interval(IntervalKind::Broker { id, state }, start);
-        self.nodes.brokers.insert(
-            id,
-            TrackedBroker { state, interval_index: interval, has_been_up, downtime_event_index: downtime_event },
-        );
+        let interval_index = self.open_interval(IntervalKind::Broker { id, state }, start);
+        self.nodes.brokers.insert(id, TrackedBroker { state, interval_index, has_been_up, downtime_event_index });
     }
 
     pub(super) fn static_configs_changed(&mut self, before: &Broker, after: &Broker, change: &Change) {
@@ -243,9 +241,8 @@ impl HistoryRecorder {
             let is_selected = self.options.selection.selects_object(&leader_subject(Some(leader), epoch));
             self.push_event(ClusterEventKind::Election { leader, epoch, previous, silence_ms }, new.record, is_selected)
         });
-        let interval = self.open_interval(IntervalKind::Leader { id: Some(leader), epoch }, start);
-        self.nodes.leader =
-            Some(Leadership { id: Some(leader), interval_index: interval, election_event_index: election });
+        let interval_index = self.open_interval(IntervalKind::Leader { id: Some(leader), epoch }, start);
+        self.nodes.leader = Some(Leadership { id: Some(leader), interval_index, election_event_index: election });
         // The log of a static quorum names its voters only here.
         if !self.nodes.has_dynamic_quorum {
             self.voters_changed(new.record, new.voters.iter().copied().collect());

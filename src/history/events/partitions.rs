@@ -225,12 +225,10 @@ impl HistoryRecorder {
             return;
         };
         let recent = self.events.iter().enumerate().skip(self.emitted_event_count).rev().take(MAX_CANDIDATE_CAUSES);
-        let causes = recent.filter_map(|(event, recent)| match recent.kind {
+        let causes = recent.filter_map(|(event_index, recent)| match recent.kind {
             _ if since.millis_since(recent.end) > MAX_CAUSE_DELAY_MS => None,
             ClusterEventKind::Broker(_, BrokerChange::ShuttingDown) if recent.start > first => None,
-            ClusterEventKind::Broker(id, change) => {
-                Some(CandidateCause { event_index: event, broker: NodeId(id), change })
-            }
+            ClusterEventKind::Broker(id, change) => Some(CandidateCause { event_index, broker: NodeId(id), change }),
             _ => None,
         });
         let mut causes: Vec<CandidateCause> = causes.collect();

@@ -7,7 +7,7 @@ use crate::base::text::counted;
 use crate::image::{BrokerList, Image};
 use crate::kafka::admin_commands::{AdminCommand, Endpoints};
 use crate::kafka::features::{self, KRAFT_VERSION};
-use crate::kafka::levels::{CONTROLLER_REGISTRATION, METADATA_VERSION, MetadataVersionText};
+use crate::kafka::levels::{CONTROLLER_REGISTRATION, METADATA_VERSION, format_level};
 use crate::predict::upgrade::{
     BlockingNode, ClusterFeatures, DowngradeLoss, FeatureChange, FeatureVerdict, Refusal, Request, Retirement,
     RetirementKind, RetirementOutcome, UpgradeType, format_nodes,
@@ -24,10 +24,6 @@ enum NodeTask {
     UnregisterController,
     Decommission,
     LeaveStaticVoters,
-}
-
-fn format_level(feature: &str, level: i16) -> String {
-    if feature == METADATA_VERSION { MetadataVersionText(level).to_string() } else { level.to_string() }
 }
 
 impl FeatureVerdict {

@@ -1,7 +1,7 @@
 //! Predicts how a replica without a directory recovers its records once the broker has recreated it.
 
 use crate::evidence::log_dirs::LogDir;
-use crate::image::{Image, PartitionView, Topic};
+use crate::image::{BrokerState, Image, PartitionView, Topic};
 use crate::kafka::features::ELR_VERSION;
 use crate::model::availability::UncleanElectionPolicy;
 use crate::model::effective_configs::EffectiveConfigs;
@@ -77,10 +77,7 @@ impl<'a> BrokerRestart<'a> {
             (true, true) => (self.was_clean_shutdown && (has(view.isr) || has(view.elr)), others(view.elr)),
         };
         let brokers = self.image.cluster().brokers();
-        let is_active = |id: &i32| {
-            let broker = brokers.get(id);
-            broker.is_some_and(|broker| !broker.fenced && !broker.in_controlled_shutdown)
-        };
+        let is_active = |id: &i32| brokers.get(id).is_some_and(|broker| broker.state() == BrokerState::Active);
         if holders.iter().any(is_active) {
             return ReplicaRecovery::Copied;
         }

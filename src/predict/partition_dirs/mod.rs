@@ -140,14 +140,12 @@ pub struct ReplicaInventory {
     pub lost_last_replicas: Vec<(Uuid, i32)>,
 }
 
-const fn classification(class: DirClass, action: DirStartupAction) -> DirClassification {
+fn classification(class: DirClass, action: DirStartupAction) -> DirClassification {
     DirClassification { class, action, expected_topic_or_dir_id: None }
 }
 
-const UNCLASSIFIED: DirClassification = classification(DirClass::Unclassified, DirStartupAction::Unknown);
-
 /// Classifies a directory without the metadata, if possible.
-fn classify_without_metadata(partition_dir: &PartitionDir) -> Option<DirClassification> {
+fn classify_without_metadata(partition_dir: &PartitionDir) -> DirClassification {
     let (class, action) = match (&partition_dir.topic_id, partition_dir.suffix) {
         (TopicIdFile::Unreadable(_), _) => (DirClass::Unreadable, DirStartupAction::Unknown),
         // Kafka: UnifiedLog.initializePartitionMetadata reads the file in every kind of directory. An empty file stops
@@ -161,21 +159,17 @@ fn classify_without_metadata(partition_dir: &PartitionDir) -> Option<DirClassifi
         // Kafka: BrokerMetadataPublisher.initializeManagers treats a log without a topic id as a stray.
         (TopicIdFile::Missing, Some(DirSuffix::Future)) => (DirClass::Future, DirStartupAction::RenamesToStray),
         (TopicIdFile::Missing, None) => (DirClass::NoTopicId, DirStartupAction::RenamesToStray),
-        (TopicIdFile::Valid(_), _) => return None,
+        (TopicIdFile::Valid(_), _) => (DirClass::Unclassified, DirStartupAction::Unknown),
     };
-    Some(classification(class, action))
+    classification(class, action)
 }
 
 fn classify(partition_dir: &PartitionDir, directory: Option<Uuid>, image: &Image, node: i32) -> DirClassification {
     let named = || image.topics().by_name(partition_dir.topic()).map(|topic| topic.id());
-    if let Some(mut classified) = classify_without_metadata(partition_dir) {
-        if classified.class == DirClass::NoTopicId {
-            classified.expected_topic_or_dir_id = named();
-        }
-        return classified;
-    }
-    let TopicIdFile::Valid(id) = partition_dir.topic_id else {
-        return UNCLASSIFIED;
+    let classified = classify_without_metadata(partition_dir);
+    let (DirClass::Unclassified, &TopicIdFile::Valid(id)) = (classified.class, &partition_dir.topic_id) else {
+        let expected_topic_or_dir_id = if classified.class == DirClass::NoTopicId { named() } else { None };
+        return DirClassification { expected_topic_or_dir_id, ..classified };
     };
     let is_future = partition_dir.suffix == Some(DirSuffix::Future);
     // Kafka: LogManager.isStrayReplica uses the topic id, not the name.
@@ -227,7 +221,7 @@ impl ReplicaInventory {
         let classifications = node.log_dirs.iter().map(|dir| {
             let classify = |partition_dir| match known {
                 Some((image, id)) => classify(partition_dir, dir.directory_id(), image, id),
-                None => classify_without_metadata(partition_dir).unwrap_or(UNCLASSIFIED),
+                None => classify_without_metadata(partition_dir),
             };
             dir.partitions.iter().map(classify).collect()
         });

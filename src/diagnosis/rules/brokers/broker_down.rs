@@ -97,10 +97,7 @@ fn describe_state(context: &Context<'_>, broker: &Broker, starting: bool) -> (&'
 
 /// Adds the fix steps, including the case of a lost disk.
 fn add_fixes(context: &Context<'_>, ids: &[i32], offline: Option<PartitionName<'_>>, violations: &mut Violations<'_>) {
-    let (brokers, disks) = match ids {
-        [_] => ("broker", "its disk"),
-        _ => ("brokers", "their disks"),
-    };
+    let disks = if ids.len() == 1 { "its disk" } else { "their disks" };
     let behind: Vec<i32> = ids.iter().copied().filter(|id| context.placement(*id).pending_truncations > 0).collect();
     let name = |id: &i32| {
         let placement = context.placement(*id);
@@ -109,10 +106,10 @@ fn add_fixes(context: &Context<'_>, ids: &[i32], offline: Option<PartitionName<'
     if let Some(first) = behind.first().map(name) {
         let only = first.clone().filter(|_| behind.iter().all(|id| name(id) == first));
         let which = only.unwrap_or_else(|| "the recovering partitions".to_owned());
-        let brokers = if behind.len() == 1 { "broker" } else { "brokers" };
-        violations.add_fix(format!("first back up {which} on {brokers} {}", join_and(&behind)));
+        violations.add_fix(format!("first back up {which} on {}", join_with_noun("broker", &behind)));
     }
-    let start = Fix::new(format!("start {brokers} {} with {disks}; nothing needs to be reassigned", join_and(ids)));
+    let brokers = join_with_noun("broker", ids);
+    let start = Fix::new(format!("start {brokers} with {disks}; nothing needs to be reassigned"));
     violations.add_fix(start.starting_brokers(ids.iter().map(|id| NodeId(*id))));
     // The quorum outlived the brokers of most of its nodes, so their controllers still run.
     let voters = context.image().quorum().voter_ids();

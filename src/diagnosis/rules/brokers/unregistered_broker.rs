@@ -59,12 +59,9 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
     }
     let Some(first) = first else { return violations.add_general_advice() };
     violations.add_consequence(ConsequenceKind::Offline, offline, Some(first.to_string()));
-    let (broker, disks) = match ids.as_slice() {
-        [_] => ("broker", "its disk: it registers"),
-        _ => ("brokers", "their disks: they register"),
-    };
-    let start =
-        format!("start {broker} {} with {disks} again, and the partitions get their leaders back", join_and(&ids));
+    let brokers = join_with_noun("broker", &ids);
+    let disks = if ids.len() == 1 { "its disk: it registers" } else { "their disks: they register" };
+    let start = format!("start {brokers} with {disks} again, and the partitions get their leaders back");
     violations.add_fix(Fix::new(start).starting_brokers(ids.into_iter().map(NodeId)));
     let action = "the records of these partitions are lost; move other replicas with kafka-reassign-partitions.sh";
     violations.add_fix_when("if a disk is lost", action);

@@ -55,10 +55,7 @@ fn describe_mismatch(node: &RegisteredNode, name: &str, level: i16) -> Option<St
     if !node.supported_ranges.contains_key(name) && knows.is_some() {
         return None;
     }
-    let level = match name {
-        METADATA_VERSION => MetadataVersionText(level).to_string(),
-        _ => level.to_string(),
-    };
+    let level = levels::format_level(name, level);
     Some(match max {
         0 => format!("{name} is {level}, but it does not know the feature"),
         _ => format!("{name} is {level}, but it supports {min} to {max}"),

@@ -265,8 +265,13 @@ impl<'a, 'l> AclIndex<'a, 'l> {
             let both = [Some(own), any].into_iter().flatten();
             both.filter_map(|text| self.string_ids.get(&text).copied())
         };
-        for permission in [Permission::DENY, Permission::ALLOW] {
-            for &operation in covering_operations(acl, permission) {
+        let permissions: &[Permission] = match acl.permission {
+            Permission::ALLOW => &[Permission::DENY, Permission::ALLOW],
+            Permission::DENY => &[Permission::DENY],
+            _ => &[],
+        };
+        for &permission in permissions {
+            for operation in covering_operations(acl.operation, permission) {
                 for &resource_pattern in patterns.iter().filter_map(|pattern| self.pattern_ids.get(pattern)) {
                     for principal in own_or_wildcard(acl.principal, WILDCARD_PRINCIPAL) {
                         for host in own_or_wildcard(acl.host, WILDCARD) {
@@ -284,30 +289,16 @@ impl<'a, 'l> AclIndex<'a, 'l> {
     }
 }
 
-/// The operations with which an ACL of `permission` overrides or covers `acl`.
+/// The operations with which an ACL of `permission` overrides or covers one for `operation`.
 // Kafka: StandardAuthorizerData.findResult: DENY takes precedence, and allowing READ, WRITE, DELETE or ALTER implies
 // DESCRIBE.
-fn covering_operations(acl: &Acl<'_>, permission: Permission) -> &'static [Operation] {
+fn covering_operations(operation: Operation, permission: Permission) -> impl Iterator<Item = Operation> {
     use Operation as O;
-    macro_rules! or_all {
-        ($($name:ident)*) => {
-            match acl.operation {
-                $(O::$name => &[O::ALL_OPERATIONS, O::$name],)*
-                _ => &[O::ALL_OPERATIONS],
-            }
-        };
-    }
-    match (acl.permission, permission) {
-        (Permission::ALLOW, Permission::ALLOW) if acl.operation == O::DESCRIBE => {
-            &[O::ALL_OPERATIONS, O::DESCRIBE, O::READ, O::WRITE, O::DELETE, O::ALTER]
-        }
-        (Permission::ALLOW, Permission::ALLOW) if acl.operation == O::DESCRIBE_CONFIGS => {
-            &[O::ALL_OPERATIONS, O::DESCRIBE_CONFIGS, O::ALTER_CONFIGS]
-        }
-        (Permission::ALLOW, Permission::ALLOW | Permission::DENY) | (Permission::DENY, Permission::DENY) => or_all!(
-            READ WRITE CREATE DELETE ALTER DESCRIBE CLUSTER_ACTION DESCRIBE_CONFIGS ALTER_CONFIGS
-            IDEMPOTENT_WRITE CREATE_TOKENS DESCRIBE_TOKENS TWO_PHASE_COMMIT
-        ),
+    let implying: &'static [O] = match (permission, operation) {
+        (Permission::ALLOW, O::DESCRIBE) => &[O::READ, O::WRITE, O::DELETE, O::ALTER],
+        (Permission::ALLOW, O::DESCRIBE_CONFIGS) => &[O::ALTER_CONFIGS],
         _ => &[],
-    }
+    };
+    let is_specific = (O::READ..=O::TWO_PHASE_COMMIT).contains(&operation);
+    std::iter::once(O::ALL_OPERATIONS).chain(is_specific.then_some(operation)).chain(implying.iter().copied())
 }

@@ -31,8 +31,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let has_no_leader = file.leader_id.0 < 0
         || down.contains(&file.leader_id.0) && context.uptime_ms_since(last) <= Shutdown::MAX_NODE_STOP_MS;
     if has_no_leader && !down.contains(&own.0) && NodeExit::detect(context.log()) == NodeExit::RunningOrKilled {
-        let (nodes, time) = (join_and(&down), context.format_at(last));
-        let nodes = if down.len() == 1 { format!("node {nodes}") } else { format!("nodes {nodes}") };
+        let (nodes, time) = (join_with_noun("node", &down), context.format_at(last));
         violations.set_summary_if_one(format!(
             "the quorum lost its majority {time}: node {own} kept running without {nodes}"
         ));
