@@ -17,8 +17,8 @@ mod usage_hints;
 use crate::base::error::{Error, ErrorKind};
 use crate::base::text::{Utc, escape_keeping_commands};
 use crate::log::Moment;
+use args::at_flag::{AtArg, MomentSpec};
 use args::global::GlobalArgs;
-use args::moment::{AtArg, MomentSpec};
 use clap::error::{ContextKind, ErrorKind as ClapErrorKind};
 use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _, Parser};
 use commands::Command;
@@ -50,7 +50,7 @@ struct Cli {
     command: Option<Command>,
 
     #[command(flatten)]
-    browse: commands::browse::BrowseArgs,
+    browse: commands::default_command::BrowseArgs,
 
     #[command(flatten)]
     at: AtArg,
@@ -237,7 +237,7 @@ fn dispatch(cli: Cli, console: &mut Console<'_>) -> CommandResult {
             Err(exit_status::usage(format!("PATH goes after the command, but {} comes before it", path.display())))
         }
         (Some(command), None) => command.run(&cli.global, console),
-        (None, Some(_)) => commands::browse::run(cli.browse, &cli.global, console),
+        (None, Some(_)) => commands::default_command::run(cli.browse, &cli.global, console),
         (None, None) => {
             console.err.write_all(commands::help::program_help().as_bytes())?;
             Ok(Outcome::unanswered_if(true))

@@ -29,7 +29,7 @@ use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::image::{Progress, State};
 use crate::predict::partition_dirs::ReplicaInventory;
 use crate::predict::{Election, StartupPrediction};
-use causes::{cause, links, ranking};
+use causes::{cause, links, severity_ranking};
 use node_files::metadata_files;
 use rule_runner::{Audit, AuditOptions};
 use serde::Serialize;
@@ -105,9 +105,11 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
     causes.extend(misaddressed);
     let mut causes = cause::merge_across_nodes(cause::group_by_cause(causes));
     causes.splice(0..0, cross_node::check_quorum(&election));
-    causes.iter_mut().for_each(|cause| ranking::adjust_severity(cause, cluster, &situation));
+    causes.iter_mut().for_each(|cause| severity_ranking::adjust_severity(cause, cluster, &situation));
     let mut causes = links::link_causes(causes);
-    sort_by_key(&mut causes, |cause| (Reverse(ranking::urgency(cause)), ranking::rank_within_urgency(cause)));
+    sort_by_key(&mut causes, |cause| {
+        (Reverse(severity_ranking::urgency(cause)), severity_ranking::rank_within_urgency(cause))
+    });
     let mut evidence_gaps = not_seen::find_evidence_gaps(cluster, &audit, &causes);
     if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
         evidence_gaps.push("the records that Kafka does not load, which `verify` reads".to_owned());

@@ -1,7 +1,7 @@
 //! Keeps a state up to date as its log grows.
 
-use super::loader::observer::{NoObserver, Observer};
-use super::loader::state::{PausedPass, State};
+use super::replay::observer::{NoObserver, Observer};
+use super::replay::state::{PausedPass, State};
 use super::{Image, Replay};
 use crate::base::error::Result;
 use crate::log::{self, Divergence, Log, LogFollower, LogOptions};

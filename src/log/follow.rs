@@ -7,7 +7,7 @@ use super::batch::decompression_limits::DecompressionLimits;
 use super::batch::header::HEADER_SIZE;
 use super::batch::scan::{ScannedFile, scannable_length};
 use super::checks::continuity::check_continuity;
-use super::damage::tail::salvage_tail;
+use super::damage::salvage::salvage_tail;
 use super::damage::trust_mode::mark_applicable_in_log;
 use super::directory::listing::DirListing;
 use super::directory::side_files::SideFiles;

@@ -26,8 +26,9 @@ pub(crate) use batch::entry::{Batch, BatchEntry, Origin};
 pub use batch::header::{BatchHeader, Codec};
 pub(crate) use batch::header::{HEADER_SIZE, LOG_OVERHEAD, MASKED_ATTRIBUTE, TimestampType};
 pub(crate) use batch::records::{Record, RecordError, RecordErrorKind, Records};
-pub(crate) use batch::scan::{ScannedFile, Tail, control_type};
-pub use damage::kafka_recovery::simulate_dir_recovery;
+pub(crate) use batch::scan::{ScannedFile, control_type};
+pub(crate) use batch::torn_tail::Tail;
+pub use damage::kafka_log_loader::simulate_dir_recovery;
 pub(crate) use damage::kafka_truncation::Truncation;
 pub use damage::trust_mode::TrustMode;
 pub(crate) use directory::discovery::{

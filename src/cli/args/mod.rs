@@ -1,8 +1,8 @@
 //! Arguments that several commands share.
 
+pub(crate) mod at_flag;
 pub(crate) mod fail_on;
 pub(crate) mod global;
-pub(crate) mod moment;
 pub(crate) mod open_input;
 pub(crate) mod selection;
 pub(crate) mod server_properties;

@@ -2,8 +2,8 @@
 
 use crate::base::problem::Code;
 use crate::base::text::{Escaped, Thousands, escape_keeping_commands, join_with_noun};
+use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::moment::AtArg;
 use crate::cli::args::server_properties::read_all_server_properties;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage};
 use crate::cli::output::console::{Console, Tone};

@@ -1,7 +1,7 @@
 //! One module for each command: its arguments, whose doc comments are the help, and the function that runs it.
 
-pub(crate) mod browse;
 pub(crate) mod check;
+pub(crate) mod default_command;
 pub(crate) mod diff;
 pub(crate) mod growth;
 pub(crate) mod help;
@@ -15,8 +15,8 @@ pub(crate) mod shell;
 pub(crate) mod tree;
 pub(crate) mod whatif;
 
+use super::args::at_flag::MomentSpec;
 use super::args::global::GlobalArgs;
-use super::args::moment::MomentSpec;
 use super::exit_status::CommandResult;
 use super::output::console::Console;
 use help::{completions, explain};

@@ -1,8 +1,8 @@
 //! `preflight`: would an upgrade or the retirement of a controller work, and what blocks it.
 
 use crate::base::error::Result;
+use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::moment::AtArg;
 use crate::cli::args::server_properties::{Voters, parse_voters, read_all_server_properties};
 use crate::cli::exit_status::{CommandResult, Outcome, usage};
 use crate::cli::output::console::Console;

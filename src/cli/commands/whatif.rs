@@ -1,7 +1,7 @@
 //! `whatif`: what a cluster would be without some of its parts.
 
+use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::moment::AtArg;
 use crate::cli::args::server_properties::read_server_properties;
 use crate::cli::exit_status::{CommandResult, Outcome, usage};
 use crate::cli::output::console::Console;

@@ -3,4 +3,4 @@
 pub(super) mod cause;
 pub(super) mod filter;
 pub(super) mod links;
-pub(super) mod ranking;
+pub(super) mod severity_ranking;

@@ -5,11 +5,11 @@
 
 mod epochs;
 mod records;
-mod snapshot;
-mod snapshot_content;
+mod snapshot_against_replay;
+mod snapshot_structure;
 
 pub(crate) use epochs::check_epochs;
-pub use snapshot_content::check_snapshot_content;
+pub use snapshot_against_replay::check_snapshot_content;
 
 use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, Defects, Severity};
@@ -22,8 +22,8 @@ use std::sync::Arc;
 pub(crate) fn check_startup_files(log: &Log) -> Defects {
     let mut defects = records::check_replayed_framing(log);
     if let Some(file) = log.snapshot() {
-        snapshot::check_header_and_footer(file, log, &mut defects);
-        snapshot::check_against_log(file, log, &mut defects);
+        snapshot_structure::check_header_and_footer(file, log, &mut defects);
+        snapshot_structure::check_against_log(file, log, &mut defects);
     }
     defects.extend(check_unfinished_snapshot(log));
     // Opening does not report an empty log, because a new log is empty too.
@@ -93,8 +93,8 @@ fn check_snapshot_file(path: &Arc<Path>, log: &Log) -> Defects {
     defects.retain(|defect| defect.location.file.as_ref() == Some(path) && defect.code.is_data_damage());
     defects.extend(records::check_records(&snapshot));
     for file in snapshot.files() {
-        snapshot::check_header_and_footer(file, &snapshot, &mut defects);
-        snapshot::check_against_log(file, log, &mut defects);
+        snapshot_structure::check_header_and_footer(file, &snapshot, &mut defects);
+        snapshot_structure::check_against_log(file, log, &mut defects);
     }
     defects
 }

@@ -2,8 +2,8 @@
 
 use super::ChangeList;
 use crate::base::ids::Offset;
-use crate::image::loader::observer::{NoObserver, Observer};
-use crate::image::loader::state::{PausedPass, State, next_progress_chunk, total_bytes};
+use crate::image::replay::observer::{NoObserver, Observer};
+use crate::image::replay::state::{PausedPass, State, next_progress_chunk, total_bytes};
 use crate::image::{Change, Progress};
 use crate::log::Log;
 use crate::source::RecordRef;

@@ -10,3 +10,4 @@ pub(crate) mod header;
 mod lz4;
 pub(crate) mod records;
 pub(crate) mod scan;
+pub(crate) mod torn_tail;

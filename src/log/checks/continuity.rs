@@ -6,8 +6,9 @@
 use crate::base::ids::{Epoch, Offset, Position};
 use crate::base::problem::{Code, DataLoss, Defect, Defects, Severity, StartupEffect};
 use crate::log::batch::entry::BatchEntry;
-use crate::log::batch::scan::{ScannedFile, Tail};
-use crate::log::damage::tail::tail_defect;
+use crate::log::batch::scan::ScannedFile;
+use crate::log::batch::torn_tail::Tail;
+use crate::log::damage::salvage::tail_defect;
 use std::cmp::Ordering;
 use std::collections::{HashMap, HashSet};
 use std::path::Path;

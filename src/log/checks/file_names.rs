@@ -4,7 +4,7 @@ use crate::base::bytes::Cursor;
 use crate::base::error::Location;
 use crate::base::ids::Offset;
 use crate::base::problem::{Code, Defect, Defects, Severity, StartupEffect};
-use crate::log::damage::kafka_recovery::read_segment_end;
+use crate::log::damage::kafka_log_loader::read_segment_end;
 use crate::log::directory::discovery::{BUNDLED_PARTITIONS_DIR, contains_metadata};
 use crate::log::directory::file_type::{FileContent, sniff_content};
 use crate::log::file::{

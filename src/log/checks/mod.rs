@@ -4,6 +4,6 @@ pub(crate) mod continuity;
 pub(crate) mod file_names;
 pub(crate) mod missing_end;
 mod missing_records;
-mod records;
+mod record_frames;
 pub(crate) mod segments;
 pub(crate) mod snapshot;

@@ -3,7 +3,8 @@
 use crate::base::error::Location;
 use crate::base::ids::Position;
 use crate::log::batch::entry::BatchEntry;
-use crate::log::batch::scan::{ScannedFile, Tail};
+use crate::log::batch::scan::ScannedFile;
+use crate::log::batch::torn_tail::Tail;
 
 /// Where Kafka would truncate the log.
 #[derive(Clone, Debug, PartialEq, Eq)]

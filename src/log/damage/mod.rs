@@ -2,9 +2,9 @@
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
-pub(super) mod kafka_recovery;
+pub(super) mod kafka_log_loader;
 pub(crate) mod kafka_truncation;
 mod resync;
+pub(crate) mod salvage;
 mod span_crc;
-pub(crate) mod tail;
 pub(crate) mod trust_mode;

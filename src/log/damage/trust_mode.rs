@@ -5,7 +5,8 @@ use crate::base::error::Location;
 use crate::base::problem::Code;
 use crate::log::Log;
 use crate::log::batch::entry::BatchEntry;
-use crate::log::batch::scan::{ScannedFile, Tail};
+use crate::log::batch::scan::ScannedFile;
+use crate::log::batch::torn_tail::Tail;
 use crate::log::damage::kafka_truncation::{Truncation, find_first_damage};
 
 /// Which parts of a damaged log are applied. The same defects are reported in every mode.

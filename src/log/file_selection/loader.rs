@@ -12,7 +12,7 @@ use crate::log::checks::continuity::OFFSET_OVERFLOW_BEHAVIOR;
 use crate::log::checks::file_names::check_missing_meta_properties;
 use crate::log::checks::segments::{check_empty_last_segment, check_log_start, check_segments};
 use crate::log::checks::snapshot::{check_against_log, check_snapshot};
-use crate::log::damage::tail::salvage_tail;
+use crate::log::damage::salvage::salvage_tail;
 use crate::log::damage::trust_mode::mark_applicable_in_file;
 use crate::log::directory::file_type::{FileContent, classify};
 use crate::log::directory::side_files::{SideFiles, enclosing_metadata_dir, is_data_partition};

@@ -3,7 +3,7 @@
 pub(crate) mod browser;
 pub(crate) mod keymap;
 pub(crate) mod prompt_commands;
-pub(crate) mod search;
+pub(crate) mod prompt_suggestions;
 pub(crate) mod text_input;
 pub(crate) mod tree_paths;
 
@@ -19,8 +19,8 @@ use crate::query::tree::Secrets;
 use crate::tui::frame::layout::{Layout, content_area};
 use browser::{Browser, content_size};
 use keymap::{Command, Key, line_delta};
+use prompt_suggestions::PromptSearch;
 use ratatui::layout::{Position, Rect};
-use search::PromptSearch;
 use std::path::PathBuf;
 use tui_input::Input;
 

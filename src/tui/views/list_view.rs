@@ -12,7 +12,7 @@ use crate::tui::theme::Status;
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
 use crate::tui::widgets::grid::{Column, Grid, GridRow};
-use crate::tui::widgets::matcher::Matcher;
+use crate::tui::widgets::text_filter::Matcher;
 use ratatui::text::Line;
 use std::sync::Arc;
 

@@ -23,7 +23,7 @@ use super::data::context::Context;
 use super::data::time_travel::Destination;
 use super::widgets::canvas::Canvas;
 use super::widgets::cursor::ListCursor;
-use super::widgets::matcher::Matcher;
+use super::widgets::text_filter::Matcher;
 use crate::base::ids::Offset;
 use crate::base::text::HumanDuration;
 use crate::model::Kind;

@@ -3,5 +3,5 @@
 pub(crate) mod canvas;
 pub(crate) mod cursor;
 pub(crate) mod grid;
-pub(crate) mod matcher;
 pub(crate) mod page_view;
+pub(crate) mod text_filter;

@@ -3,8 +3,8 @@
 use super::DiffArgs;
 use crate::base::error::ErrorKind;
 use crate::base::text::Utc;
+use crate::cli::args::at_flag::MomentSpec;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::moment::MomentSpec;
 use crate::cli::exit_status::{Failure, usage};
 use crate::diff::{are_different_clusters, damage_defects};
 use crate::image::State;

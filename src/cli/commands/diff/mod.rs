@@ -7,8 +7,8 @@ mod text;
 
 use crate::base::problem::{Code, Severity};
 use crate::base::text::{Thousands, counted};
+use crate::cli::args::at_flag::{MomentSpec, parse_moment};
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::moment::{MomentSpec, parse_moment};
 use crate::cli::args::selection::SelectionArgs;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::Console;

@@ -6,8 +6,8 @@ pub(super) mod rows;
 
 use crate::base::ids::Timestamp;
 use crate::base::text::ShortUtc;
+use crate::cli::args::at_flag::FromToArgs;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::moment::FromToArgs;
 use crate::cli::args::selection::SelectionArgs;
 use crate::cli::exit_status::{CommandResult, Failure, usage};
 use crate::cli::output::console::Console;

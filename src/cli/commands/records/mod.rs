@@ -4,8 +4,8 @@ mod follow;
 
 use crate::base::ids::Offset;
 use crate::base::text::Escaped;
+use crate::cli::args::at_flag::{MomentSpec, parse_moment};
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::moment::{MomentSpec, parse_moment};
 use crate::cli::exit_status::{CommandResult, Outcome, usage};
 use crate::cli::follow::FollowSession;
 use crate::cli::output::console::Console;

@@ -3,8 +3,8 @@
 use super::check_outside_kafka_files;
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::text::{Escaped, Thousands, counted};
+use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::moment::AtArg;
 use crate::cli::commands::check::{AssessedClusters, assess_paths};
 use crate::cli::commands::history::rows::{EventRow, IntervalRow, event_rows};
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, interrupted_error, print_error, usage};

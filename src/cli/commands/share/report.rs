@@ -3,8 +3,8 @@
 use super::check_outside_kafka_files;
 use crate::base::sort::sort_by_key;
 use crate::base::text::Escaped;
+use crate::cli::args::at_flag::FromToArgs;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::moment::FromToArgs;
 use crate::cli::commands::check::assess_paths;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, interrupted_error, print_error};
 use crate::cli::output::console::Console;

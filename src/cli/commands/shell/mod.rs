@@ -6,8 +6,8 @@ mod native;
 mod prompt;
 pub(crate) mod tokens;
 
+use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::moment::AtArg;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, report_damage, usage};
 use crate::cli::output::console::{Console, Paint};
 use crate::image::State;

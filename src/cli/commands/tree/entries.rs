@@ -1,7 +1,7 @@
 //! Code shared by `ls`, `cat`, `find` and `tree`: ENTRY arguments, formats, and nodes as JSON.
 
 use super::suggest::report_missing_path;
-use crate::cli::args::moment::AtArg;
+use crate::cli::args::at_flag::AtArg;
 use crate::cli::output::console::{Console, Tone};
 use crate::model::{Fields, Id, selected_paths};
 use crate::query::tree::{Node, StatusMark, Tree, push_component};

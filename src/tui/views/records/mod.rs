@@ -15,7 +15,7 @@ use crate::tui::theme;
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
 use crate::tui::widgets::grid::{Column, Grid, GridRow};
-use crate::tui::widgets::matcher::Matcher;
+use crate::tui::widgets::text_filter::Matcher;
 use ratatui::text::Span;
 use reader::{AllTopicNames, RecordFilter, RecordPosition, RecordRow, RowChunk, read_chunk, status_and_cells};
 use std::collections::VecDeque;

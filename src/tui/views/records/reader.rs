@@ -11,7 +11,7 @@ use crate::source::RecordRef;
 use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
-use crate::tui::widgets::matcher::Matcher;
+use crate::tui::widgets::text_filter::Matcher;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 

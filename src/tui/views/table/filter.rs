@@ -4,7 +4,7 @@ use super::column_title;
 use crate::base::text::escape;
 use crate::model::{Field, Kind};
 use crate::query::table::Filter;
-use crate::tui::widgets::matcher::{Matcher, Syntax};
+use crate::tui::widgets::text_filter::{Matcher, Syntax};
 
 /// A filter that is being typed or stays.
 #[derive(Debug, Default)]

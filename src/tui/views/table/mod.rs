@@ -19,7 +19,7 @@ use crate::tui::theme::{self, Status};
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
 use crate::tui::widgets::grid::{Column, Grid, GridRow};
-use crate::tui::widgets::matcher::Matcher;
+use crate::tui::widgets::text_filter::Matcher;
 use filter::FilterInput;
 use ratatui::text::{Line, Span};
 use rows::QueryResult;

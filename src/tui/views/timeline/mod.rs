@@ -19,7 +19,7 @@ use crate::tui::theme::{self, Status};
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
 use crate::tui::widgets::grid::{Column, Grid, GridRow};
-use crate::tui::widgets::matcher::Matcher;
+use crate::tui::widgets::text_filter::Matcher;
 use lanes::{LABEL_WIDTH, NON_BROKER_LINES, TimeWindow};
 use ratatui::layout::Rect;
 use ratatui::text::Span;

@@ -20,7 +20,7 @@ use crate::tui::task::{Task, take_result};
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::canvas::{Canvas, LineWriter};
 use crate::tui::widgets::cursor::ListCursor;
-use crate::tui::widgets::matcher::Matcher;
+use crate::tui::widgets::text_filter::Matcher;
 use rows::{TreeQuery, TreeRow, TreeRows};
 
 #[derive(Default)]

@@ -2,7 +2,7 @@
 
 use crate::query::tree::{Node, Tree};
 use crate::tui::task::TaskProgress;
-use crate::tui::widgets::matcher::Matcher;
+use crate::tui::widgets::text_filter::Matcher;
 use std::collections::HashSet;
 
 pub(super) struct TreeRow {

@@ -9,7 +9,8 @@ use crate::base::text::counted;
 use crate::log::batch::decompression_limits::DecompressionLimits;
 use crate::log::batch::entry::{BatchEntry, slice_or_empty};
 use crate::log::batch::header::{BatchHeader, total_length};
-use crate::log::batch::scan::{ScannedFile, Tail, uncompressed_records};
+use crate::log::batch::scan::ScannedFile;
+use crate::log::batch::torn_tail::{Tail, uncompressed_records};
 use std::sync::Arc;
 
 /// How many salvageable batches of a file are stored, so that hostile input cannot fill the memory.
