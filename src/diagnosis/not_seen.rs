@@ -4,9 +4,10 @@ use super::rule_runner::Audit;
 use super::{Cause, format_voters};
 use crate::base::problem::Code;
 use crate::base::text::{join_and, join_with_noun};
-use crate::evidence::Cluster;
+use crate::evidence::{Cluster, NodeIndex};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::secrets::{is_placeholder_value, should_mask_config};
+use itertools::Itertools as _;
 use std::collections::BTreeSet;
 
 /// The codes of the checks that compare or classify values which a bundle masks.
@@ -42,12 +43,15 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
     if !brokers.is_empty() && !image.topics().is_empty() {
         phrases.push(format!("the partitions on {}", join_with_noun("broker", &brokers)));
     }
-    let lacks_dirs = |cause: &&Cause| cause.problems().any(|problem| problem.code == Code::MissingLogDir);
-    let partial = causes.iter().filter(lacks_dirs).flat_map(|cause| &cause.nodes);
-    let partial = partial.filter_map(|&node| Some(cluster.nodes[node].id()?.0)).filter(|id| !brokers.contains(id));
-    let partial: BTreeSet<i32> = partial.collect();
+    let lacks_dirs = |index: &NodeIndex| {
+        let (node, own) = (&cluster.nodes[*index], causes.iter().filter(|cause| cause.nodes.contains(index)));
+        own.flat_map(Cause::problems).any(|problem| problem.code == Code::MissingLogDir)
+            || node.config.as_ref().is_some_and(|file| file.log_dirs().len() > node.log_dirs.len().max(1))
+    };
+    let partial = cluster.node_indexes().filter(lacks_dirs).filter_map(|node| Some(cluster.nodes[node].id()?.0));
+    let partial: Vec<i32> = partial.filter(|id| !brokers.contains(id)).dedup().collect();
     if !partial.is_empty() {
-        phrases.push(format!("some log directories of {}", join_with_noun("broker", &Vec::from_iter(partial))));
+        phrases.push(format!("some log directories of {}", join_with_noun("node", &partial)));
     }
     let with_messages = || cluster.log_dirs().flat_map(|dir| &dir.partitions).filter(|dir| dir.may_have_messages());
     if cluster.log_dirs().any(|dir| dir.is_copy_without_segments) {

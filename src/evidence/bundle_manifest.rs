@@ -39,6 +39,9 @@ impl Manifest {
 
     /// Fails with a message if a file beside or below the manifest at `path` was changed, removed or added.
     pub(super) fn load_checked(files: &Storage, path: &Path) -> Result<Self, String> {
+        if files.is_missing(path) {
+            return Err("the bundle is cut short: its manifest is missing; copy or pack it again".to_owned());
+        }
         let unchecked = |error| format!("the bundle cannot be checked against its manifest: {error}");
         let mut manifest = Self::load(files, path).map_err(unchecked)?;
         let changes = manifest.find_changes(files, path).map_err(unchecked)?;

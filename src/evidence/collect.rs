@@ -9,7 +9,8 @@ use crate::base::sort::{sort_by, sort_by_key};
 use crate::evidence::log_dirs::{LogDir, registered_dirs};
 use crate::kafka::secrets::redact_free_text;
 use crate::log::{
-    BUNDLE_MANIFEST, BUNDLED_CONFIG_FILE, DiscoveredPaths, Log, LogOptions, METADATA_DIR, ServerProperties, discover,
+    BUNDLE_MANIFEST, BUNDLE_MARKER, BUNDLED_CONFIG_FILE, DiscoveredPaths, Log, LogOptions, METADATA_DIR,
+    ServerProperties, discover,
 };
 use crate::source::Storage;
 use itertools::Itertools as _;
@@ -55,6 +56,7 @@ pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOpt
     for path in paths {
         collector.search(path);
     }
+    configs.iter().for_each(|config| collector.search_configured_disks(config));
     let manifests = std::mem::take(&mut collector.discovery.manifests);
     let (manifests, mut nodes) = (collector.deduplicate(manifests), collector.load_nodes());
     collector.apply_manifests(manifests, &mut nodes);
@@ -111,8 +113,10 @@ impl Collector<'_> {
             Err(error) => return self.evidence.unreadable.push(error),
         };
         // The path may be a part of a bundle.
-        let parents = std::iter::successors(files.parent(path), |dir| files.parent(dir)).take(MAX_BUNDLE_DEPTH);
-        self.discovery.manifests.extend(parents.map(|dir| dir.join(BUNDLE_MANIFEST)).find(|file| files.is_file(file)));
+        let mut parents = std::iter::successors(files.parent(path), |dir| files.parent(dir)).take(MAX_BUNDLE_DEPTH);
+        let top =
+            parents.find(|dir| [BUNDLE_MANIFEST, BUNDLE_MARKER].iter().any(|name| files.is_file(&dir.join(name))));
+        self.discovery.manifests.extend(top.map(|dir| dir.join(BUNDLE_MANIFEST)));
         if !files.is_dir(path) && path.ends_with("server.properties") {
             return self.discovery.server_properties_files.push(path.to_owned());
         }
@@ -141,6 +145,18 @@ impl Collector<'_> {
             Err(error) if is_not_kafka_data(&error, &files, path) => self.evidence.ignored.push(error),
             Err(error) => self.evidence.unreadable.push(error),
         }
+    }
+
+    /// Searches all formatted disks of a node, if one was found at the very path that its configuration names.
+    fn search_configured_disks(&mut self, config: &ServerProperties) {
+        let found: HashSet<_> = self.discovery.log_dirs.iter().map(|dir| Storage::Disk.canonical(dir)).collect();
+        let is_formatted = |dir: &&Path| dir.is_absolute() && Storage::Disk.is_file(&dir.join("meta.properties"));
+        let (given, others): (Vec<_>, Vec<_>) = config
+            .log_dirs()
+            .into_iter()
+            .filter(is_formatted)
+            .partition(|dir| found.contains(&Storage::Disk.canonical(dir)));
+        others.into_iter().filter(|_| !given.is_empty()).for_each(|dir| self.search(dir));
     }
 
     fn load_nodes(&mut self) -> Vec<Node> {
@@ -192,10 +208,11 @@ impl Collector<'_> {
     fn apply_manifests(&mut self, manifests: Vec<PathBuf>, nodes: &mut [Node]) {
         let load = |path: PathBuf| {
             let path = if path == Path::new(BUNDLE_MANIFEST) { Path::new(".").join(path) } else { path };
-            (Manifest::load_checked(&self.storage_for(&path), &path), path)
+            (Manifest::load_checked(&self.storage_for(path.parent().unwrap_or(&path)), &path), path)
         };
         for (manifest, path) in manifests.into_par_iter().map(load).collect::<Vec<_>>() {
-            let (files, root) = (self.storage_for(&path), path.parent().unwrap_or(&path));
+            let root = path.parent().unwrap_or(&path);
+            let files = self.storage_for(root);
             let is_inside = |path: &Path| files.canonical(path).starts_with(files.canonical(root));
             let own = nodes.iter_mut().filter(|node| is_inside(node.path()));
             match manifest {

@@ -3,7 +3,7 @@
 use crate::base::ids::Timestamp;
 use crate::base::text::Rfc3339;
 use crate::evidence::{Manifest, sha256};
-use crate::log::BUNDLE_MANIFEST;
+use crate::log::{BUNDLE_MANIFEST, BUNDLE_MARKER};
 use crate::source::{BUNDLE_COMMENT, FilePermissions};
 use flate2::write::GzEncoder;
 use flate2::{Compression, GzBuilder};
@@ -57,7 +57,8 @@ impl<'a> ArchiveWriter<'a> {
     /// Adds the top directory. Unpacked secrets are safe in it, whatever the modes of their files.
     pub(super) fn add_top_dir(&mut self) -> io::Result<()> {
         let mode = if self.manifest.masked { 0o755 } else { 0o700 };
-        self.add_dir(Path::new(""), Some(FilePermissions { uid: 0, gid: 0, mode }))
+        self.add_dir(Path::new(""), Some(FilePermissions { uid: 0, gid: 0, mode }))?;
+        self.add_file(Path::new(BUNDLE_MARKER), None, &[])
     }
 
     pub(super) fn add_dir(&mut self, name: &Path, permissions: Option<FilePermissions>) -> io::Result<()> {

@@ -4,7 +4,9 @@ use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::NodeId;
 use crate::base::problem::Severity;
 use crate::evidence::{Node, collect};
-use crate::log::{BUNDLE_MANIFEST, BUNDLED_CONFIG_FILE, LogOptions, ServerProperties, discover, may_be_log_file};
+use crate::log::{
+    BUNDLE_MANIFEST, BUNDLE_MARKER, BUNDLED_CONFIG_FILE, LogOptions, ServerProperties, discover, may_be_log_file,
+};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Component, Path, PathBuf};
@@ -136,9 +138,9 @@ impl BundleContents {
         let first = parents.next().unwrap_or(Path::new(""));
         let common =
             parents.fold(first, |base, other| base.ancestors().find(|dir| other.starts_with(dir)).unwrap_or(base));
-        // The manifest needs its name.
-        let manifest = common.join(BUNDLE_MANIFEST);
-        let is_taken = self.source_path_by_part.keys().any(|(_, path)| path.starts_with(&manifest));
+        let reserved = [BUNDLE_MANIFEST, BUNDLE_MARKER].map(|name| common.join(name));
+        let is_taken =
+            self.source_path_by_part.keys().any(|(_, path)| reserved.iter().any(|own| path.starts_with(own)));
         common.parent().filter(|_| is_taken).unwrap_or(common).to_owned()
     }
 }

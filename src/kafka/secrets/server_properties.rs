@@ -28,7 +28,7 @@ pub(crate) fn mask_property(key: &str, value: &str) -> Option<String> {
         }
         _ if is_list => rest.is_empty(),
         _ if key == "super.users" => text.split_terminator(';').all(|principal| is_principal(principal.trim())),
-        _ => is_token(text),
+        _ => is_token(text) && text.rsplit_once('@').is_none_or(|(user, _)| !user.contains(':')),
     };
     Some(if is_valid { value } else { REDACTED }.to_owned())
 }
@@ -87,6 +87,7 @@ mod tests {
         }
         assert_eq!(mask_property("listeners", "A://:1,B://:2 # x9").unwrap(), format!("A://:1,B://:2{REDACTED}"));
         assert_eq!(mask_property("ssl.key.pasword", "123456").unwrap(), REDACTED);
+        assert_eq!(mask_property("zookeeper.connect", "u:x9@host").unwrap(), REDACTED);
         assert_eq!(mask_property("Summer.leak", "2024"), None);
         assert_eq!(mask_property("listener.name.a.ssl.key.passwordHunter2", "="), None);
     }

@@ -56,12 +56,14 @@ impl ServerProperties {
         Self { path: Arc::clone(&self.path), properties: parse_properties(text).unwrap_or_default() }
     }
 
-    /// `metadata.log.dir` if it is set, then `log.dirs`. Empty if either is masked, or comes from a config provider.
+    /// `metadata.log.dir` if it is set, then the other `log.dirs`. Empty if either is masked, or comes from a config provider.
     pub(crate) fn log_dirs(&self) -> Vec<&Path> {
         let lists = [self.get("metadata.log.dir"), self.get("log.dirs").or_else(|| self.get("log.dir"))];
-        let dirs = lists.into_iter().flatten().flat_map(|list| list.split(',')).map(str::trim);
+        let dirs =
+            lists.into_iter().flatten().flat_map(|list| list.split(',')).map(str::trim).filter(|dir| !dir.is_empty());
         let known = dirs.map(|dir| (dir != REDACTED && !dir.contains("${")).then(|| Path::new(dir)));
-        known.collect::<Option<_>>().unwrap_or_default()
+        let known: Vec<_> = known.collect::<Option<_>>().unwrap_or_default();
+        known.iter().enumerate().filter(|&(index, dir)| index == 0 || *dir != known[0]).map(|(_, dir)| *dir).collect()
     }
 
     /// Its keys and values, in order.

@@ -4,6 +4,7 @@ mod apply;
 mod drills;
 mod losses;
 mod refusals;
+mod several_disks;
 
 use crate::support::{project, subdirs, walk};
 use kraftlens::internal::evidence::{Evidence, collect};

@@ -29,39 +29,6 @@ fn every_disk_is_given() {
     assert_eq!(drill.refusal(&none()), Reason::Incomplete);
 }
 
-/// Kafka 4.4.0 refuses to start: "No `meta.properties` found in" the directory that does not exist.
-#[test]
-fn unmounted_disk_is_an_error_also_in_a_bundle() {
-    let (drill, out) = (Drill::new("several-disks"), tempfile::tempdir().unwrap());
-    let (root, bundle) = (drill.root().display(), out.path().join("b.tgz"));
-    let mount_at = |second: &str| {
-        let dirs = format!("\nlog.dirs={root}/broker-6/data,{root}/{second}\nmetadata.log.dir={root}/broker-6/data\n");
-        drill.edit("broker-6/server.properties", |text| text + &dirs);
-    };
-    let audit = |path: &Path| crate::cli::only_cluster(&["audit", arg(path)]);
-    let broker = drill.path("broker-6");
-    fs::create_dir(drill.path("mnt")).unwrap();
-    fs::rename(broker.join("data2"), drill.path("mnt/data2")).unwrap();
-    mount_at("mnt/data2");
-    let mounted = audit(&broker);
-    assert!(!crate::cli::codes(&mounted).contains(&"no-identity"));
-    assert!(mounted["notSeen"].to_string().contains("log directories of broker 6"));
-    drill.remove("mnt");
-    for second in ["mnt/data2", "broker-6/data2 # hunter2"] {
-        mount_at(second);
-        assert_eq!(drill.refusal(&none()), Reason::Incomplete);
-        assert_eq!(kraftlens(["bundle", arg(&broker), "--out", arg(&bundle), "--force"]).status, 0);
-        assert!(
-            !collect(std::slice::from_ref(&bundle), &[], &LogOptions::default()).clusters[0].nodes[0].log_dirs[1]
-                .exists
-        );
-        for answer in [audit(&broker), audit(&bundle)] {
-            assert!(crate::cli::codes(&answer).contains(&"no-identity"), "{answer}");
-            assert!(!answer.to_string().contains("hunter2"), "{answer}");
-        }
-    }
-}
-
 #[test]
 fn node_is_given_once() {
     let drill = Drill::healthy();

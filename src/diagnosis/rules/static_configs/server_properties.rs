@@ -1,6 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 use crate::diagnosis::rules::migration::migration_pending::is_zk_broker;
-use crate::kafka::secrets::is_placeholder_value;
+use crate::kafka::secrets::{is_placeholder_value, redact_free_text};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use std::path::Path;
 
@@ -242,6 +242,7 @@ fn check_metadata_dir(context: &Context<'_>, file: &ServerProperties) -> Option<
     let log_dir = dir.parent()?;
     let matched = |dir: &str| Path::new(dir).iter().rev().zip(log_dir.iter().rev()).take_while(|(a, b)| a == b).count();
     let actual = dirs.into_iter().max_by_key(|dir| matched(dir)).filter(|dir| matched(dir) > matched(configured))?;
+    let configured = redact_free_text(configured);
     Some(Misconfiguration {
         detail: format!(
             "the metadata log is in {actual}, but the file expects it in {configured}: the node refuses to start"

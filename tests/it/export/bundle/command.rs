@@ -88,12 +88,14 @@ fn masked_config_that_a_check_needs_is_reported_as_not_seen() {
 #[test]
 fn altered_bundle_fails_and_names_the_file() {
     type Change = fn(&Path);
-    let changes: [(&str, Change); 5] = [
+    let changes: [(&str, Change); 6] = [
         ("data/meta.properties", |path| fs::write(path, [fs::read(path).unwrap(), b"\n".into()].concat()).unwrap()),
         ("data/kraftlens-partitions/summaries.jsonl", |path| fs::write(path, "").unwrap()),
         ("data/__cluster_metadata-0/masked-do-not-restore.snapshot", |path| fs::remove_file(path).unwrap()),
         ("data/notes", |path| fs::write(path, "").unwrap()),
         ("kraftlens-manifest.json", |path| fs::write(path, "{").unwrap()),
+        // This is what is left of a bundle that was cut short.
+        ("kraftlens-manifest.json", |path| fs::remove_file(path).unwrap()),
     ];
     for (name, change) in changes {
         let temp = tempfile::tempdir().unwrap();
@@ -116,7 +118,7 @@ fn altered_bundle_fails_and_names_the_file() {
 fn summary_cannot_name_a_path_outside_its_log_directory() {
     let temp = tempfile::tempdir().unwrap();
     unpack(&pack(&node(temp.path()), &temp.path().join("b.tar.gz"), true), temp.path());
-    fs::remove_file(temp.path().join("b/kraftlens-manifest.json")).unwrap();
+    super::remove_manifest(&temp.path().join("b"));
     let (dir, file) = (temp.path().join("b"), temp.path().join("b/data/kraftlens-partitions/summaries.jsonl"));
     let lines = fs::read_to_string(&file).unwrap();
     for (name, is_accepted) in [("..orders-0", true), ("../orders-0", false), ("orders", false)] {

@@ -29,3 +29,10 @@ fn decompress(bundle: &Path) -> Vec<u8> {
 fn unpack(bundle: &Path, into: &Path) {
     tar::Archive::new(&decompress(bundle)[..]).unpack(into).unwrap();
 }
+
+/// Makes an unpacked bundle an ordinary directory, which may be changed.
+fn remove_manifest(dir: &Path) {
+    for name in ["kraftlens-manifest.json", "kraftlens-manifest.required"] {
+        std::fs::remove_file(dir.join(name)).unwrap();
+    }
+}

@@ -95,7 +95,7 @@ fn summaries_beside_real_partitions_do_not_count() {
     let temp = tempfile::tempdir().unwrap();
     unpack(&pack(&case("disks/partition-without-topic-id/data"), &temp.path().join("b.tar.gz"), true), temp.path());
     let data = temp.path().join("b/data");
-    std::fs::remove_file(temp.path().join("b/kraftlens-manifest.json")).unwrap();
+    super::remove_manifest(&temp.path().join("b"));
     assert_eq!(codes(&assess_path(&data)), ["no-topic-id"]);
     std::fs::create_dir(data.join("orders-0")).unwrap();
     let answer = assess_path(&data);

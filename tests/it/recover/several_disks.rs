@@ -1,0 +1,76 @@
+//! A broker whose `server.properties` names several log directories by their absolute paths.
+
+use super::*;
+use crate::cli::{arg, codes, kraftlens, only_cluster};
+use serde_json::Value;
+
+/// Broker 6 has its metadata in `broker-6/data`, and its second disk in `mnt/data2`.
+fn two_mounts() -> Drill {
+    let drill = Drill::new("several-disks");
+    fs::create_dir(drill.path("mnt")).unwrap();
+    fs::rename(drill.path("broker-6/data2"), drill.path("mnt/data2")).unwrap();
+    configure(&drill, "broker-6/data", &["broker-6/data", "mnt/data2"]);
+    drill
+}
+
+fn configure(drill: &Drill, metadata_dir: &str, log_dirs: &[&str]) {
+    let log_dirs: Vec<_> = log_dirs.iter().map(|dir| drill.path(dir).display().to_string()).collect();
+    let lines = format!("\nlog.dirs={}\nmetadata.log.dir={}\n", log_dirs.join(","), drill.path(metadata_dir).display());
+    drill.edit("broker-6/server.properties", |text| text + &lines);
+}
+
+fn lacks_log_dirs(answer: &Value) -> bool {
+    answer["notSeen"].to_string().contains("log directories of node 6")
+}
+
+/// Kafka 4.4.0 refuses to start: "No `meta.properties` found in" the directory that does not exist.
+#[test]
+fn unmounted_disk_is_an_error_also_in_a_bundle() {
+    let (drill, out) = (two_mounts(), tempfile::tempdir().unwrap());
+    let (broker, bundle) = (drill.path("broker-6"), out.path().join("b.tgz"));
+    let audit = |path: &Path| only_cluster(&["audit", arg(path)]);
+    assert!(!codes(&audit(&broker)).contains(&"no-identity"));
+    drill.remove("mnt");
+    for second in ["mnt/data2", "broker-6/data2 # hunter2"] {
+        configure(&drill, "broker-6/data", &["broker-6/data", second]);
+        assert_eq!(drill.refusal(&none()), Reason::Incomplete);
+        assert_eq!(kraftlens(["bundle", arg(&broker), "--out", arg(&bundle), "--force"]).status, 0);
+        let packed = collect(std::slice::from_ref(&bundle), &[], &LogOptions::default());
+        assert!(!packed.clusters[0].nodes[0].log_dirs[1].exists);
+        for answer in [audit(&broker), audit(&bundle)] {
+            assert!(codes(&answer).contains(&"no-identity"), "{answer}");
+            assert!(!answer.to_string().contains("hunter2"), "{answer}");
+        }
+    }
+}
+
+#[test]
+fn given_config_leads_from_one_disk_to_the_others() {
+    let drill = two_mounts();
+    let (config, copy) = (drill.path("broker-6/server.properties"), drill.path("copy/data"));
+    let audit = |dir: &Path| only_cluster(&["audit", arg(dir), "--server-properties", arg(&config)]);
+    for dir in ["broker-6/data", "mnt/data2"] {
+        let answer = audit(&drill.path(dir));
+        assert!(codes(&answer).is_empty() && !lacks_log_dirs(&answer), "{answer}");
+    }
+    // A copy is not completed with the disks of the original.
+    crate::support::copy_dir(&drill.path("broker-6/data"), &copy);
+    assert!(lacks_log_dirs(&audit(&copy)));
+}
+
+#[test]
+fn disk_that_only_the_config_knows_is_not_seen() {
+    let drill = Drill::new("several-disks");
+    let audit = || only_cluster(&["audit", arg(&drill.path("broker-6"))]);
+    assert!(!lacks_log_dirs(&audit()));
+    drill.edit("broker-6/server.properties", |text| text.replace("/data2", "/data2,/new/data3"));
+    assert!(lacks_log_dirs(&audit()));
+}
+
+#[test]
+fn remark_after_the_metadata_dir_is_not_quoted() {
+    let drill = two_mounts();
+    configure(&drill, "meta # hunter2", &["broker-6/data", "mnt/data2"]);
+    let answer = only_cluster(&["audit", arg(&drill.path("broker-6"))]);
+    assert!(codes(&answer).contains(&"server-properties") && !answer.to_string().contains("hunter2"), "{answer}");
+}
